@@ -321,7 +321,9 @@ pub struct AgendaCursor {
 pub enum AgendaShow {
     /// Those that hold their slot.
     Held,
-    /// Cancelled ones and no-shows too.
+    /// Cancelled ones and no-shows.
+    Freed,
+    /// Both.
     All,
 }
 
@@ -335,14 +337,7 @@ pub fn agenda(
     after: Option<AgendaCursor>,
     limit: usize,
 ) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
-    let limit = limit.min(PAGE_ROWS_MAX);
-    let mut entries = agenda_entries(view, of, Occupancy::Held, interval, after, limit)?;
-    if show == AgendaShow::All {
-        entries.extend(agenda_entries(view, of, Occupancy::Freed, interval, after, limit)?);
-        entries.sort_unstable();
-        entries.truncate(limit);
-    }
-    entries
+    agenda_places(view, of, interval, show, after, limit)?
         .into_iter()
         .map(|entry| {
             let row = appointment(view, entry.appointment)?.ok_or(ViewFault::Row { prefix: prefix::AGENDA.byte() })?;
@@ -351,7 +346,27 @@ pub fn agenda(
         .collect()
 }
 
-/// As [`agenda`], of one occupancy, without the bookings' rows.
+/// As [`agenda`], without the bookings' rows.
+pub fn agenda_places(
+    view: &dyn View,
+    of: AgendaOf,
+    interval: Interval,
+    show: AgendaShow,
+    after: Option<AgendaCursor>,
+    limit: usize,
+) -> Result<Vec<AgendaEntry>, ViewFault> {
+    let mut entries = Vec::new();
+    for (occupancy, hidden_by) in [(Occupancy::Held, AgendaShow::Freed), (Occupancy::Freed, AgendaShow::Held)] {
+        if show != hidden_by {
+            entries.extend(agenda_entries(view, of, occupancy, interval, after, limit)?);
+        }
+    }
+    entries.sort_unstable();
+    entries.truncate(limit.min(PAGE_ROWS_MAX));
+    Ok(entries)
+}
+
+/// As [`agenda_places`], of one occupancy.
 pub fn agenda_entries(
     view: &dyn View,
     of: AgendaOf,

@@ -66,14 +66,14 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
     Ok(Some(Retention { registrations, has_chart: latest.chart.is_some(), last_entry, until, last_held: latest.held }))
 }
 
-/// The term of a person, if it is over and `patient` is the main registration. For most patients this reads one record.
+/// The term of a person, if it is over and `patient` is the main registration. For most patients this reads one key of an index.
 ///
 /// # Errors
 /// The rows cannot be read.
 pub fn expired(view: &dyn View, patient: PatientId, now: ClusterTime) -> Result<Option<Retention>, ViewFault> {
     let now = time_of_day(view, now)?;
-    let newest = records::records_of_patient(view, patient, None, Order::Descending, None, 1)?.pop();
-    let is_recent = newest.is_some_and(|(_, row)| years_after(row.authored_at, CHART_YEARS_MIN) > now);
+    let newest = records::record_places(view, patient, None, Order::Descending, None, 1)?.pop();
+    let is_recent = newest.is_some_and(|place| years_after(place.authored_at, CHART_YEARS_MIN) > now);
     if is_recent && !patients::is_withdrawn(view, patient)? {
         return Ok(None);
     }

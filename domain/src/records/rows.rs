@@ -116,6 +116,21 @@ pub fn records_of_patient(
     after: Option<RecordCursor>,
     limit: usize,
 ) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
+    let with_row = |RecordCursor { record: id, .. }| {
+        Ok((id, record(view, id)?.ok_or(ViewFault::Row { prefix: prefix::RECORD_BY_PATIENT.byte() })?))
+    };
+    record_places(view, patient, authored, order, after, limit)?.into_iter().map(with_row).collect()
+}
+
+/// As [`records_of_patient`], without the records' rows.
+pub fn record_places(
+    view: &dyn View,
+    patient: PatientId,
+    authored: Option<Interval>,
+    order: Order,
+    after: Option<RecordCursor>,
+    limit: usize,
+) -> Result<Vec<RecordCursor>, ViewFault> {
     let nil = RecordId::default();
     let mut range = KeyRange::with_start(key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes()]));
     if let Some(Interval { start, end }) = authored {
@@ -130,9 +145,9 @@ pub fn records_of_patient(
     found
         .iter()
         .map(|(mark, _)| {
-            let id = RecordId::from_bytes(last_id(mark)?);
-            let row = record(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
-            Ok((id, row))
+            let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
+            let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);
+            Ok(RecordCursor { authored_at, record: RecordId::from_bytes(last_id(mark)?) })
         })
         .collect()
 }

@@ -89,6 +89,7 @@ struct Inner {
     index: search::Index,
     earlier: pipeline::clock_ahead::DecidedRequestsCache,
     sessions: people::sessions::Local,
+    affected: privacy::oversight::OpenList,
 }
 
 impl Requests {
@@ -99,6 +100,7 @@ impl Requests {
             permits,
             index: search::Index::default(),
             sessions: people::sessions::Local::default(),
+            affected: privacy::oversight::OpenList::default(),
             earlier: pipeline::clock_ahead::DecidedRequestsCache::default(),
         };
         Self(Arc::new(inner), None)

@@ -85,8 +85,16 @@ impl Requests {
         let mut entries = Vec::new();
         let mut next_sequence = from_sequence.max(1);
         let mut looked_at = 0;
+        let view = &**self.state();
         while looked_at < SCAN_MAX {
-            let page = rows::audit_from_sequence(&**self.state(), next_sequence, SCAN_PAGE)?;
+            let page = match filter.patient {
+                Some(patient) if next_sequence == 1 => rows::audit_of_patient(view, patient, None, SCAN_PAGE)?,
+                Some(patient) => match rows::audit_place_of(view, next_sequence - 1)? {
+                    None => Vec::new(),
+                    after => rows::audit_of_patient(view, patient, after, SCAN_PAGE)?,
+                },
+                None => rows::audit_from_sequence(view, next_sequence, SCAN_PAGE)?,
+            };
             let last = page.len() < SCAN_PAGE;
             for (_, entry) in page {
                 next_sequence = entry.sequence + 1;

@@ -9,16 +9,40 @@ use minicbor::bytes::ByteVec;
 use plantao_client_core::identity::Identity;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::AppointmentState;
-use plantao_domain::oversight::{Grantee, Scope, affected};
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX, RecordCursor};
+use plantao_domain::oversight::{Grantee, Scope, affected, may_affect_others};
+use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
 use plantao_domain::view::Order;
-use plantao_domain::{Actor, ActorId, ClusterTime, Interval, PatientId, Role, Sealed, UnitId};
+use plantao_domain::{Actor, ActorId, AppointmentId, ClusterTime, Interval, PatientId, RecordId, Role, Sealed, UnitId};
 use plantao_node_base::work::blocking;
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
 
 /// No person has a sealed part with this number.
 const DESK_TEXT: u32 = 3;
 /// With their contacts, they fit into one answer.
 const AFFECTED_PAGE: usize = 2_000;
+/// Bookings and records that statistics hold in memory at once.
+const COUNTED_AT_ONCE: usize = 100_000;
+
+/// The rest of the list of affected patients that is being read page by page.
+#[derive(Default)]
+pub(in crate::requests) struct OpenList(Mutex<Option<RestOfList>>);
+
+struct RestOfList {
+    scope: Scope,
+    after: Option<PatientId>,
+    /// The last entry of the trail that it reflects.
+    seen: u64,
+    patients: BTreeSet<PatientId>,
+}
+
+/// People with the ids of their bookings and records. Each id has the place of its person in `people`.
+#[derive(Default)]
+struct Uncounted {
+    people: Vec<PatientId>,
+    bookings: Vec<(AppointmentId, usize)>,
+    records: Vec<(RecordId, usize)>,
+}
 
 /// A person or a program as people know them.
 pub struct Known {
@@ -118,8 +142,7 @@ impl Requests {
         self.may_read(actor, Module::Audit, None, Object::Many, None).await?;
         let requests = self.clone();
         let opening = blocking(move || {
-            let page =
-                affected(requests.view(), &scope)?.into_iter().filter(|id| Some(*id) > after).take(AFFECTED_PAGE);
+            let page = requests.next_affected(scope, after)?.into_iter();
             page.map(|id| Ok((id, requests.demographics_of(id)?))).collect::<Result<Vec<_>, Error>>()
         });
         let page = opening.await.map_err(|_| Error::Busy)??;
@@ -129,46 +152,81 @@ impl Requests {
         Ok((page, has_more))
     }
 
+    /// Works the list out for its first page, and again only if the trail has news for it. Blocks.
+    fn next_affected(&self, scope: Scope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
+        let (view, open) = (self.view(), || self.0.affected.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let (seen, kept) =
+            (rows::trail_head(view)?.sequence, open().take_if(|rest| rest.after == after && rest.scope == scope));
+        let mut patients = match kept {
+            Some(rest) if !may_affect_others(view, &scope, rest.seen)? => rest.patients,
+            _ => affected(view, &scope)?.into_iter().filter(|id| Some(*id) > after).collect(),
+        };
+        let page = Vec::from_iter(std::iter::from_fn(|| patients.pop_first()).take(AFFECTED_PAGE));
+        if !patients.is_empty() {
+            *open() = Some(RestOfList { scope, after: page.last().copied(), seen, patients });
+        }
+        Ok(page)
+    }
+
     /// Calls `visit` once for each person who has bookings or records in the period, with their date of birth. Blocks.
     ///
     /// # Errors
     /// See [`Error`].
     pub fn each_person_in(&self, period: Interval, visit: &mut dyn FnMut(&str, Vec<Event>)) -> Result<(), Error> {
-        let (view, mut after) = (self.view(), None);
+        let (view, mut after, mut uncounted) = (self.view(), None, Uncounted::default());
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
-            let Some((last, _)) = page.last() else { return Ok(()) };
+            let Some((last, _)) = page.last() else { return self.count(uncounted, visit) };
             after = Some(*last);
             for (main, _) in page {
-                let (registrations, mut events) = (readable_registrations(view, main)?, Vec::new());
-                if registrations.first() != Some(&main) {
-                    continue;
+                let registrations = readable_registrations(view, main)?;
+                if registrations.first() == Some(&main) {
+                    registrations.into_iter().try_for_each(|id| self.add_ids(id, period, &mut uncounted))?;
+                    uncounted.people.push(main);
                 }
-                for id in registrations {
-                    self.add_events(id, period, &mut events)?;
-                }
-                if !events.is_empty() {
-                    visit(&self.demographics_of(main)?.birth_date, events);
-                }
+            }
+            if uncounted.people.len() + uncounted.bookings.len() + uncounted.records.len() >= COUNTED_AT_ONCE {
+                self.count(std::mem::take(&mut uncounted), visit)?;
             }
         }
     }
 
-    fn add_events(&self, patient: PatientId, period: Interval, events: &mut Vec<Event>) -> Result<(), Error> {
-        let view = self.view();
+    /// Adds the bookings and records of one registration to the person who comes next.
+    fn add_ids(&self, patient: PatientId, period: Interval, uncounted: &mut Uncounted) -> Result<(), Error> {
+        let (view, of, person) = (self.view(), AgendaOf::Patient(patient), uncounted.people.len());
         let bookings = all_pages(
-            |after| rows::agenda(view, AgendaOf::Patient(patient), period, AgendaShow::All, after, PAGE_ROWS_MAX),
-            |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
+            |after| rows::agenda_places(view, of, period, AgendaShow::All, after, PAGE_ROWS_MAX),
+            |entry| AgendaCursor { start: entry.start, appointment: entry.appointment },
         )?;
-        events.extend(
-            bookings.into_iter().map(|(_, row)| (row.slot.unit, row.slot.interval.start, Counted::Booking(row.state))),
-        );
+        uncounted.bookings.extend(bookings.into_iter().map(|entry| (entry.appointment, person)));
         let records = all_pages(
-            |after| rows::records_of_patient(view, patient, Some(period), Order::Ascending, after, PAGE_ROWS_MAX),
-            |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
+            |after| rows::record_places(view, patient, Some(period), Order::Ascending, after, PAGE_ROWS_MAX),
+            |place| *place,
         )?;
-        let records = records.into_iter().filter(|(_, row)| row.withdrawn_in.is_none());
-        events.extend(records.map(|(_, row)| (row.unit, row.authored_at, Counted::Record(row.kind))));
+        uncounted.records.extend(records.into_iter().map(|place| (place.record, person)));
+        Ok(())
+    }
+
+    /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a block of the disk.
+    fn count(&self, uncounted: Uncounted, visit: &mut dyn FnMut(&str, Vec<Event>)) -> Result<(), Error> {
+        let Uncounted { people, mut bookings, mut records } = uncounted;
+        let (view, mut events) = (self.view(), vec![Vec::new(); people.len()]);
+        bookings.sort_unstable();
+        for (id, person) in bookings {
+            let row = rows::appointment(view, id)?;
+            events[person].extend(row.map(|row| (row.slot.unit, row.slot.interval.start, Counted::Booking(row.state))));
+        }
+        records.sort_unstable();
+        for (id, person) in records {
+            let row = rows::record(view, id)?.filter(|row| row.withdrawn_in.is_none());
+            events[person].extend(row.map(|row| (row.unit, row.authored_at, Counted::Record(row.kind))));
+        }
+        for (main, events) in people.into_iter().zip(events).filter(|(_, events)| !events.is_empty()) {
+            match self.demographics_of(main) {
+                Err(Error::Erased) => {}
+                person => visit(&person?.birth_date, events),
+            }
+        }
         Ok(())
     }
 }

@@ -96,7 +96,13 @@ fn next_bookings(requests: &Requests, asked: &Bookings, last: Option<Cursor>) ->
         start: ClusterTime::saturating_from_millis(rank),
         appointment: AppointmentId::from_bytes(id),
     });
-    let list = |of| rows::agenda(view, of, asked.start, AgendaShow::All, after, STEP);
+    let is_only = |occupancy| asked.states.iter().all(|state| rows::Occupancy::of(*state) == occupancy);
+    let show = match (is_only(rows::Occupancy::Held), is_only(rows::Occupancy::Freed)) {
+        (true, false) => AgendaShow::Held,
+        (false, true) => AgendaShow::Freed,
+        _ => AgendaShow::All,
+    };
+    let list = |of| rows::agenda(view, of, asked.start, show, after, STEP);
     let place = |(id, row): &(AppointmentId, AppointmentRow)| {
         Cursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
     };
