@@ -86,9 +86,9 @@ impl Session {
         let cluster = open(settings, &self.options())?;
         let staleness_ms_max = self.global.staleness_max.map_or(0, |seconds| seconds.saturating_mul(1_000));
         let read = if self.global.stale {
-            ReadOptions { consistency: Consistency::Local.into(), staleness_ms_max }
+            ReadOptions { consistency: Consistency::Local.into(), staleness_ms_max, index_min: 0 }
         } else {
-            ReadOptions { consistency: Consistency::Linearizable.into(), staleness_ms_max: 0 }
+            plantao_client::services::LINEARIZABLE
         };
         Ok(ClusterCalls::new(cluster, read))
     }

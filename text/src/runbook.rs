@@ -334,7 +334,7 @@ fn lost(network: &Network, place: &Place) -> Page {
                 .to_owned()
         }
         (true, _, true) => format!(
-            "Ele é o líder. **{}** assume sozinho em cerca de três segundos; nada do que foi confirmado se perde.",
+            "Ele é o líder. **{}** assume sozinho em até três segundos; nada do que foi confirmado se perde.",
             names(&next)
         ),
         (false, true, true) => "O cluster continua gravando sem ele; ninguém precisa assumir.".to_owned(),

@@ -29,6 +29,8 @@ const SETTINGS = { door: "", contact: "" };
 
 /** A pulse comes back within two seconds. A request that takes longer makes the worker look, and a slow one switches nothing. */
 const SUSPECT_MS = 2_500;
+/** A person's request gets its first look sooner. */
+const FIRST_LOOK_MS = 500;
 const PROBE_MS = 1_500;
 /** For a computer whose last answer to a probe was late. */
 const SLOW_PROBE_MS = 7_000;
@@ -320,6 +322,7 @@ async function attempt(request, ask, state, deadline) {
     // A save or a download may take long while its route answers.
     if (desk === "silent" && Date.now() > deadline && (state.route === "local" || !(await doorServes(state)))) ending.abort();
   }, SUSPECT_MS);
+  const firstLook = request.headers.has("plantao-background") ? undefined : setTimeout(() => look(state), FIRST_LOOK_MS);
   try {
     if (state.route === "local") return await untilAnswered((own) => askLocal(request, ask, state, own), signal);
     const seat = seating;
@@ -332,6 +335,7 @@ async function attempt(request, ask, state, deadline) {
     return unwrap(answer, ask);
   } finally {
     clearInterval(watching);
+    clearTimeout(firstLook);
   }
 }
 

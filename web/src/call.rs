@@ -19,8 +19,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse as _, Response};
 use plantao_client::Error;
-use plantao_client::services::LOCAL;
-use plantao_proto::public::v1::{GetSessionRequest, GetSessionResponse};
+use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_proto::public::v1::{GetSessionRequest, GetSessionResponse, ReadOptions};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -73,7 +73,8 @@ impl FromRequest<Arc<App>> for Call {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
-        let (peer, sight) = (*head.extensions.get().ok_or_else(Problem::denied)?, app.sight.borrow().clone());
+        let (peer, mut sight) = (*head.extensions.get().ok_or_else(Problem::denied)?, app.sight.borrow().clone());
+        sight.nodes = sight.nodes.for_new_task();
         let mut call = Self {
             fields: Fields::parse(b"", ""),
             app: Arc::clone(app),
@@ -177,19 +178,18 @@ impl Call {
     }
 
     /// Pages read the node's own copy. After a write, this waits until the copy has it.
-    pub(crate) async fn catch_up(&self, token: &str) {
+    pub(crate) async fn follow_writes(&self, token: &str) {
+        self.wait_for(self.sight.nodes.after_writes().unwrap_or(LINEARIZABLE), token).await;
+    }
+
+    /// Waits until the node that answers the pages can serve `read`.
+    pub(crate) async fn wait_for(&self, read: ReadOptions, token: &str) {
         // The link may have fallen during the write. A provisional change is in the node's copy at once.
         let works_fully = self.app.sight.borrow().works_fully();
         if works_fully {
             // The write is done either way, and the open page follows when the copy does.
-            let _ = self
-                .sight
-                .cluster()
-                .get_session(GetSessionRequest {
-                    read: Some(plantao_client::services::LINEARIZABLE),
-                    token: token.to_owned(),
-                })
-                .await;
+            let _ =
+                self.sight.cluster().get_session(GetSessionRequest { read: Some(read), token: token.to_owned() }).await;
         }
     }
 

@@ -169,7 +169,7 @@ impl Visit {
         if self.is_change_provisional() {
             next.push_str("&provisorio=1");
         }
-        self.call.catch_up(&self.token).await;
+        self.call.follow_writes(&self.token).await;
         Ok(self.redirect(&next).into_response())
     }
 
@@ -227,7 +227,7 @@ impl Visit {
 
     /// Waits until the node that this page reads has every change that was confirmed so far.
     pub(crate) async fn catch_up(&self) {
-        self.call.catch_up(&self.token).await;
+        self.call.wait_for(plantao_client::services::LINEARIZABLE, &self.token).await;
     }
 
     /// For calls in another of the person's units.

@@ -11,10 +11,9 @@ use crate::etcd::{Deed, Etcd};
 use crate::turns::{self, CONNECTIONS, Place, Side, Turn, WARMUP, processor_seconds, ratio, side, word};
 use plantao_chaos_common::ground::{CommandRun, Ground, Standing, exit, say, until_signal, yes};
 use plantao_client::bench::{BenchKind, BenchOptions};
-use plantao_client::transport::CredentialsPaths;
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
 use serde::Serialize;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -80,10 +79,7 @@ async fn measure(arguments: &Compare, standing: &Standing) -> anyhow::Result<Exi
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = NetworkOptions::clinic(standing.program.clone(), cluster, arguments.timers);
     let mut network = LocalNetwork::create(&standing.directory, &options).await?;
-    let servers: Vec<&Path> = network.nodes().iter().map(plantao_node_local::local_network::Node::tls_dir).collect();
-    let context = network.context("sistema");
-    let client = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
-    let etcd = Etcd::start(&arguments.etcd, &standing.directory.join("etcd"), &servers, &client).await?;
+    let etcd = Etcd::start(&arguments.etcd, &standing.directory.join("etcd"), &network).await?;
     etcd.fill().await?;
     let theirs = etcd.processes();
     let duration = Duration::from_secs(arguments.seconds);

@@ -11,6 +11,8 @@ use plantao_chaos_common::ground::{micros, percentile};
 use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
+use plantao_node_local::local_network::{LocalNetwork, Node};
+use rustix::process::{Pid, Signal, kill_process};
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -70,7 +72,9 @@ pub(crate) struct Answers {
 
 /// Three members; dropping it kills them.
 pub(crate) struct Etcd {
-    members: Vec<Child>,
+    /// Each with the command that starts it again.
+    members: Vec<(Child, Command)>,
+    directory: PathBuf,
     clients: Vec<u16>,
     tls: ClientTls,
     /// Numbers operations over all runs: no slot is taken twice.
@@ -82,17 +86,15 @@ fn free_port() -> io::Result<u16> {
 }
 
 impl Etcd {
-    /// Starts three members in `directory`. `servers` are directories with `node.crt`, `node.key` and `ca.crt`.
-    pub(crate) async fn start(
-        program: &Path,
-        directory: &Path,
-        servers: &[&Path],
-        client: &CredentialsPaths,
-    ) -> anyhow::Result<Self> {
-        let credentials = Credentials::load(client, SystemTime::now()).context("the client's certificate")?;
+    /// Starts one member for each node of `network`, with that node's certificate, in `directory`.
+    pub(crate) async fn start(program: &Path, directory: &Path, network: &LocalNetwork) -> anyhow::Result<Self> {
+        let (servers, context) =
+            (Vec::from_iter(network.nodes().iter().map(Node::tls_dir)), network.context("sistema"));
+        let client = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
+        let credentials = Credentials::load(&client, SystemTime::now()).context("the client's certificate")?;
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::default());
         let mut ports = Vec::new();
-        for _ in servers {
+        for _ in &servers {
             ports.push((free_port()?, free_port()?));
         }
         let url = |port: u16| format!("https://127.0.0.1:{port}");
@@ -115,17 +117,16 @@ impl Etcd {
                 command.arg(format!("--peer-{option}")).arg(server.join(file));
             }
             command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).kill_on_drop(true);
-            let spawned = command.spawn();
-            members.push(spawned.map_err(|source| NoEtcd { program: program.to_owned(), source })?);
+            members.push((command.spawn().map_err(|source| NoEtcd { program: program.to_owned(), source })?, command));
         }
         let clients = ports.iter().map(|(public, _)| *public).collect();
-        let mut etcd = Self { members, clients, tls, next: Arc::default() };
-        etcd.ready(directory).await?;
+        let mut etcd = Self { members, directory: directory.to_owned(), clients, tls, next: Arc::default() };
+        etcd.ready().await?;
         Ok(etcd)
     }
 
-    async fn ready(&mut self, directory: &Path) -> anyhow::Result<()> {
-        let deadline = Instant::now() + START_MAX;
+    async fn ready(&mut self) -> anyhow::Result<()> {
+        let (deadline, directory) = (Instant::now() + START_MAX, &self.directory);
         let channels = self.channels(&self.clients, self.clients.len())?;
         loop {
             let mut answered = 0;
@@ -135,7 +136,7 @@ impl Etcd {
             if answered == channels.len() {
                 return Ok(());
             }
-            if let Some(ended) = self.members.iter_mut().find_map(|member| member.try_wait().ok().flatten()) {
+            if let Some(ended) = self.members.iter_mut().find_map(|(member, _)| member.try_wait().ok().flatten()) {
                 bail!("a member of etcd ended ({ended}): see the logs in {}", directory.display());
             }
             if Instant::now() > deadline {
@@ -147,7 +148,7 @@ impl Etcd {
 
     /// Numbers of the members' processes.
     pub(crate) fn processes(&self) -> Vec<u32> {
-        self.members.iter().filter_map(Child::id).collect()
+        self.members.iter().filter_map(|(member, _)| member.id()).collect()
     }
 
     fn channels(&self, ports: &[u16], count: usize) -> anyhow::Result<Vec<Channel>> {
@@ -201,6 +202,28 @@ impl Etcd {
             bail!("etcd has no leader");
         }
         Ok(ports)
+    }
+
+    /// Sends the leader `signal` and begins a put at another member `every` so often. Returns the time until one is acknowledged.
+    pub(crate) async fn interrupt(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
+        let (leader, followers) = (self.ports(Place::Leader).await?[0], self.ports(Place::Follower).await?);
+        let channels = self.channels(&followers, followers.len())?;
+        let nth = self.clients.iter().position(|port| *port == leader).context("etcd has no leader")?;
+        let (member, command) = &mut self.members[nth];
+        kill_process(member.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).context("etcd has ended")?, signal)?;
+        let (began, mut puts) = (Instant::now(), JoinSet::new());
+        for channel in channels.iter().cycle().cloned() {
+            anyhow::ensure!(began.elapsed() < START_MAX, "etcd has no leader after {START_MAX:?}");
+            puts.spawn(async move { put(&channel, 0).await });
+            tokio::time::sleep(every).await;
+            if std::iter::from_fn(|| puts.try_join_next()).any(|put| matches!(put, Ok(Ok(())))) {
+                break;
+            }
+        }
+        let took = began.elapsed();
+        member.kill().await?;
+        *member = command.spawn()?;
+        self.ready().await.map(|()| took)
     }
 
     /// So many programs for so long after `warmup`, over at most `connections` to the members in `place`.

@@ -1,7 +1,9 @@
 //! `chaos failover`: two units and an off-site node, a write begun every 5 ms through both units, and the leader killed
 //! (SIGKILL) or frozen (SIGSTOP) again and again. The interruption is what a program sees: the longest time between two
 //! acknowledged writes around the fault. At the end every acknowledged write is looked for, and the copies are compared.
+//! If etcd is installed, its leader gets the same fault after each round.
 
+use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
 use plantao_chaos_common::aftermath::Aftermath;
 use plantao_chaos_common::ground::{
@@ -12,18 +14,20 @@ use plantao_node_local::local_network::load::{Load, LoadOptions};
 use plantao_node_local::local_network::{LocalNetwork, NetworkOptions, Timers};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Acknowledged writes between two faults: a second of the load.
 const FLOWING: usize = 200;
-/// So few writes that those which hang at a frozen leader leave room for the others.
-const FRESH_EVERY: Duration = Duration::from_millis(15);
+const CHECKED_EVERY: Duration = Duration::from_millis(20);
+/// A voter suspects a leader only after it has heard it for two seconds, and stands once in that time.
+const SETTLING: Duration = Duration::from_millis(2_500);
 
 /// What the median must not exceed, with any timers: voters find the end of the leader's process without waiting for its lease.
 const MEDIAN_MAX: Duration = Duration::from_millis(300);
-/// A frozen leader closes no connection, so voters wait for its lease and then for an election timeout.
-const FROZEN_MEDIAN_MAX: Duration = Duration::from_secs(3);
+/// A frozen leader closes no connection, so voters wait for a late heartbeat and a probe.
+const FROZEN_MEDIAN_MAX: Duration = Duration::from_millis(900);
 
 /// How often, and how.
 #[derive(Debug, clap::Args)]
@@ -37,6 +41,9 @@ pub struct Failover {
     /// Freeze the leader, which the others cannot tell from a loss of power. It is killed once writes flow again.
     #[arg(long)]
     freeze: bool,
+    /// `etcd`; default: the one that is installed, if any.
+    #[arg(long, value_name = "FILE", default_value = "etcd")]
+    etcd: PathBuf,
     #[command(flatten)]
     ground: Ground,
 }
@@ -60,6 +67,7 @@ struct Figures {
     median_ms: u64,
     worst_ms: u64,
     median_max_ms: u64,
+    etcd_median_ms: Option<u64>,
     #[serde(flatten)]
     aftermath: Aftermath,
     held: bool,
@@ -78,25 +86,34 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
     let options = NetworkOptions::clinic(standing.program.clone(), cluster, arguments.timers);
     let mut network = LocalNetwork::create(&standing.directory, &options).await?;
     let cluster = network.connect(&ConnectOptions::default())?;
-    let load = Load::start(&cluster, &LoadOptions::default()).await?;
+    let mut etcd = match Etcd::start(&arguments.etcd, &standing.directory.join("etcd"), &network).await {
+        Err(error) if error.is::<NoEtcd>() => None,
+        started => Some(started?),
+    };
+    // Its writes are the ones that are looked for at the end.
+    let load = Load::start(&cluster, &LoadOptions { every: CHECKED_EVERY, ..LoadOptions::default() }).await?;
+    let signal = if arguments.freeze { Signal::STOP } else { Signal::KILL };
     let (fault, median_max) = if arguments.freeze { ("freeze", FROZEN_MEDIAN_MAX) } else { ("kill -9", MEDIAN_MAX) };
     say(&format!("{} times {fault} of the leader, {} timers", arguments.times, arguments.timers.as_str()));
-    say(" nth  killed    took over  writes failed    restart");
-    let mut rounds = Vec::new();
+    say(" nth  killed    took over  writes failed    restart       etcd");
+    let (mut rounds, mut theirs) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
-        let round = if arguments.freeze {
-            // A client stays with the node that answered last, and would then measure its own timeout at the frozen one.
-            // New clients begin in both units again.
-            let fresh = Load::start(&cluster, &LoadOptions { every: FRESH_EVERY, ..LoadOptions::default() }).await?;
-            let round = round(&mut network, &fresh, true).await?;
-            fresh.stop().await?;
-            round
-        } else {
-            round(&mut network, &load, false).await?
-        };
+        tokio::time::sleep(SETTLING).await;
+        // A client stays with the node that answered last, and would then measure its own patience with a frozen one.
+        // New clients begin in both units again.
+        let fresh = Load::start(&cluster, &LoadOptions::default()).await?;
+        let round = round(&mut network, &fresh, arguments.freeze).await?;
+        fresh.stop().await?;
+        if let Some(etcd) = &mut etcd {
+            theirs.push(millis(etcd.interrupt(signal, LoadOptions::default().every).await?));
+        }
         say(&format!(
-            "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms",
-            round.killed, round.took_over, round.writes_failed_ms, round.restart_ms
+            "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms  {:>6} ms",
+            round.killed,
+            round.took_over,
+            round.writes_failed_ms,
+            round.restart_ms,
+            theirs.last().map_or("-".to_owned(), u64::to_string)
         ));
         rounds.push(round);
     }
@@ -112,6 +129,7 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
         median_ms,
         worst_ms,
         median_max_ms,
+        etcd_median_ms: etcd.map(|_| median_and_worst(theirs.into_iter()).0),
         aftermath,
     };
     conclude(&figures);
@@ -152,5 +170,8 @@ fn conclude(figures: &Figures) {
         yes(figures.median_ms <= figures.median_max_ms),
         figures.worst_ms
     ));
+    say(&figures.etcd_median_ms.map_or("etcd is not installed, so nothing was compared".to_owned(), |theirs| {
+        format!("etcd's median {theirs} ms; ours is {:.2} of that", figures.median_ms as f64 / theirs as f64)
+    }));
     figures.aftermath.say();
 }

@@ -15,10 +15,11 @@ use crate::transport::{
     self, ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
     Target, TlsVersions,
 };
+use plantao_proto::public::v1;
 use plantao_proto::{imports, provisional};
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Instant;
 use std::time::SystemTime;
 use tonic::metadata::{MetadataMap, MetadataValue};
@@ -192,6 +193,8 @@ pub struct Cluster {
     accepts_provisional: bool,
     /// The import that its writes belong to.
     import: Option<Id>,
+    /// The highest log index at which one of its writes was decided.
+    written: Arc<AtomicU64>,
 }
 
 impl fmt::Debug for Cluster {
@@ -269,14 +272,19 @@ impl Cluster {
             .collect::<Result<_, OpenError>>()?;
         let shared =
             Shared { endpoints, admin, policy: options.retry.clone(), clock: NetworkClock::above(tls.floor().clone()) };
-        Ok(Self {
+        Ok(Self::of(shared))
+    }
+
+    fn of(shared: Shared) -> Self {
+        Self {
             shared: Arc::new(shared),
             current: Arc::default(),
             lane: 0,
             person: None,
             accepts_provisional: false,
             import: None,
-        })
+            written: Arc::default(),
+        }
     }
 
     /// The public endpoints, `host:port`, in order.
@@ -317,14 +325,23 @@ impl Cluster {
     /// connections, and fails over alone.
     pub fn spread(&self, nth: usize) -> Self {
         let count = self.shared.endpoints.len();
-        Self {
-            shared: Arc::clone(&self.shared),
-            current: Arc::new(AtomicUsize::new(nth % count)),
-            lane: nth / count,
-            person: self.person.clone(),
-            accepts_provisional: self.accepts_provisional,
-            import: self.import,
-        }
+        Self { current: Arc::new(AtomicUsize::new(nth % count)), lane: nth / count, ..self.clone() }
+    }
+
+    /// The same connections, for a task whose writes [`Self::after_writes`] is to follow.
+    #[must_use]
+    pub fn for_new_task(&self) -> Self {
+        Self { written: Arc::default(), ..self.clone() }
+    }
+
+    /// A read that sees the writes of this cluster and its clones without asking the leader. `None` before the first write.
+    pub fn after_writes(&self) -> Option<v1::ReadOptions> {
+        let index_min = self.written.load(Ordering::Relaxed);
+        (index_min > 0).then_some(v1::ReadOptions { index_min, ..crate::services::LOCAL })
+    }
+
+    pub(crate) fn note_outcome(&self, outcome: Option<&v1::WriteOutcome>) {
+        self.written.fetch_max(outcome.map_or(0, |outcome| outcome.index), Ordering::Relaxed);
     }
 
     /// The same connections with other deadlines.
@@ -350,14 +367,7 @@ impl Cluster {
             policy: self.shared.policy.clone(),
             clock: self.shared.clock.clone(),
         };
-        Ok(Self {
-            shared: Arc::new(shared),
-            current: Arc::default(),
-            lane: 0,
-            person: None,
-            accepts_provisional: false,
-            import: None,
-        })
+        Ok(Self::of(shared))
     }
 
     /// The same connections, beginning where this one is, with a choice of its own: what holds on to one node for a
@@ -438,7 +448,10 @@ impl Cluster {
 
     /// Moves on from `at`. Of many calls that failed there together only one moves.
     pub(crate) fn leave(&self, at: usize) {
-        let next = (at + 1) % self.shared.endpoints.len();
+        self.go(at, (at + 1) % self.shared.endpoints.len());
+    }
+
+    pub(crate) fn go(&self, at: usize, next: usize) {
         // Another call was quicker: its choice is as good.
         let _ = self.current.compare_exchange(at, next, Ordering::Relaxed, Ordering::Relaxed);
     }

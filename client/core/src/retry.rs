@@ -4,6 +4,7 @@
 //! ```text
 //! answer         ─► done
 //! final status   ─► Invalid | Denied | NotFound          (nothing happened)
+//! silent node    ─► the other endpoints get the same request meanwhile, and the first answer counts
 //! other status   ─► next endpoint, pause with jitter, again ─► out of time: Unavailable or Unknown
 //! ```
 //! A write ends as `Unavailable` only when **every** try certainly did nothing: no connection was made, or the node
@@ -14,9 +15,12 @@ use crate::error::{Answer, Error, NOT_DONE, OUTCOME_KEY};
 use crate::id::Id;
 use crate::transport::ConnectError;
 use std::future::Future;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_client::HealthClient;
 
 /// How long and how often. All times are bounded; the number of tries follows from them.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -26,7 +30,7 @@ pub struct RetryPolicy {
     pub write_lifetime: Duration,
     /// How long a read goes on.
     pub read_deadline: Duration,
-    /// Deadline of one try; the node knows it.
+    /// Deadline of one try; the node knows it. After a fifth of it without a sign of life, other nodes are tried too.
     pub attempt_timeout: Duration,
     /// First pause.
     pub pause_min: Duration,
@@ -143,16 +147,56 @@ where
     let mut tries = Tries::new(cluster, intent, until);
     loop {
         let (channel, timeout) = tries.begin();
-        // On the heap, and at once: a call is some kilobytes, and would be copied with each future around it.
-        let called = Box::pin(call(channel, timeout));
-        // The channel's own timer starts after connecting; this one bounds both.
-        let status = match tokio::time::timeout(timeout + Duration::from_millis(100), called).await {
-            Ok(Ok(response)) => return Ok(tries.answered(response.into_inner())),
-            Ok(Err(status)) => status,
-            Err(_) => Status::deadline_exceeded("no answer in time"),
+        let (at, is_open_elsewhere) = (tries.at, AtomicBool::new(false));
+        let attempt = |channel| {
+            // On the heap, and at once: a call is some kilobytes, and would be copied with each future around it.
+            let called = Box::pin(call(channel, timeout));
+            // The channel's own timer starts after connecting; this one bounds both.
+            let bounded = tokio::time::timeout(timeout + Duration::from_millis(100), called);
+            async { bounded.await.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time"))) }
         };
-        tokio::time::sleep(tries.failed(status)?).await;
+        let elsewhere = async {
+            for other in others_once_silent(cluster, at).await {
+                let was_open = is_open_elsewhere.swap(true, Ordering::Relaxed);
+                match attempt(cluster.endpoint(other).channel(cluster.lane())).await {
+                    Err(status)
+                        if matches!(judge(status.code(), intent, false), Verdict::Again | Verdict::Elsewhere) =>
+                    {
+                        is_open_elsewhere.store(was_open || !certainly_not_done(&status), Ordering::Relaxed);
+                    }
+                    ended => return Some((other, ended)),
+                }
+            }
+            None
+        };
+        let ended = tokio::select! {
+            biased;
+            ended = attempt(channel) => ended,
+            Some((other, ended)) = elsewhere => {
+                cluster.go(at, other);
+                (tries.at, tries.attempts) = (other, tries.attempts.saturating_add(1));
+                ended
+            }
+        };
+        tries.doubtful |= is_open_elsewhere.into_inner();
+        match ended {
+            Ok(response) => return Ok(tries.answered(response.into_inner())),
+            Err(status) => tokio::time::sleep(tries.failed(status)?).await,
+        }
     }
+}
+
+/// Waits until the node at `at` leaves a health check unanswered, and returns the other endpoints in turn. A node that only works
+/// long on a request answers these checks.
+async fn others_once_silent(cluster: &Cluster, at: usize) -> Vec<usize> {
+    let (count, step) = (cluster.endpoint_count(), cluster.policy().attempt_timeout / 15);
+    let check = async || {
+        tokio::time::sleep(step).await;
+        let mut health = HealthClient::new(cluster.endpoint(at).channel(cluster.lane()));
+        tokio::time::timeout(step * 2, Box::pin(health.check(HealthCheckRequest::default()))).await.is_ok()
+    };
+    while count > 1 && check().await {}
+    (1..count).map(|distance| (at + distance) % count).collect()
 }
 
 /// The tries of one call. It does not depend on the type of the message, so it is compiled once and not for each rpc.

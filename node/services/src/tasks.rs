@@ -123,6 +123,7 @@ tasks! {
     Purge = "purge", Restart, "removes destroyed keys from the files of this node";
     DiskSpace = "disk_space", Restart, "watches the space on the disk";
     DiskProbe = "disk_probe", Restart, "times a write to the disk";
+    Succession = "succession", Restart, "replaces a leader that is gone";
     StalledLead = "stalled_lead", Restart, "gives up leadership if writes stall";
     StandIn = "stand_in", Restart, "finds another node for clients while the disk is failing";
     Door = "door", Restart, "serves, checks and renews the gateway";
@@ -145,8 +146,10 @@ impl Task {
         matches!(
             self,
             PublicPort | AdminPort | PeerPort | Tunnels | Links | Peers | Names | Tls | Leases | TimeFloor | Outages
-        ) || matches!(self, Leader | LeadHistory | StalledLead | Members | Upgrade | Unseal | Keeper | OwnLock)
-            || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
+        ) || matches!(
+            self,
+            Leader | LeadHistory | Succession | StalledLead | Members | Upgrade | Unseal | Keeper | OwnLock
+        ) || matches!(self, Checkpoints | Snapshots | HistoryCheck | Compact | Archive | DiskSpace | DiskProbe)
             || matches!(self, Health | Claims | Events | NodeMetrics | DiskMetrics)
     }
 }

@@ -1,10 +1,12 @@
 //! What happened is told: to another screen at once and exactly, and to the auditor whatever it was.
 
+use crate::support::raw;
 use crate::support::world::{DAY, NOON, World, booking, id};
 use futures_util::{StreamExt, TryStreamExt};
 use plantao_client::services::{WatchError, WatchEvent};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1 as wire;
+use plantao_proto::public::v1::change_service_client::ChangeServiceClient;
 use plantao_tests::wait::{PATIENCE, until};
 use tokio::time::timeout;
 
@@ -49,6 +51,7 @@ pub(crate) async fn another_screen_sees_each_booking_once_and_in_order(world: &W
     assert_eq!(again, seen[2..]);
     a_watch_begins_at_the_next_index_and_not_beyond(&[&centro, &jardins], wanted[4]).await;
     a_watch_that_would_show_nothing_is_refused(world).await;
+    one_caller_has_at_most_64_watches_at_a_node(world).await;
 }
 
 /// What a watch from `from_index` on says first.
@@ -71,6 +74,20 @@ async fn a_watch_begins_at_the_next_index_and_not_beyond(nodes: &[&Cluster], las
             assert!(again > last && again < beyond, "{again}");
         }
     }
+}
+
+async fn one_caller_has_at_most_64_watches_at_a_node(world: &World) {
+    let (certificate, key) = world.network.credentials("rede/integration/vigia");
+    let channel = raw::with_files(&world.network, &certificate, &key, &world.network.node("centro").public());
+    let watch = async || ChangeServiceClient::new(channel.clone()).watch(wire::WatchRequest::default()).await;
+    let mut open = Vec::new();
+    for _ in 0..64 {
+        open.push(watch().await.unwrap());
+    }
+    let refused = watch().await.unwrap_err();
+    assert!(refused.message().contains("64 of them to one caller"), "{refused:?}");
+    open.pop();
+    until("a free place", || async { watch().await.map(drop).map_err(|status| status.to_string()) }).await;
 }
 
 async fn a_watch_that_would_show_nothing_is_refused(world: &World) {

@@ -114,7 +114,7 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
 
     // A value of an enumeration that could only be guessed; alone, in a list, and deeper.
     let consent = wire::GrantConsentRequest { purposes: vec![1, 77], ..Default::default() };
-    let local = wire::ReadOptions { consistency: 9, staleness_ms_max: 0 };
+    let local = wire::ReadOptions { consistency: 9, ..Default::default() };
     for (path, body, words) in [
         (
             "/plantao.public.v1.AgendaService/ChangeAppointmentState",

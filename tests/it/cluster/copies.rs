@@ -218,7 +218,7 @@ pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: 
     all_there(world, "jardins", &written).await;
     // Its rows still have them; the last ones may be in its log alone.
     world.network.run_node("centro").await;
-    let stale = wire::ReadOptions { consistency: wire::Consistency::Local.into(), staleness_ms_max: 0 };
+    let stale = wire::ReadOptions { consistency: wire::Consistency::Local.into(), ..Default::default() };
     let request = wire::GetRecordRequest { read: Some(stale), record_id: lost[15].to_wire(), version: 0 };
     world.through("centro").get_record(request).await.unwrap();
 }

@@ -326,6 +326,24 @@ fn next_segment(journal: &Path) -> PathBuf {
     journal.join(format!("{next:016x}.seg"))
 }
 
+/// The write's life ends with its first try, so only a try beside that one can succeed.
+pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
+    let (record, life) = (id(), Duration::from_secs(15));
+    let policy = RetryPolicy { attempt_timeout: life, write_lifetime: life, ..RetryPolicy::default() };
+    let client = world.network.client(crate::support::world::SOFTWARE, &["jardins", "centro"]).with_policy(policy);
+    assert_eq!(client.after_writes(), None);
+    super::lead::signal(&world.network, "jardins", rustix::process::Signal::STOP);
+    let written = client.add_record(world.record(record, world.patients[0])).await;
+    super::lead::signal(&world.network, "jardins", rustix::process::Signal::CONT);
+    assert_eq!(client.after_writes().map(|read| read.index_min), Some(written.unwrap().index));
+    // Jardins has missed the write, and waits for it.
+    let read = wire::GetRecordRequest { read: client.after_writes(), record_id: record.to_wire(), version: 0 };
+    world.through("jardins").get_record(read.clone()).await.unwrap();
+    let hasty = client.with_policy(RetryPolicy { read_deadline: Duration::from_secs(1), ..RetryPolicy::default() });
+    let beyond = wire::GetRecordRequest { read: Some(wire::ReadOptions { index_min: u64::MAX, ..LOCAL }), ..read };
+    assert!(matches!(hasty.get_record(beyond).await, Err(Error::Unavailable(_))));
+}
+
 pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut World) {
     let record = id();
     world.through("centro").add_record(world.record(record, world.patients[0])).await.unwrap();

@@ -454,7 +454,7 @@ enum Mishap {
     Dies,
 }
 
-fn signal(network: &Network, node: &str, signal: Signal) {
+pub(super) fn signal(network: &Network, node: &str, signal: Signal) {
     let pid = network.node(node).pid().and_then(|pid| Pid::from_raw(pid.try_into().unwrap())).unwrap();
     kill_process(pid, signal).unwrap();
 }

@@ -59,7 +59,7 @@ async fn come_back(call: Call) -> Response {
     let Some((ticket, desk)) = brought else { return (StatusCode::NO_CONTENT, [sessions]).into_response() };
     let cookies = [call.set_cookie(Cookie::Desk, &ticket), sessions];
     // The person may have signed in at the other unit a moment ago.
-    call.catch_up(&desk.token).await;
+    call.follow_writes(&desk.token).await;
     app.desks.adopt(&ticket, desk);
     (StatusCode::NO_CONTENT, AppendHeaders(cookies)).into_response()
 }

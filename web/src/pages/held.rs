@@ -82,7 +82,6 @@ pub(super) async fn decide(visit: Visit) -> Answer {
         let item = v1::HeldItem { id: fields.id("item")?, patient_id: fields.id("cadastro")?, ..Default::default() };
         visit.cluster.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items: vec![item] }).await?;
         crate::import_tasks::forget(&visit);
-        visit.catch_up().await;
         Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
     };
     match visit.change_in_network(deciding).await {

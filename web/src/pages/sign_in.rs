@@ -103,9 +103,11 @@ async fn open_desk(call: &Call) -> Answer {
     };
     let (token, ticket) = (call.sight.cluster().sign_in(request).await?, secret()?);
     if let Some((replaced, _)) = own.first().filter(|(old, _)| *old != token) {
-        call.sight.cluster().sign_out(v1::SignOutRequest { header: None, token: (*replaced).to_owned() }).await?;
+        // Nobody waits for this, because the browser forgets that token, and it is useless without the password.
+        let (cluster, token) = (call.sight.cluster().for_new_task(), (*replaced).to_owned());
+        tokio::spawn(async move { cluster.sign_out(v1::SignOutRequest { header: None, token }).await });
     }
-    call.catch_up(&token).await;
+    call.follow_writes(&token).await;
     let people: Vec<&str> =
         [token.as_str()].into_iter().chain(others.iter().map(|(token, _)| *token)).take(PEOPLE_MAX).collect();
     let cookies = [call.set_cookie(Cookie::Desk, &ticket), call.set_cookie(Cookie::People, &people.join("|"))];

@@ -511,6 +511,7 @@ impl<'a> Uploader<'a> {
     }
 
     fn done(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
+        self.cluster.note_outcome(committed.outcome.as_ref());
         written(committed.outcome.clone(), self.upload, 1)?;
         let image = committed.image.as_ref().ok_or(Error::Protocol("an image is missing"))?;
         if image.id != self.file.id.as_bytes().as_slice() {

@@ -27,6 +27,7 @@ impl Cluster {
                 return Err(Error::Protocol("the number of outcomes differs from the number of writes"));
             }
             let answer = |outcome| {
+                self.note_outcome(Some(&outcome));
                 let answered =
                     Answered { message: (Some(outcome), ()), attempts, doubtful, may_wait, endpoint: endpoint.clone() };
                 decided(request_id, answered).map(|(written, ())| written)

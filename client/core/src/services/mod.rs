@@ -59,14 +59,14 @@ use tonic::{Code, Request, Response, Status};
 
 /// A read that sees every write acknowledged before it began.
 pub const LINEARIZABLE: v1::ReadOptions =
-    v1::ReadOptions { consistency: v1::Consistency::Linearizable as i32, staleness_ms_max: 0 };
+    v1::ReadOptions { consistency: v1::Consistency::Linearizable as i32, ..FRESHEST };
 
 /// A read of whatever the node has, of any age.
-pub const LOCAL: v1::ReadOptions = v1::ReadOptions { consistency: v1::Consistency::Local as i32, staleness_ms_max: 0 };
+pub const LOCAL: v1::ReadOptions = v1::ReadOptions { consistency: v1::Consistency::Local as i32, ..FRESHEST };
 
 /// As [`LINEARIZABLE`]. For a cluster that accepts provisional work, a node with such work answers from its forecast instead.
 pub const FRESHEST: v1::ReadOptions =
-    v1::ReadOptions { consistency: v1::Consistency::Unspecified as i32, staleness_ms_max: 0 };
+    v1::ReadOptions { consistency: v1::Consistency::Unspecified as i32, staleness_ms_max: 0, index_min: 0 };
 
 /// A write that was done, or that found everything as it wanted it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -140,7 +140,9 @@ impl Cluster {
         split: impl FnOnce(Decoded) -> (Option<v1::WriteOutcome>, T),
     ) -> Result<(Written, T), Error> {
         let (request_id, until) = self.life(header);
-        decided(request_id, self.retry(Intent::Write { request_id }, until, call).await?.map(split))
+        let answered = self.retry(Intent::Write { request_id }, until, call).await?.map(split);
+        self.note_outcome(answered.message.0.as_ref());
+        decided(request_id, answered)
     }
 
     /// Runs a write under a fresh header, and once more if only this computer's clock was in its way.

@@ -143,6 +143,8 @@ impl App {
         });
         let consensus = self.core.consensus.clone();
         self.tasks.supervise(Task::StalledLead, move || watch_lead(consensus.clone()));
+        let succession = self.core.succession.clone();
+        self.tasks.supervise(Task::Succession, move || succession.clone().watch());
         let members = self.members.clone();
         self.tasks.supervise(Task::Members, move || members.clone().run());
     }

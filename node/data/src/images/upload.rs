@@ -473,14 +473,7 @@ impl Images {
     }
 
     pub(super) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
-        let consensus = self.requests().consensus();
-        if consensus.progress().index < index {
-            // A leader that is asked tells at once how far entries are committed.
-            self.requests().up_to_date().await?;
-        }
-        let reached = consensus.wait_applied(index, Instant::now() + requests::REQUEST_TIME_MAX).await;
-        reached.map_err(|_| requests::Error::Unavailable { why: "this node lags behind the leader" })?;
-        Ok(())
+        Ok(self.requests().wait_written(index).await?)
     }
 
     /// Proposes as this node, in its own name.

@@ -207,7 +207,10 @@ impl Forwarder {
             let mut pause = PAUSE_MIN;
             loop {
                 match self.way.ask(&question, deadline).await {
-                    Ok(Answer::Applied(applied)) => return Ok(applied),
+                    Ok(Answer::Applied(applied)) => {
+                        self.consensus().note_own_write(&applied);
+                        return Ok(applied);
+                    }
                     Err(Failure::Proposal(ProposeError::Malformed(error))) => {
                         return Err(ForwardError::Malformed(error));
                     }
@@ -342,7 +345,7 @@ impl LeaderRouter {
         }
     }
 
-    /// This node, else the leader, else the other voters in turn.
+    /// Asks the current leader, and stops waiting for it as soon as there is another one.
     async fn ask(&self, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
         let leader = match self.line.consensus.leader() {
             Some(leader) => leader,
@@ -355,6 +358,15 @@ impl LeaderRouter {
         if leader == self.line.us.node {
             return self.here(question, deadline).await;
         }
+        tokio::select! {
+            biased;
+            answer = self.ask_leader(leader, question, deadline) => answer,
+            Some(_) = self.line.consensus.leader_other_than(Some(leader)) => Err(Failure::Lost { maybe: true }),
+        }
+    }
+
+    /// Directly, else through the other voters in turn.
+    async fn ask_leader(&self, leader: u64, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
         // A leader that is slow rather than cut off gets a copy more, no harm is done.
         let patience = self.line.patience();
         let mut maybe = false;

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -38,10 +38,11 @@ use super::recognition::Recognition;
 use super::state_machine::{Applier, Progress, StateMachine};
 use super::status::Status;
 use super::steady::Deadline;
-use super::types::{Applied, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
+use super::types::{Applied, LogId, Member, PROPOSAL_BYTES_MAX, Proposal, Raft, TypeConfig};
 use crate::consensus::identity::chains::Chains;
 use crate::consensus::leadership::fitness::Fitness;
 use crate::consensus::leadership::row_verification::RowVerification;
+use crate::consensus::leadership::silence::Silences;
 use crate::consensus::leadership::stalled_transfer::TransferState;
 use crate::consensus::leadership::tenure::LOOK_EVERY;
 use crate::consensus::time::cluster_time::Timekeeper;
@@ -167,9 +168,9 @@ pub(super) struct Inner {
     pub(super) skew_max: Duration,
     pub(super) in_flight: Arc<Semaphore>,
     runtime: tokio::runtime::Handle,
-    /// When this node started, and how many milliseconds later a leader was last heard; 0: never.
-    started: Instant,
-    leader_heard_ms: AtomicU64,
+    pub(super) silences: Silences,
+    /// The latest entry that a leader has reported as committed in its answer to a write of this node.
+    pub(super) own_write: std::sync::Mutex<Option<LogId>>,
     pub(super) transfers: TransferState,
     pub(super) wishes: std::sync::RwLock<LeaderPreference>,
     elections: AtomicBool,
@@ -226,8 +227,8 @@ impl Consensus {
             skew_max: parts.skew_max,
             in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
             runtime: tokio::runtime::Handle::current(),
-            started: Instant::now(),
-            leader_heard_ms: AtomicU64::new(0),
+            silences: Silences::new(parts.timers),
+            own_write: std::sync::Mutex::default(),
             transfers: TransferState::default(),
             wishes: std::sync::RwLock::default(),
             elections: AtomicBool::new(true),
@@ -270,21 +271,9 @@ impl Consensus {
         &self.0.levels
     }
 
-    fn since_start_ms(&self) -> u64 {
-        u64::try_from(self.0.started.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
-    /// A leader was heard just now.
-    pub(super) fn note_leader(&self) {
-        self.0.leader_heard_ms.store(self.since_start_ms().max(1), Ordering::Relaxed);
-    }
-
     /// When another node's leader was last heard; never since it started: `None`.
     pub(super) fn leader_heard(&self) -> Option<Instant> {
-        match self.0.leader_heard_ms.load(Ordering::Relaxed) {
-            0 => None,
-            heard => Some(self.0.started + Duration::from_millis(heard)),
-        }
+        self.0.silences.heard_at()
     }
 
     /// Whether this node stands for election by itself when it hears no leader. It votes for others, and takes over when it
@@ -363,7 +352,7 @@ impl Consensus {
     /// Everything it can tell about the group.
     pub fn status(&self) -> Status {
         // Longer than an election takes: one that succeeds is no time without a leader.
-        let silence = self.timers().election_max() * 2;
+        let silence = self.timers().silence_max();
         let contact = self.leader_heard().map(|heard| heard.elapsed());
         let status = Status::of(&self.0.raft.metrics().borrow_watched(), &self.0.clocks, contact, silence);
         if self.0.recognition.takes_part().is_ok() { status } else { status.of_suspended() }
@@ -437,7 +426,10 @@ impl Consensus {
             timeout_at(deadline, async {
                 self.0.raft.client_write_ff(proposal, Some(responder)).await.map_err(|_| ProposeError::Unknown)?;
                 match answer.wait().await {
-                    Some(Ok(response)) => Ok(response.data),
+                    Some(Ok(response)) => {
+                        let is_own = |id: &LogId| self.0.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
+                        Ok(Applied { committed: Some(response.log_id).filter(is_own), ..response.data })
+                    }
                     // openraft answers so before it appends, and `LogEntryDiscarded` after.
                     Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
                         Err(ProposeError::NotLeader { leader: forward.leader_id })
@@ -485,21 +477,19 @@ impl Consensus {
 
     /// Waits until this node knows a leader, itself included.
     pub async fn wait_leader(&self, deadline: Instant) -> Option<u64> {
-        let mut metrics = self.0.raft.metrics();
-        timeout_at(deadline, async {
-            loop {
-                let leader = metrics.borrow_watched().current_leader;
-                if leader.is_some() {
-                    return leader;
-                }
-                if metrics.changed().await.is_err() {
-                    return None;
-                }
+        timeout_at(deadline, self.leader_other_than(None)).await.ok().flatten()
+    }
+
+    /// Waits for a leader that is not `former`. `None` once Raft has stopped.
+    pub(super) async fn leader_other_than(&self, former: Option<u64>) -> Option<u64> {
+        let mut metrics = self.0.raft.server_metrics();
+        loop {
+            let leader = metrics.borrow_watched().current_leader;
+            if leader.is_some() && leader != former {
+                return leader;
             }
-        })
-        .await
-        .ok()
-        .flatten()
+            metrics.changed().await.ok()?;
+        }
     }
 
     /// Ends when Raft can no longer go on, by a fault or a panic; never after an orderly [`Consensus::shutdown`]. The process must exit then.

@@ -136,7 +136,7 @@ mod tests {
             let gate = Arc::clone(&gate);
             Box::pin(async move {
                 gate.acquire().await.unwrap().forget();
-                Ok(envelopes.into_iter().map(|outcome| Ok(Applied { outcome, index: 7 })).collect())
+                Ok(envelopes.into_iter().map(|outcome| Ok(Applied { outcome, index: 7, committed: None })).collect())
             })
         });
         (Arc::new(batcher), groups)

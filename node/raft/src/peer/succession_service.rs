@@ -1,4 +1,4 @@
-//! `plantao.peer.v1.SuccessionService`: voters agree on whether the leader's process has ended.
+//! `plantao.peer.v1.SuccessionService`: voters agree on whether the leader is gone.
 
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::peer::SuccessionService;

@@ -41,6 +41,7 @@ pub use reload::chain as error_chain;
 pub use reload::{REVOKED_FILE, ReloadError, ReloadStatus, Reloaded, TlsReloader};
 pub use round_trips::{ROUND_TRIP_MAX, RoundTrips};
 pub use settings::TlsSettings;
+pub use shares::{Share, Shares};
 pub use tls::{ServerTls, ServerTlsError};
 pub use tunnels::{Inlets, Map, Port as TunnelPort, Tunnels, Way, splice};
 

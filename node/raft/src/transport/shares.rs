@@ -3,24 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Counts the connections, handshakes or tunnels of each key, up to `max`.
-pub(super) struct Shares<K: Ord> {
+/// Counts the connections, handshakes, tunnels or watches of each key, up to `max`.
+pub struct Shares<K: Ord> {
     counts: Mutex<BTreeMap<K, usize>>,
     max: usize,
 }
 
 /// One unit of a key's quota. Dropping it releases the unit.
-pub(super) struct Share<K: Ord> {
+pub struct Share<K: Ord> {
     shares: Arc<Shares<K>>,
     key: K,
 }
 
 impl<K: Ord + Copy> Shares<K> {
-    pub(super) fn new(max: usize) -> Arc<Self> {
+    pub fn new(max: usize) -> Arc<Self> {
         Arc::new(Self { counts: Mutex::new(BTreeMap::new()), max })
     }
 
-    pub(super) fn take(shares: &Arc<Self>, key: K) -> Option<Share<K>> {
+    pub fn take(shares: &Arc<Self>, key: K) -> Option<Share<K>> {
         let mut counts = shares.counts.lock().unwrap_or_else(PoisonError::into_inner);
         let count = counts.get(&key).copied().unwrap_or(0);
         if count >= shares.max {

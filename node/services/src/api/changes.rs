@@ -1,24 +1,56 @@
 //! The watch service. It streams the audit trail from a log index on, without gaps or duplicates.
 
 use super::{PublicServices, caller, convert, refuse};
-use futures_util::Stream;
+use futures_util::{Stream, StreamExt as _};
 use plantao_node_base::work;
 use plantao_node_data::requests::{Following, Requests};
+use plantao_node_raft::refusal::error_status;
+use plantao_node_raft::transport::{Share, Shares};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
 use plantao_proto::rpc;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::{Request, Response, Status};
+use tonic::{Code, Request, Response, Status};
 
 /// When nothing happens, the watcher hears that after this time.
 const QUIET: Duration = Duration::from_secs(10);
 /// How long a leader is asked at a time whether the log has come to an index: the watcher must hear something meanwhile.
 const ASK_TIME_MAX: Duration = Duration::from_secs(3);
+/// Each watch holds up to 220 KiB while its program reads nothing.
+const WATCHES_MAX: usize = 256;
+const WATCHES_OF_ONE_MAX: usize = 64;
+
+/// The id of an actor.
+type Caller = [u8; 16];
+
+/// The open watches of one node.
+#[derive(Clone)]
+pub(super) struct Watches {
+    all: Arc<Shares<()>>,
+    by_caller: Arc<Shares<Caller>>,
+    stopping: CancellationToken,
+}
+
+impl Watches {
+    pub(super) fn until(stopping: CancellationToken) -> Self {
+        Self { all: Shares::new(WATCHES_MAX), by_caller: Shares::new(WATCHES_OF_ONE_MAX), stopping }
+    }
+
+    #[allow(clippy::result_large_err)]
+    fn admit(&self, caller: Caller) -> Result<(Share<()>, Share<Caller>), Status> {
+        Shares::take(&self.all, ()).zip(Shares::take(&self.by_caller, caller)).ok_or_else(|| {
+            let text = format!("a node serves {WATCHES_MAX} watches, and {WATCHES_OF_ONE_MAX} of them to one caller");
+            let help = "close the watches that you no longer read, or watch at another node";
+            error_status(Code::ResourceExhausted, text, 2103, help, true)
+        })
+    }
+}
 
 impl rpc::public::ChangeService for PublicServices {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
@@ -30,13 +62,17 @@ impl rpc::public::ChangeService for PublicServices {
         let unit = convert::optional(&message.unit_id, |t| convert::unit_id("unit_id", t)).map_err(refuse)?;
         let modules = convert::module_filters(&message.modules).map_err(refuse)?;
         self.0.may_follow(&actor, unit, &modules).await.map_err(refuse)?;
+        let place = self.1.admit(*actor.id.as_bytes())?;
         let applied = self.0.consensus().progress().index;
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
         let (sender, stream) = mpsc::channel(64);
         let following = self.0.follow(actor, unit, modules, from_index);
-        let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.clone() };
+        let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.stopping.clone() };
         work::spawn(watcher.run(from_index));
-        Ok(Response::new(Box::pin(ReceiverStream::new(stream))))
+        // The place is taken for as long as the queue holds events, also after the watcher has ended.
+        Ok(Response::new(Box::pin(ReceiverStream::new(stream).inspect(move |_| {
+            let _held = &place;
+        }))))
     }
 }
 

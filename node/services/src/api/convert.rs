@@ -146,6 +146,7 @@ pub(crate) fn consistency(read: Option<&v1::ReadOptions>) -> Checked<Consistency
         Ok(v1::Consistency::Unspecified | v1::Consistency::Linearizable) => Ok(Consistency::Linearizable),
         Ok(v1::Consistency::Local) => Ok(Consistency::Local {
             staleness_ms_max: (read.staleness_ms_max > 0).then_some(read.staleness_ms_max.into()),
+            index_min: read.index_min,
         }),
         Err(_) => invalid("read.consistency", "is not a consistency that this version knows"),
     }

@@ -46,17 +46,17 @@ use tonic::{Request, Status};
 
 /// All public services of one node.
 #[derive(Clone)]
-pub struct PublicServices(Requests, CancellationToken);
+pub struct PublicServices(Requests, changes::Watches);
 
 impl PublicServices {
     pub fn new(requests: Requests) -> Self {
-        Self(requests, CancellationToken::new())
+        Self(requests, changes::Watches::until(CancellationToken::new()))
     }
 
     /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
     #[must_use]
     pub fn until(self, stopping: CancellationToken) -> Self {
-        Self(self.0, stopping)
+        Self(self.0, changes::Watches::until(stopping))
     }
 
     /// Who calls, how fresh the answer must be, and what it then reflects.

@@ -73,6 +73,16 @@ pub enum Claim {
     Unlock(Token),
 }
 
+/// A password, compared with the secrets that this node's rows have for a person.
+struct TriedPassword {
+    id: ActorId,
+    row: Option<PersonRow>,
+    /// The digest of those secrets.
+    checked: Tag,
+    secrets: Secrets,
+    fits: bool,
+}
+
 /// The parts of a call that make it safe to retry.
 #[derive(Clone, Copy)]
 pub struct Call<'a> {
@@ -139,14 +149,14 @@ impl Requests {
 
     async fn check_sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
         let Attempt { claim, password, is_outside, away_browser, extends } = attempt;
-        let id = match &claim {
-            Claim::New { login, .. } => self.catch_up().await.and_then(|_| self.person_id("login", login))?,
-            Claim::Unlock(token) => self.session(token)?.0.id,
-        };
-        let row = rows::person(self.view(), id)?;
-        let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
-        let secrets: Secrets =
-            if sealed.0.is_empty() { Secrets::default() } else { self.open_person(id, SECRETS, &sealed)? };
+        let is_inside = !is_outside && away_browser.is_none();
+        let mut tried = self.try_password(&claim, &password, None).await?;
+        // The rule checks a sign-in again, so only a failure has to be judged by current rows. All failures take equally long.
+        if matches!(claim, Claim::New { .. }) && !(is_inside && self.will_sign_in(&claim, &tried)?) {
+            self.catch_up().await?;
+            tried = self.try_password(&claim, &password, Some(tried)).await?;
+        }
+        let TriedPassword { id, row, checked, secrets, fits } = tried;
         let (factor, session) = match &claim {
             Claim::Unlock(token) => {
                 ((!is_outside || self.session(token)?.1.has_second_factor).then_some(Factor::Session), token.digest)
@@ -160,11 +170,8 @@ impl Requests {
                 (Some(step.map_or(Factor::Recovery(self.recovery_digest(code)?), Factor::Code)), *session)
             }
         };
-        let fits = self.run_password_hash(move || secrets.fits(&password)).await?;
-        let checked = Tag(digest::of_bytes(&sealed.0));
         // The rules below level 8 know no readmission. A right password must not count as a failure here, or staff would be locked
         // out at the moment of their confirmation.
-        let is_inside = !is_outside && away_browser.is_none();
         let waiting = row.as_ref().filter(|row| row.awaits_readmission());
         if fits && is_inside && waiting.is_some_and(|row| self.time_of_day().is_ok_and(|now| !row.is_locked(now))) {
             return Ok((Written::new(Outcome::Rejected(Rejection::NeedsManager), 0), id));
@@ -187,6 +194,38 @@ impl Requests {
             (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_alone(&row, &step), id)),
             (written, _) => Ok((written?, id)),
         }
+    }
+
+    /// Hashes the password, unless `earlier` has tried it against the same secrets.
+    async fn try_password(
+        &self,
+        claim: &Claim,
+        password: &Zeroizing<String>,
+        earlier: Option<TriedPassword>,
+    ) -> Result<TriedPassword, Error> {
+        let id = match claim {
+            Claim::New { login, .. } => self.person_id("login", login)?,
+            Claim::Unlock(token) => self.session(token)?.0.id,
+        };
+        let row = rows::person(self.view(), id)?;
+        let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
+        let checked = Tag(digest::of_bytes(&sealed.0));
+        if let Some(earlier) = earlier.filter(|earlier| earlier.id == id && earlier.checked == checked) {
+            return Ok(TriedPassword { row, ..earlier });
+        }
+        let secrets: Secrets =
+            if sealed.0.is_empty() { Secrets::default() } else { self.open_person(id, SECRETS, &sealed)? };
+        let password = password.clone();
+        let (fits, secrets) = self.run_password_hash(move || (secrets.fits(&password), secrets)).await?;
+        Ok(TriedPassword { id, row, checked, secrets, fits })
+    }
+
+    /// Whether this node's rows let the person in.
+    fn will_sign_in(&self, claim: &Claim, tried: &TriedPassword) -> Result<bool, Error> {
+        let (Claim::New { code, .. }, Some(row), true) = (claim, &tried.row, tried.fits) else { return Ok(false) };
+        let step = tried.secrets.step_of(code, self.consensus().clock_time().millis());
+        let has_factor = if code.is_empty() { is_staff(row.role) } else { step > Some(row.access.last_step) };
+        Ok(has_factor && row.ended_at.is_none() && !row.awaits_readmission() && !row.is_locked(self.time_of_day()?))
     }
 
     /// A wrong old password counts as a failed sign-in, so an unlocked page is no way to guess it.

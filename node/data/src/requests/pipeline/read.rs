@@ -28,6 +28,8 @@ pub enum Consistency {
     Local {
         /// The bound.
         staleness_ms_max: Option<u64>,
+        /// The node first waits until it has applied this index.
+        index_min: u64,
     },
 }
 
@@ -86,6 +88,10 @@ pub struct OpenRecord {
 /// A booking with its id.
 pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
+const fn lags(_: plantao_node_raft::consensus::NotApplied) -> Error {
+    Error::Unavailable { why: "this node lags behind the leader" }
+}
+
 impl Requests {
     /// Waits until this node has applied what any node had committed when the call began. A forecast does not wait.
     pub async fn catch_up(&self) -> Result<u64, Error> {
@@ -103,11 +109,13 @@ impl Requests {
         if planted(Bug::ReadWithoutWaiting) {
             return Ok(index);
         }
-        self.consensus()
-            .wait_applied(index, deadline)
-            .await
-            .map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        self.consensus().wait_applied(index, deadline).await.map_err(lags)?;
         Ok(index)
+    }
+
+    /// Waits until this node has applied the index that a write was answered with.
+    pub(crate) async fn wait_written(&self, index: u64) -> Result<(), Error> {
+        self.consensus().wait_written(index, deadline::bounded(REQUEST_TIME_MAX)).await.map(drop).map_err(lags)
     }
 
     /// Makes this node fresh enough.
@@ -116,7 +124,7 @@ impl Requests {
     /// No leader answers, or this node is older than allowed.
     pub fn settle(&self, consistency: Consistency) -> BoxFuture<'_, Result<Reading, Error>> {
         Box::pin(async move {
-            let any_age = Consistency::Local { staleness_ms_max: None };
+            let any_age = Consistency::Local { staleness_ms_max: None, index_min: 0 };
             let consistency =
                 if self.is_local() && consistency == Consistency::Linearizable { any_age } else { consistency };
             let staleness_ms = match consistency {
@@ -125,7 +133,10 @@ impl Requests {
                     self.catch_up().await?;
                     0
                 }
-                Consistency::Local { staleness_ms_max } => {
+                Consistency::Local { staleness_ms_max, index_min } => {
+                    if index_min > 0 {
+                        self.wait_written(index_min).await?;
+                    }
                     let age = self.consensus().leader_contact();
                     let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
                     match staleness_ms_max {

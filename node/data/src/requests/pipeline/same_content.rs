@@ -2,8 +2,7 @@
 //! id changes nothing, whatever its content is, because the rules see only sealed bytes and cannot compare them. Only a
 //! node with keys can tell a harmless repetition from a correction that was ignored.
 
-use crate::deadline;
-use crate::requests::{DirectoryContent, Draft, Error, REQUEST_TIME_MAX, Requests};
+use crate::requests::{DirectoryContent, Draft, Error, Requests};
 use plantao_domain::rows;
 use plantao_node_store::crypto::Kind;
 
@@ -12,7 +11,7 @@ impl Requests {
     /// write of `draft` was confirmed at `index` without a change. `None`: there is nothing to compare, or it cannot be
     /// opened here. The caller learns nothing but that the two are equal, so this is no read of a patient's data.
     pub async fn is_kept(&self, index: u64, draft: &Draft) -> Option<bool> {
-        self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX)).await.ok()?;
+        self.wait_written(index).await.ok()?;
         self.compare(draft).unwrap_or_else(|error| {
             tracing::warn!(%error, code = error.code(), "content that is there already could not be compared");
             None

@@ -404,7 +404,9 @@ const RETRY_AFTER_MS: u64 = 50;
 pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::ProposeResponse {
     use wire::propose_response as answer;
     let result = match result {
-        Ok(Applied { outcome, index }) => answer::Result::Applied(answer::Applied { outcome, index }),
+        Ok(Applied { outcome, index, committed }) => {
+            answer::Result::Applied(answer::Applied { outcome, index, committed: committed.as_ref().map(wire_log_id) })
+        }
         Err(ProposeError::NotLeader { leader }) => {
             answer::Result::NotLeader(answer::NotLeader { leader_id: leader.unwrap_or(0) })
         }
@@ -421,7 +423,9 @@ pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::Prop
 pub(in crate::consensus) fn proposed(response: wire::ProposeResponse) -> Result<Applied, ProposeError> {
     use wire::propose_response::Result;
     match response.result {
-        Some(Result::Applied(applied)) => Ok(Applied { outcome: applied.outcome, index: applied.index }),
+        Some(Result::Applied(applied)) => {
+            Ok(Applied { outcome: applied.outcome, index: applied.index, committed: applied.committed.map(log_id) })
+        }
         Some(Result::NotLeader(not)) => Err(ProposeError::NotLeader { leader: number(not.leader_id) }),
         Some(Result::Busy(_)) => Err(ProposeError::Busy),
         Some(Result::Unknown(_)) | None => Err(ProposeError::Unknown),

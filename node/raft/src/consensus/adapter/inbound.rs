@@ -131,7 +131,7 @@ impl Consensus {
 
     /// Keeps the commit index from openraft while the storage engine is far behind, so that this node goes on storing entries and
     /// voting. Returns the entry that is committed here if the request succeeds.
-    fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
+    pub(super) fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
         let committed = self.0.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
         if committed.saturating_sub(self.progress().index) <= UNAPPLIED_MAX {
             return None;
@@ -164,13 +164,14 @@ impl Consensus {
         }
         let withheld = self.withhold_commit(&mut request);
         own(from, &request.vote)?;
+        let leader = request.vote.leader_id;
         let previous = request.prev_log_id.as_ref().into_iter();
         let places = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
         self.check_leader(from, &request.vote, places).await?;
         self.admit(from, standing).await?;
         // Heartbeats carry none: the leader is still heard, and still hears that this node is there.
         if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
-            self.note_leader();
+            self.0.silences.note(leader, tokio::time::Instant::now());
             return Err(InboundError::DiskFull);
         }
         let response = stopped(self.0.raft.append_entries(request).await)?;
@@ -178,7 +179,7 @@ impl Consensus {
             self.0.recognition.note_committed(entry_id(&committed));
         }
         if !matches!(response, Err(AppendError::HigherVote(_))) {
-            self.note_leader();
+            self.0.silences.note(leader, tokio::time::Instant::now());
             steady.follow(heard, told_ms);
             vouched.inspect(|committed| self.0.assurance.note_heartbeat(*committed));
         }
@@ -216,7 +217,8 @@ impl Consensus {
         own(from, &request.vote)?;
         self.admit_candidate(from, standing).await?;
         let offered = request.last_log_id;
-        let answer = stopped(self.0.raft.pre_vote(request).await)?;
+        let mut answer = stopped(self.0.raft.pre_vote(request).await)?;
+        answer.vote_granted &= !self.stands_before(from, offered);
         self.note_pre_vote(offered, &answer);
         Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..convert::wire_voted(&answer) })
     }

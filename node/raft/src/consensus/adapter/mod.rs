@@ -7,6 +7,7 @@ pub(super) mod inbound;
 pub mod log_store;
 pub mod network;
 pub mod offline;
+mod own_writes;
 pub mod pace;
 pub mod profile;
 pub mod state_machine;

@@ -13,7 +13,8 @@ use openraft::{Config, SnapshotPolicy};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Timers {
-    /// 250/800/1200 ms, for units joined by ordinary internet links: a dead leader is replaced within 3 s.
+    /// 250/800/1200 ms, for units joined by ordinary internet links. They replace a leader within 3 s where
+    /// `succession` does not do it sooner.
     #[default]
     Wan,
     /// 100/400/600 ms, for nodes in one building: within 1.6 s.
@@ -43,6 +44,11 @@ impl Timers {
             Self::Wan => Duration::from_millis(1200),
             Self::Lan => Duration::from_millis(600),
         }
+    }
+
+    /// After this long without a leader every voter has asked for votes, because openraft waits for the lease and then for its timer.
+    pub fn silence_max(self) -> Duration {
+        self.election_max() * 2
     }
 }
 

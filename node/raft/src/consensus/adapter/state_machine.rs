@@ -288,7 +288,7 @@ impl Worker {
             applied = Some(entry_id(&log_id));
             count += 1;
             if let Some(responder) = responder {
-                answers.push((responder, Applied { outcome: outcome.into(), index }));
+                answers.push((responder, Applied { outcome: outcome.into(), index, committed: None }));
             }
         }
         let changes = overlay.into_changes();

@@ -46,6 +46,8 @@ pub struct Applied {
     pub outcome: Bytes,
     /// The index of the entry.
     pub index: u64,
+    /// The entry, if the leader that wrote it has also committed it.
+    pub committed: Option<LogId>,
 }
 
 impl fmt::Debug for Applied {

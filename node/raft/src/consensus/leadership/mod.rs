@@ -7,6 +7,7 @@ pub(super) mod leader_reach;
 pub mod leader_tasks;
 pub mod membership;
 pub(super) mod row_verification;
+pub(super) mod silence;
 pub(super) mod stalled_lead;
 pub(super) mod stalled_transfer;
 pub(super) mod succession;

@@ -1,9 +1,8 @@
-//! Replaces a leader whose *process* has exited at once, without waiting for its lease. A machine that freezes, loses
-//! power or is cut off closes no connection. The ordinary election timeout handles those cases.
+//! Replaces a leader that is gone without waiting for its lease. The election timers remain as the fallback.
 //!
 //! ```text
-//! the leader's last append call ends ─► its port refuses ─► the other voters see the same: a majority? ─► rank
-//!                                                           an election that ignores the lease ◄──────────┘
+//! the leader's last append call ends ─► its port refuses ────┬─► a majority of the voters sees the same ─► rank
+//! its heartbeat is late (`silence`) ─► it answers no probe ──┘      an election that ignores the lease ◄────┘
 //! ```
 //! The lease only keeps a candidate from unseating a working leader. Reads do not depend on it, because each read asks
 //! a majority (ReadIndex). A needless election therefore costs a moment and breaks no promise. A node starts at most
@@ -16,15 +15,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
+use futures_util::future::{join_all, try_join};
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::TransferLeaderRequest;
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc;
-use tokio::sync::Semaphore;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::sync::{Notify, Semaphore};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use super::membership::LeaderPreference;
+use super::silence::Patience;
 use super::tenure::TermInstant;
 use crate::consensus::adapter::convert::{self, Affiliation};
 use crate::consensus::adapter::types::{LogId, TypeConfig, Vote};
@@ -32,13 +33,15 @@ use crate::consensus::handle::Consensus;
 use crate::transport::{Lane, PeerChannels};
 
 /// Between two elections that one node starts for this reason.
-const ELECTION_INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// For all questions about one leader. Later, its lease is nearly over anyway.
+const ELECTION_INTERVAL_MIN: Duration = Duration::from_secs(2);
+/// For the answer of another voter on a short line, beside the time of its probe.
 const ASK_TIMEOUT: Duration = Duration::from_millis(300);
 /// How much later one node may see the end of a process than another.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(150);
 /// Pauses before each dial. While a process ends, its port may still take a connection that nobody will answer.
 const DIAL_PAUSES: [Duration; 3] = [Duration::ZERO, Duration::from_millis(10), Duration::from_millis(30)];
+/// A timer that fires later than this shows that this node stood still itself, so it may have missed an answer.
+const TIMER_DELAY_MAX: Duration = Duration::from_millis(30);
 /// Questions of other voters that this node works on at a time. It answers "no" to more.
 const ANSWERS_MAX: usize = 4;
 
@@ -71,12 +74,11 @@ struct Inner {
     consensus: Consensus,
     us: Affiliation,
     channels: PeerChannels,
-    runtime: tokio::runtime::Handle,
     /// Open append calls by the node that made them.
     calls: Mutex<BTreeMap<u64, usize>>,
     answers: Semaphore,
-    /// Held while this node looks into the end of a leader.
-    looking: Semaphore,
+    /// The leader's last call has ended.
+    call_ended: Notify,
     /// When this node last started an election for this reason.
     stood_at: Mutex<Option<Instant>>,
 }
@@ -98,16 +100,15 @@ impl Drop for AppendCall {
 }
 
 impl Succession {
-    /// Must be made on the runtime that it is to use.
+    /// It answers other voters at once, and stands for election only while [`Self::watch`] runs.
     pub fn new(consensus: Consensus, us: Affiliation, channels: PeerChannels) -> Self {
         Self(Arc::new(Inner {
             consensus,
             us,
             channels,
-            runtime: tokio::runtime::Handle::current(),
             calls: Mutex::default(),
             answers: Semaphore::new(ANSWERS_MAX),
-            looking: Semaphore::new(1),
+            call_ended: Notify::new(),
             stood_at: Mutex::default(),
         }))
     }
@@ -130,8 +131,7 @@ impl Succession {
             }
         }
         if self.0.consensus.leader() == Some(from) {
-            let succession = self.clone();
-            self.0.runtime.spawn(async move { succession.replace(from).await });
+            self.0.call_ended.notify_one();
         }
     }
 
@@ -172,22 +172,32 @@ impl Succession {
         false
     }
 
-    fn voters(&self) -> BTreeSet<u64> {
-        let metrics = self.0.consensus.0.raft.metrics();
-        metrics.borrow_watched().membership_config.membership().voter_ids().collect()
+    /// Whether the next heartbeat of the leader with this vote is late, and a probe gets no answer either.
+    async fn is_silent(&self, vote: &Vote) -> bool {
+        let (consensus, leader) = (&self.0.consensus, vote.leader_id.node_id);
+        let Some(Patience { heard_at, late_at, probe_time }) = self.patience(vote) else { return false };
+        let is_unheard = || consensus.leader_heard() == Some(heard_at);
+        sleep_until(late_at).await;
+        let deadline = Instant::now() + probe_time + consensus.round_trips().to(leader) * 2;
+        if !is_unheard() || self.ask(leader, Lane::Forward, None, deadline).await.is_some() {
+            return false;
+        }
+        sleep_until(deadline).await;
+        is_unheard() && deadline.elapsed() <= TIMER_DELAY_MAX && self.still_leads(vote)
     }
 
-    /// This node, once it has lost the leader.
-    fn own(&self) -> Candidate {
-        let consensus = &self.0.consensus;
-        let node = consensus.node();
-        let last = consensus.0.raft.data_metrics().borrow_watched().last_log;
-        let keyed = consensus.member(node).is_some_and(|member| member.keyed);
-        let may_lead = consensus.elections()
-            && consensus.is_verified()
-            && consensus.recognition().takes_part().is_ok()
-            && self.voters().contains(&node);
-        Candidate { node, last, keyed, may_lead }
+    fn patience(&self, vote: &Vote) -> Option<Patience> {
+        self.0.consensus.0.silences.patience(vote.leader_id)
+    }
+
+    /// Whether this node, by itself, finds the leader with this vote gone.
+    async fn has_lost(&self, vote: &Vote) -> bool {
+        tokio::select! {
+            biased;
+            true = self.has_exited(vote) => true,
+            true = self.is_silent(vote) => true,
+            else => false,
+        }
     }
 
     /// Another voter asks whether this node has lost the leader too.
@@ -197,10 +207,10 @@ impl Succession {
             return no;
         };
         let takes_part = self.0.consensus.recognition().takes_part().is_ok();
-        if !takes_part || !self.still_leads(&vote) || !self.has_exited(&vote).await {
+        if !takes_part || !self.still_leads(&vote) || !self.has_lost(&vote).await {
             return no;
         }
-        let own = self.own();
+        let own = self.0.consensus.candidate();
         wire::ConfirmLeaderGoneResponse {
             gone: true,
             last: own.last.as_ref().map(convert::wire_log_id),
@@ -208,55 +218,113 @@ impl Succession {
         }
     }
 
-    /// The other voters that have lost the leader. A silent voter is not among them.
-    async fn ask(&self, vote: &Vote, voters: &BTreeSet<u64>) -> Vec<Candidate> {
-        let (us, deadline) = (self.0.us, Instant::now() + ASK_TIMEOUT);
-        let mut calls = JoinSet::new();
-        for voter in voters.iter().copied().filter(|voter| ![us.node, vote.leader_id.node_id].contains(voter)) {
-            let Some(member) = self.0.consensus.member(voter) else { continue };
-            let Ok(channel) = self.0.channels.channel(voter, &member.peer_address, Lane::Heartbeat) else { continue };
-            let leader = Some(convert::wire_vote(vote));
-            let question = wire::ConfirmLeaderGoneRequest { header: Some(us.header(voter)), leader };
-            calls.spawn(async move {
-                let answer =
-                    timeout_at(deadline, rpc::call(channel, tonic::Request::new(question))).await.ok()?.ok()?;
-                let (last, may_lead) = (answer.last.map(convert::log_id), answer.may_lead);
-                answer.gone.then_some(Candidate { node: voter, last, keyed: member.keyed, may_lead })
-            });
-        }
-        let mut witnesses = Vec::new();
-        while let Some(answer) = calls.join_next().await {
-            witnesses.extend(answer.ok().flatten());
-        }
-        witnesses
+    /// Asks `node` about the leader with this vote. A question without a vote is answered at once.
+    async fn ask(
+        &self,
+        node: u64,
+        lane: Lane,
+        vote: Option<&Vote>,
+        deadline: Instant,
+    ) -> Option<wire::ConfirmLeaderGoneResponse> {
+        let channel = self.0.channels.channel(node, &self.0.consensus.member(node)?.peer_address, lane).ok()?;
+        let (header, leader) = (Some(self.0.us.header(node)), vote.map(convert::wire_vote));
+        let question = tonic::Request::new(wire::ConfirmLeaderGoneRequest { header, leader });
+        timeout_at(deadline, rpc::call(channel, question)).await.ok()?.ok()
     }
 
-    /// The leader's last call has ended: this node stands for election if the process has ended and this node is the next in line.
-    async fn replace(&self, leader: u64) {
+    /// The voters that have lost the leader, unless this node has not. They all look at the same time.
+    async fn witnesses(&self, vote: &Vote, others: &[u64]) -> Option<Vec<Candidate>> {
         let consensus = &self.0.consensus;
-        let (Ok(_permit), Some((vote, _))) = (self.0.looking.try_acquire(), self.lead_of(leader)) else { return };
+        let probe_time = self.patience(vote).map_or(Duration::ZERO, |patience| patience.probe_time);
+        let deadline = Instant::now() + ASK_TIMEOUT + probe_time + consensus.round_trips().longest() * 3;
+        // The Hellos keep this lane connected, also between two followers.
+        let witness = async |node: u64| {
+            let answer = self.ask(node, Lane::Forward, Some(vote), deadline).await.filter(|answer| answer.gone)?;
+            let (last, keyed) = (answer.last.map(convert::log_id), consensus.member(node)?.keyed);
+            Some(Candidate { node, last, keyed, may_lead: answer.may_lead })
+        };
+        let own = async { self.has_lost(vote).await.then_some(()).ok_or(()) };
+        let ((), answers) = try_join(own, join_all(others.iter().copied().map(witness)).map(Ok)).await.ok()?;
+        Some(answers.into_iter().flatten().chain([consensus.candidate()]).collect())
+    }
+
+    /// Looks for the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
+    pub async fn watch(self) {
+        let (consensus, timers) = (&self.0.consensus, self.0.consensus.timers());
+        let followed = || Some(self.lead_of(consensus.leader()?)?.0);
+        let late_at = || {
+            let patience = self.patience(&followed()?)?;
+            (patience.heard_at.elapsed() < timers.silence_max()).then_some(patience.late_at)
+        };
+        loop {
+            let now = Instant::now();
+            let next = late_at()
+                .map_or(now + timers.heartbeat(), |at| if at > now { at } else { now + timers.heartbeat() / 4 });
+            let has_ended = timeout_at(next, self.0.call_ended.notified()).await.is_ok();
+            let is_late = late_at().is_some_and(|at| at <= Instant::now());
+            if let Some(vote) = followed().filter(|_| has_ended || is_late) {
+                self.replace(vote).await;
+            }
+        }
+    }
+
+    /// Stands for election if a majority has lost the leader with this vote, and this node is the next in line.
+    async fn replace(&self, vote: Vote) {
+        let (consensus, leader) = (&self.0.consensus, vote.leader_id.node_id);
         let stood_at = *self.0.stood_at.lock().unwrap_or_else(PoisonError::into_inner);
-        let stood_lately = stood_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN);
-        if stood_lately || !self.own().may_lead || !self.has_exited(&vote).await {
+        if stood_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.candidate().may_lead {
             return;
         }
-        let found = TermInstant::now(vote.leader_id.term);
-        let voters = self.voters();
-        let mut witnesses = self.ask(&vote, &voters).await;
-        witnesses.push(self.own());
+        let voters = consensus.voter_ids();
+        let others = Vec::from_iter(voters.iter().copied().filter(|voter| ![self.0.us.node, leader].contains(voter)));
+        let Some(witnesses) = self.witnesses(&vote, &others).await else { return };
         let Some(rank) = rank(self.0.us.node, &witnesses, voters.len(), &consensus.wishes()) else { return };
-        // Time for those before to win.
-        sleep(consensus.timers().heartbeat() / 2 * u32::try_from(rank).unwrap_or(u32::MAX)).await;
-        if !self.still_leads(&vote) || self.has_call(leader) || !consensus.elections() {
+        let found = TermInstant::now(vote.leader_id.term);
+        // Each node before this one gets the time to connect and win.
+        let turn = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
+        sleep(turn * u32::try_from(rank).unwrap_or(u32::MAX)).await;
+        let is_back = consensus.leader_heard().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
+        if !self.still_leads(&vote) || is_back && self.has_call(leader) || !consensus.elections() {
             return;
         }
         *self.0.stood_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         consensus.0.transfers.note(|ends| ends.found_dead = Some(found));
         let term = vote.leader_id.term;
-        tracing::info!(node = leader, term, "the leader's process has ended: this node stands for election");
+        tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
         // openraft ignores the lease only in elections that the leader asked for, so this node asks itself in its name.
         let request = TransferLeaderRequest::<TypeConfig>::new(vote, self.0.us.node, None);
         let _ = consensus.0.raft.handle_transfer_leader(request).await;
+        // The connections for its first entry are made while the votes travel.
+        let deadline = Instant::now() + ASK_TIMEOUT;
+        join_all(others.iter().map(|voter| self.ask(*voter, Lane::Entries, None, deadline))).await;
+    }
+}
+
+impl Consensus {
+    fn voter_ids(&self) -> BTreeSet<u64> {
+        self.0.raft.metrics().borrow_watched().membership_config.membership().voter_ids().collect()
+    }
+
+    /// This node, as the next leader.
+    fn candidate(&self) -> Candidate {
+        let node = self.node();
+        let last = self.0.raft.data_metrics().borrow_watched().last_log;
+        let keyed = self.member(node).is_some_and(|member| member.keyed);
+        let may_lead = self.elections()
+            && self.is_verified()
+            && self.recognition().takes_part().is_ok()
+            && self.voter_ids().contains(&node);
+        Candidate { node, last, keyed, may_lead }
+    }
+
+    /// Whether the off-site node `from` has to wait, because this unit is as good a candidate and its own timer is about to fire.
+    /// The timers cannot keep that order, because each one ends with the lease.
+    pub(in crate::consensus) fn stands_before(&self, from: u64, offered: Option<LogId>) -> bool {
+        let (own, turn) = (self.candidate(), self.timers().silence_max() + self.timers().heartbeat());
+        let is_better = own.keyed && own.may_lead && own.last >= offered && !self.wishes().drained.contains(&own.node);
+        is_better
+            && self.member(from).is_some_and(|member| !member.keyed)
+            && self.leader_heard().is_some_and(|heard| heard.elapsed() < turn)
     }
 }
 

@@ -29,8 +29,7 @@ pub struct Tenure {
     pub from: Option<u64>,
     /// The leader before asked it to take over.
     pub handed_over: bool,
-    /// From the last message of the leader before until this node found that its process had ended, or was seen to stand for
-    /// election.
+    /// From the last message of the leader before until this node found it gone, or was seen to stand for election.
     pub detected: Option<Duration>,
     /// From that message, from the request to take over, or from this node's own handover that came to nothing, until an entry of
     /// the term was committed.

@@ -196,10 +196,12 @@ impl Cluster {
         let gate = Gate::new(us(node), consensus.clone());
         let raft = PeerRaftService::new(gate.clone(), consensus.clone(), snapshots.clone(), CancellationToken::new())
             .with_succession(succession.clone());
+        let watching = succession.clone().watch();
         let succession = PeerSuccessionService::new(gate.clone(), succession);
         let forward = PeerForwardService::new(gate, forwarder.clone(), CancellationToken::new());
         let layer = PlaneLayer::new(Plane::Peer, site.tls.server(), clock);
         let mut serving = JoinSet::new();
+        serving.spawn(watching);
         serving.spawn(async move {
             let router = Router::default()
                 .with(peer::raft(raft))

@@ -33,6 +33,83 @@ async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
     panic!("node 2, which has keys, never took over in time: {attempts:?}");
 }
 
+/// Waits until the voters know the delays of their links to node 1, and have its whole log.
+async fn settle_and_learn(cluster: &Cluster) {
+    cluster.settle_on(1).await;
+    sleep(Timers::Wan.silence_max()).await;
+    let last = |node: u64| cluster.nodes[&node].consensus.status().last_index;
+    eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
+}
+
+/// A cut proxy still accepts connections, so no port refuses.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_silent_leader_is_replaced_by_a_unit_before_its_lease_is_over() {
+    let mut attempts = Vec::new();
+    // A busy machine makes the voters patient; a lease is never over sooner.
+    for _ in 0..10 {
+        let (cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (1, 3), (2, 1), (3, 1)]).await;
+        settle_and_learn(&cluster).await;
+        let (unit, cut_at) = (cluster.nodes[&2].consensus.clone(), Instant::now());
+        links.iter().for_each(Proxy::cut);
+        let (next, took) = (unit.leader_other_than(Some(1)).await, cut_at.elapsed());
+        drop(unit);
+        cluster.stop_all().await;
+        if next == Some(2) && took < Timers::Wan.election_max() {
+            return;
+        }
+        attempts.push((next, took));
+    }
+    panic!("node 2, which has keys, never took over in time: {attempts:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_voter_that_hears_nothing_unseats_nobody() {
+    let (cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (2, 1)]).await;
+    for attempt in 1.. {
+        assert!(attempt <= 10, "each time somebody was elected");
+        settle_and_learn(&cluster).await;
+        let term = cluster.term();
+        links.iter().for_each(Proxy::cut);
+        sleep(Timers::Wan.election_max()).await;
+        links.iter().for_each(Proxy::mend);
+        if cluster.term() == term {
+            break;
+        }
+    }
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_unit_keeps_its_vote_from_the_off_site_node_while_its_own_timer_runs() {
+    let cluster = Cluster::start(&MIXED).await;
+    cluster.settle_on(1).await;
+    let (unit, off_site) = (cluster.nodes[&2].consensus.clone(), cluster.nodes[&3].consensus.clone());
+    eventually("a unit that comes first", || unit.stands_before(3, None)).await;
+    let longer = types::LogId { leader_id: types::LeaderId { term: u64::MAX, node_id: 1 }, index: u64::MAX };
+    assert!(!unit.stands_before(3, Some(longer)), "it could not win against a longer log");
+    assert!(!unit.stands_before(1, None) && !off_site.stands_before(2, None));
+    unit.set_elections(false);
+    assert!(!unit.stands_before(3, None), "it will not stand");
+    drop((unit, off_site));
+    cluster.stop_all().await;
+}
+
+/// The leader sends nothing after its answer. Node 3 is stopped, so that node 2 has the entry by then.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_follower_applies_its_own_write_without_another_message_of_the_leader() {
+    let mut cluster = Cluster::start(&MIXED).await;
+    cluster.lead_without_elections(1).await;
+    cluster.stop(3).await;
+    for number in 1..=5 {
+        let pace = &cluster.nodes[&1].consensus.0.pace;
+        let index = cluster.write(2, number).await;
+        pace.fall_silent(cluster.term(), deadline());
+        cluster.nodes[&2].consensus.wait_written(index, deadline()).await.unwrap();
+        pace.fall_silent(0, Instant::now());
+    }
+    cluster.stop_all().await;
+}
+
 /// Its calls end and begin anew, or its port is closed for a while: it is there, and leads on.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_there_is_not_replaced() {

@@ -1,0 +1,142 @@
+//! Remembers when a leader was last heard, and learns how late its heartbeats usually are on each link.
+//!
+//! ```text
+//! last message ── heartbeat interval ──► due ── usual delay ──► late: probe ── usual delay + 100 ms ──► suspected
+//! ```
+//! The usual delay is the longest of the last 15 to 30 minutes. So a suspicion that proves false makes this node twice as patient
+//! as that silence was long, and on a bad line the election timers come first.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::consensus::adapter::profile::Timers;
+use crate::consensus::adapter::types::LeaderId;
+
+/// The usual delay of the best link.
+const DELAY_MIN: Duration = Duration::from_millis(50);
+/// The time for a probe on a short line, beside the usual delay.
+const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
+/// How long a link is watched before its delays count as known.
+const LEARNING_TIME: Duration = Duration::from_secs(2);
+const PERIOD: Duration = Duration::from_secs(15 * 60);
+
+#[derive(Clone, Copy, Debug)]
+struct Link {
+    first_heard: Instant,
+    period_began: Instant,
+    /// The longest delay of this period, and that of the period before.
+    delays: [Duration; 2],
+}
+
+#[derive(Default, Debug)]
+struct Heard {
+    last: Option<(LeaderId, Instant)>,
+    links: BTreeMap<u64, Link>,
+}
+
+/// How long to wait for the current leader.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Patience {
+    pub(super) heard_at: Instant,
+    pub(super) late_at: Instant,
+    /// The time for a probe, without the round trips of a long line.
+    pub(super) probe_time: Duration,
+}
+
+/// What one node has heard of other nodes while they led.
+#[derive(Debug)]
+pub(in crate::consensus) struct Silences {
+    timers: Timers,
+    heard: Mutex<Heard>,
+}
+
+impl Silences {
+    pub(in crate::consensus) fn new(timers: Timers) -> Self {
+        Self { timers, heard: Mutex::default() }
+    }
+
+    /// A message of this leader has arrived.
+    pub(in crate::consensus) fn note(&self, leader: LeaderId, now: Instant) {
+        let mut heard = self.heard();
+        let before = heard.last.replace((leader, now)).filter(|(former, _)| *former == leader);
+        // A silence that outlasts the election timers is an outage, and says nothing about the link while it works.
+        let silence = before.map(|(_, at)| now - at).filter(|silence| *silence < self.timers.silence_max());
+        let new = Link { first_heard: now, period_began: now, delays: [Duration::ZERO; 2] };
+        let link = heard.links.entry(leader.node_id).or_insert(new);
+        if now - link.period_began >= PERIOD {
+            (link.period_began, link.delays) = (now, [Duration::ZERO, link.delays[0]]);
+        }
+        link.delays[0] = link.delays[0].max(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()));
+    }
+
+    /// When any leader was last heard; `None` if none was since this node started.
+    pub(in crate::consensus) fn heard_at(&self) -> Option<Instant> {
+        self.heard().last.map(|(_, at)| at)
+    }
+
+    /// `None` unless this leader was the last one heard, over a link whose delays are known.
+    pub(super) fn patience(&self, leader: LeaderId) -> Option<Patience> {
+        let heard = self.heard();
+        let (_, heard_at) = heard.last.filter(|(last, _)| *last == leader)?;
+        let link = heard.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard >= LEARNING_TIME)?;
+        let delay = link.delays.into_iter().fold(DELAY_MIN, Duration::max);
+        let late_at = heard_at + self.timers.heartbeat() + delay;
+        Some(Patience { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
+    }
+
+    fn heard(&self) -> MutexGuard<'_, Heard> {
+        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FIRST: LeaderId = LeaderId { term: 1, node_id: 1 };
+
+    struct Follower {
+        silences: Silences,
+        now: Instant,
+    }
+
+    impl Follower {
+        fn new() -> Self {
+            Self { silences: Silences::new(Timers::Wan), now: Instant::now() }
+        }
+
+        /// Hears `count` messages, and returns after how many milliseconds of silence it would suspect their sender.
+        fn hear(&mut self, leader: LeaderId, count: u32, every_ms: u64) -> Option<u128> {
+            for _ in 0..count {
+                self.now += Duration::from_millis(every_ms);
+                self.silences.note(leader, self.now);
+            }
+            self.silences
+                .patience(leader)
+                .map(|patience| (patience.late_at + patience.probe_time - self.now).as_millis())
+        }
+    }
+
+    #[test]
+    fn a_late_heartbeat_makes_a_voter_patient_for_half_an_hour_at_most() {
+        let mut follower = Follower::new();
+        assert_eq!(follower.hear(FIRST, 8, 250), None, "the link is not known yet");
+        assert_eq!(follower.hear(FIRST, 1, 250), Some(450));
+        assert_eq!(follower.hear(FIRST, 1, 850), Some(1_550));
+        assert_eq!(follower.hear(FIRST, 4 * 60 * 20, 250), Some(1_550));
+        assert_eq!(follower.hear(FIRST, 4 * 60 * 11, 250), Some(450));
+    }
+
+    #[test]
+    fn outages_elections_and_other_links_say_nothing_about_a_link() {
+        let mut follower = Follower::new();
+        follower.hear(FIRST, 10, 250);
+        assert_eq!(follower.hear(FIRST, 1, 60_000), Some(450));
+        assert_eq!(follower.hear(LeaderId { term: 2, node_id: 3 }, 10, 700), Some(1_250));
+        assert_eq!(follower.silences.patience(FIRST), None);
+        assert_eq!(follower.hear(LeaderId { term: 3, ..FIRST }, 1, 900), Some(450));
+    }
+}
