@@ -173,13 +173,16 @@ async fn list(
 
 /// The consent that covers a new photograph, if there is one.
 pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Option<Id>, Problem> {
-    // The form before this one may have granted it a moment ago, through a node that has failed since.
-    let read = if visit.call.head.method.is_safe() || !visit.can_write() { LOCAL } else { FRESHEST };
-    Ok(list(visit, patient_id, read, false)
-        .await?
-        .into_iter()
-        .find(covers_images)
-        .and_then(|it| Id::from_wire(&it.id).ok()))
+    let find = async |read| {
+        let all = list(visit, patient_id.clone(), read, false).await?;
+        Ok(all.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
+    };
+    // The rules refuse a consent that was revoked meanwhile. But the form before this one may have granted one a moment ago,
+    // through a node that has failed since.
+    match find(LOCAL).await? {
+        None if !visit.call.head.method.is_safe() && visit.can_write() => find(FRESHEST).await,
+        found => Ok(found),
+    }
 }
 
 pub(super) fn ticked(fields: &Fields) -> BTreeSet<Purpose> {
