@@ -87,7 +87,7 @@ join() {
     tool token create $off_site --yes -o json > "network/$name/token"
     tool pki issue --dir authority --out "$name" --new-node "$name" --host "$name" -q >/dev/null
     own
-    number=$(node "$name" join --peer centro:7402 --token-file "/network/$name/token" \
+    number=$(node "$name" join --no-lock --peer centro:7402 --token-file "/network/$name/token" \
         --certificate "/network/$name/$name.crt" --key "/network/$name/$name.key" | sed -n 's/^node \([0-9]*\) .*/\1/p')
     rm "network/$name/token" "network/$name/$name.crt" "network/$name/$name.key"
     certify "$name" "$number"

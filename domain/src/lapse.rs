@@ -34,7 +34,7 @@ const OPEN_STEPS: [Ending; 11] = [
     privacy::end_liftings_by,
     computers::end_handovers_by,
     computers::end_pruning_by,
-    lead::end_schedule_by,
+    lead::end_orders_by,
     members::cluster::end_join_tokens_by,
 ];
 

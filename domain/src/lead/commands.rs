@@ -205,9 +205,14 @@ impl Rule for SetLead<'_> {
     }
 }
 
-pub(crate) fn end_schedule_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
-    let mut policy = rows::lead_policy(edit)?;
-    if policy.schedule.take_if(|schedule| schedule.by == author).is_some() {
+/// A drain and a preference stay, because they have no author and no end.
+pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+    let before = rows::lead_policy(edit)?;
+    let mut policy = before.clone();
+    policy.schedule.take_if(|schedule| schedule.by == author);
+    policy.pause.take_if(|pause| pause.by == author);
+    policy.maintenance.take_if(|maintenance| maintenance.by == author);
+    if policy != before {
         edit.put(rows::lead_policy_key(), &policy);
     }
     Ok(())

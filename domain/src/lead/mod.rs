@@ -10,7 +10,7 @@
 mod commands;
 pub(crate) mod rows;
 
-pub(crate) use commands::{BeginHandover, SetLead, end_schedule_by};
+pub(crate) use commands::{BeginHandover, SetLead, end_orders_by};
 
 pub use commands::{DRAINED_MAX, HISTORY_MAX, LeadChange, PAUSE_MS_MAX, SCHEDULE_MS_MAX};
 pub use rows::{

@@ -165,21 +165,28 @@ fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
         if n == 8 {
             world.send_as(operator, rotation::propose(2, Cause::Exposed));
             world.send_as(operator, computers::allow_pruning(60_000));
-            let change = LeadChange::Schedule { at: time(START + HOUR), to: None };
-            world.send_as(operator, Command::SetLead { change, reason: "obra".into() });
+            let until = time(START + HOUR);
+            for change in [
+                LeadChange::Schedule { at: until, to: None },
+                LeadChange::Pause { until },
+                LeadChange::StartMaintenance { until },
+            ] {
+                world.send_as(operator, Command::SetLead { change, reason: "obra".into() });
+            }
         }
         for command in [invite(n, &[Reception], &[1]), token] {
             assert!(matches!(world.send_as(operator, command), Outcome::Confirmed { changed: true, .. }));
         }
     }
     assert!(rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
-    let prunes_and_switches = |world: &World| {
-        [computers::row(world).pruning_until.is_some(), rows::lead_policy(&world.rows).unwrap().schedule.is_some()]
+    let orders = |world: &World| {
+        let (lead, computer) = (rows::lead_policy(&world.rows).unwrap(), computers::row(world));
+        [computer.pruning_until.is_some(), lead.schedule.is_some(), lead.pause.is_some(), lead.maintenance.is_some()]
     };
     done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("visitante")]))]);
-    assert_eq!(prunes_and_switches(&world), [true; 2]);
+    assert_eq!(orders(&world), [true; 4]);
     done(&mut world, [Command::RevokeCertificates(Revoke(vec![certificate("notebook")]))]);
-    assert_eq!(prunes_and_switches(&world), [false; 2]);
+    assert_eq!(orders(&world), [false; 4]);
     let is_open = |n| {
         let link = rows::person(&world.rows, person(n)).unwrap().unwrap().access.invitation;
         (link.is_some(), rows::join_token(&world.rows, &tag(n)).unwrap().is_some())

@@ -132,7 +132,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
     let refused = network.run("join", network.node("moema"), &[arguments, identity].concat());
     assert!(!refused.status.success() && text(&refused).contains("PLT-2625"), "{}", text(&refused));
     // Outside a trial, a unit with its keys on the disk gets only as far with --no-lock.
-    let real = ["--call-later", "--set", "listen.peer=0.0.0.0:7402", "--set", "chunks.simulated_media=false"];
+    let real = ["--call-later", "--set", "listen.peer=0.0.0.0:7402"];
     for (flag, words) in [(&[][..], "where a thief finds them"), (&["--no-lock"], "PLT-2625")] {
         let refused = network.run("join", network.node("moema"), &[&arguments[..], &identity, &real, flag].concat());
         assert!(!refused.status.success() && text(&refused).contains(words), "{}", text(&refused));

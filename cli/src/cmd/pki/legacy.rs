@@ -17,6 +17,7 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
         return Ok(());
     }
     let (lang, calls) = (session.out.lang, session.cluster()?);
+    session.out.line(&say::steps_ended(lang));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
     let mut known = session.admin()?.0.certificates().await?;
     // Nodes and pages make their own keys.

@@ -32,7 +32,7 @@ pub(crate) struct RevokeArgs {
     /// WHOM is a node that is lost or removed: revoke every certificate of its server
     #[arg(long, conflicts_with_all = ["dir", "push"])]
     machine: bool,
-    /// For an operator: also cancel the keys, invitations and key rotation that this operator created
+    /// For an operator: also revoke the certificates that this operator issued for programs
     #[arg(long, conflicts_with = "dir")]
     cascade: bool,
     /// The reason

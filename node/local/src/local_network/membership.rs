@@ -120,6 +120,7 @@ impl LocalNetwork {
         let new = |extension| node.files.tls.join(format!("new.{extension}"));
         let (certificate, key) = (new("crt"), new("key"));
         let mut arguments = vec![
+            "--no-lock",
             "--peer",
             &peer,
             "--token-file",

@@ -24,7 +24,10 @@ pub async fn change_policy(
             return Err(Error::LastVoter { node: node.0 });
         }
     }
-    match requests.propose_once(actor, Command::SetLead { change, reason }).await?.outcome {
+    let outcome = requests.propose_once(actor, Command::SetLead { change, reason }).await?.outcome;
+    // The heartbeats of this read tell the voters of the change, so that it holds if the leader stops right after the answer.
+    let _ = requests.up_to_date().await;
+    match outcome {
         Outcome::Rejected(rejection) => Err(Error::Rejected(rejection)),
         Outcome::Confirmed { changed, .. } => Ok(changed),
         Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Ok(true),

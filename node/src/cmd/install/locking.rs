@@ -47,7 +47,8 @@ impl LockArguments {
 
     /// A token joins with keys that the operator has put in place, so it cannot lock. It refuses a unit whose root key a thief would get.
     pub(super) fn check_for_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
-        let root = config.slots.root.as_ref().and_then(SlotSource::file).filter(|_| !is_trial(config));
+        let root =
+            config.slots.root.as_ref().and_then(SlotSource::file).filter(|_| !config.listen.peer.ip().is_loopback());
         let is_safe =
             |key: &PathBuf| KeyFolder::of(key).is_some() || is_on_key_drive(key, [config_file, &config.node.data_dir]);
         ensure!(
@@ -57,11 +58,6 @@ impl LockArguments {
         );
         Ok(())
     }
-}
-
-/// Whether it is one of several nodes on one computer.
-pub(in crate::cmd) fn is_trial(config: &Config) -> bool {
-    config.chunks.simulated_media || config.listen.peer.ip().is_loopback()
 }
 
 /// Whether a key file is on another disk than the server's `own` paths.

@@ -15,6 +15,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_text::lock::machine as say;
 use std::fs::File;
+use std::os::unix::fs::MetadataExt as _;
 
 impl Unit<'_> {
     pub(super) async fn convert(&mut self, found: Option<KeyBox>) -> anyhow::Result<()> {
@@ -41,6 +42,14 @@ impl Unit<'_> {
     /// Everything that can refuse comes before the card.
     async fn begin(&self) -> anyhow::Result<(KeyBox, Issuer)> {
         ensure!(self.is_trial() || rustix::process::geteuid().is_root(), "the lock needs root: use sudo");
+        let owner = self.config.node.data_dir.metadata()?.uid();
+        ensure!(
+            self.is_trial()
+                || matches!(Service::of_package("plantao"), Ok(Service::Package { user, .. }) if user == owner),
+            "nothing has changed, because a locked node runs as the user plantao, and {} belongs to another: install the package \
+             plantaod, give that user the node's data and key files, and start the node as that user",
+            self.config.node.data_dir.display()
+        );
         self.check_card_file()?;
         let mut contents = Contents::new(Stage::Keys);
         contents.had_stick = self.slot_files()?.iter().all(|file| self.is_on_stick(file));

@@ -168,8 +168,9 @@ impl Unit<'_> {
         [&self.config_file, &self.config.node.data_dir]
     }
 
+    /// Whether it is one of several nodes on one computer.
     fn is_trial(&self) -> bool {
-        super::install::locking::is_trial(&self.config)
+        self.config.chunks.simulated_media || self.config.listen.peer.ip().is_loopback()
     }
 
     fn page(&self) -> super::install::Page<'_> {
