@@ -102,7 +102,7 @@ crate::sentences::sentences! {
         "Encerrar isso também? Os programas com essas chaves param. [s/N]",
         "Revoke these too? Programs with these keys will stop. [y/N]";
     steps_ended() =
-        "A partir do nível de formato 8, isto encerra também o que o operador deixou em aberto: convites, tokens, troca de chaves, pausa, \
+        "A partir do formato 8, isto encerra também o que o operador deixou em aberto: convites, tokens, troca de chaves, pausa, \
          manutenção, troca de líder agendada e liberação para excluir backups.",
         "From format level 8 on, this also ends what the operator left open: invitations, tokens, a key rotation, a pause, \
          a maintenance, a scheduled switchover and permissions to prune.";

@@ -212,7 +212,7 @@ impl Etcd {
         let (member, command) = &mut self.members[nth];
         kill_process(member.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).context("etcd has ended")?, signal)?;
         let (began, mut puts) = (Instant::now(), JoinSet::new());
-        for channel in channels.iter().cycle().cloned() {
+        for channel in channels.into_iter().cycle() {
             anyhow::ensure!(began.elapsed() < START_MAX, "etcd has no leader after {START_MAX:?}");
             puts.spawn(async move { put(&channel, 0).await });
             tokio::time::sleep(every).await;
