@@ -63,6 +63,11 @@ impl Volume {
         !self.disks.is_disjoint(&other.disks)
     }
 
+    /// Whether its files last on a disk that cannot be unplugged from this computer.
+    pub fn is_built_in(&self) -> bool {
+        !self.is_memory && (self.kind == VolumeKind::Own || self.disks.iter().any(|disk| is_built_in(disk.as_ref())))
+    }
+
     fn among(mounts: &[Mount], path: &Path) -> Self {
         let path = resolve(path);
         let number = number_at(&path);
@@ -211,6 +216,14 @@ fn physical_disks(device: &Path) -> Vec<String> {
     }
 }
 
+/// Many USB disks do not call themselves removable, so the bus counts too. A loop device has no hardware.
+fn is_built_in(disk: &Path) -> bool {
+    let is_pluggable =
+        disk.iter().filter_map(|bus| bus.to_str()).any(|bus| bus.starts_with("usb") || bus == "mmc_host");
+    let is_fixed = BlockDevice(disk.to_owned()).attribute("removable").as_deref() == Some("0");
+    is_fixed && disk.join("device").exists() && !is_pluggable
+}
+
 /// One line of `/proc/self/mountinfo`.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Mount {
@@ -317,6 +330,20 @@ mod tests {
         let kinds = ["/media/unplugged/plantao", "/run/user/7/plantao", "/media/plugged/plantao"]
             .map(|path| Volume::among(&mounts(table.as_bytes()), Path::new(path)).kind);
         assert_eq!(kinds, [VolumeKind::Own, VolumeKind::Own, VolumeKind::Disk]);
+    }
+
+    #[test]
+    fn a_second_internal_disk_is_built_in_and_a_usb_disk_is_not() {
+        let sys = tempfile::tempdir().unwrap();
+        let disks =
+            [("ata2/sdb", "device", "0"), ("usb1/sdc", "device", "0"), ("ata3/sdd", "device", "1"), ("loop0", "", "0")];
+        let found = disks.map(|(disk, hardware, removable)| {
+            let disk = sys.path().join(disk);
+            fs::create_dir_all(disk.join(hardware)).unwrap();
+            fs::write(disk.join("removable"), removable).unwrap();
+            is_built_in(&disk)
+        });
+        assert_eq!(found, [true, false, false, false]);
     }
 
     #[test]

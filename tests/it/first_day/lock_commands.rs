@@ -64,6 +64,14 @@ fn an_operator_locks_a_unit_blocks_it_without_a_majority_and_gets_a_verdict() {
     }
     let mut site = Site::installed();
     site.until(OFFICE, "plantao lock block jardins", 2, "não tem tranca");
+    // Outside a trial, a locked node runs as the package's user, who could not open this directory.
+    let by_hand = "sed '/simulated_media/d; s/^peer = \"[0-9.]*/peer = \"0.0.0.0/' plantaod.toml > by-hand.toml";
+    site.until(
+        "jardins",
+        &format!("{by_hand} && plantaod lock --config by-hand.toml --lang en"),
+        1,
+        "belongs to another",
+    );
     follow(&mut site, LOCK);
     site.until(OFFICE, "plantao status --lang en", 0, "jardins (locked, old keys may remain); centro (not locked)");
     site.until(OFFICE, "plantao lock status", 0, "cofre, centro");

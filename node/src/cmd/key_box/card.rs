@@ -18,12 +18,10 @@ const TRIES: usize = 3;
 const FILE_BYTES_MAX: u64 = 4_096;
 const NEEDS_FILE: &str = "without a terminal, add --card-file FILE";
 
-/// Refuses a file that a thief of the disks with the `own` paths would get.
-pub(in crate::cmd) fn check_is_elsewhere(file: &Path, own: &[&Path]) -> anyhow::Result<()> {
-    let volume = Volume::of(&std::path::absolute(file)?);
-    let is_beside = file != "-" && own.iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
+/// Refuses a file that a thief of this server would get.
+pub(in crate::cmd) fn check_is_elsewhere(file: &Path) -> anyhow::Result<()> {
     ensure!(
-        !is_beside,
+        file == "-" || !Volume::of(&std::path::absolute(file)?).is_built_in(),
         "{} is on this server's disk, where a thief could use it to unlock the data: use a USB drive or /dev/shm",
         file.display()
     );

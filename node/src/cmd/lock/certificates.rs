@@ -27,7 +27,7 @@ impl Unit<'_> {
         let (given, question) =
             (self.arguments.authority.clone(), plantao_text::install::ask_medium(self.console.lang));
         let medium: PathBuf = self.console.ask(("--authority", given), &question, removable_medium())?;
-        let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path, &self.own_paths()) };
+        let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path) };
         let authority = Authority::open(&medium)?;
         if !authority.is_protected() {
             return check(&medium).map(|()| Issuer(authority));
