@@ -81,6 +81,7 @@ impl Monitor {
             has_bad_disk: false,
             is_date_unchecked: false,
             manager_waits: false,
+            staff_await_readmission: false,
             gaps: Vec::new(),
             node_id: 0,
             nodes: connect(&tls, &options.node)?,
@@ -278,6 +279,7 @@ impl Monitor {
             }
             (sight.has_bad_disk, sight.is_date_unchecked) = (answer.own_disk_fails, answer.date_unchecked);
             (sight.manager_waits, sight.gaps) = (answer.manager_waits, answer.gaps.clone());
+            sight.staff_await_readmission = answer.staff_await_readmission;
             let has_new_outbox = sight.outbox != answer.outbox;
             (sight.outbox, sight.node_id) = (answer.outbox.clone(), answer.node_id);
             (sight.standing, sight.best, sight.data_ms) =

@@ -43,6 +43,8 @@ pub(crate) struct Sight {
     pub(crate) is_date_unchecked: bool,
     /// A manager's new link will work after a wait.
     pub(crate) manager_waits: bool,
+    /// The data came from a backup, and some people cannot sign in until a manager confirms them.
+    pub(crate) staff_await_readmission: bool,
     /// The units whose work the node may lack.
     pub(crate) gaps: Vec<plantao_proto::public::v1::Gap>,
     pub(crate) node_id: u64,

@@ -45,6 +45,7 @@ async fn no_login_outlives_the_right_that_made_it() {
     clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
     clinic.world.network.run_node("centro").await;
     assert!(is_listed(&clinic, "readmission"));
+    assert!(page.get_condition(wire::GetConditionRequest::default()).await.unwrap().staff_await_readmission);
     assert_eq!(code(sign_in(page, "julia").await), NEEDS_MANAGER);
     clinic.says(6, &format!("{person} confirm paulo"), "PLT-1813");
     clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));

@@ -49,6 +49,9 @@ pub(super) async fn enter(mut call: Call) -> Answer {
 }
 
 pub(super) async fn home(visit: Visit) -> Redirect {
+    if visit.call.sight.staff_await_readmission && visit.has_any_role(&[Kind::Manager]) {
+        return visit.redirect("/pessoas");
+    }
     // The officer's day begins with what is due.
     if visit.offers("/privacidade") && !visit.offers("/agenda") {
         return visit.redirect("/privacidade");

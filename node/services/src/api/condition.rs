@@ -55,10 +55,11 @@ impl rpc::public::ConditionService for ConditionServices {
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
             outbox.cause = links::cause_of_outage(consensus, self.todo.findings.claims.mail().has_line());
         }
-        let (router_is_outside, manager_waits) = super::people::convert::condition(&self.requests).map_err(refuse)?;
+        let access = super::people::convert::condition(self.requests.view()).map_err(refuse)?;
         Ok(Response::new(v1::GetConditionResponse {
-            router_is_outside,
-            manager_waits,
+            router_is_outside: access.router_is_outside,
+            manager_waits: access.manager_waits,
+            staff_await_readmission: access.staff_await_readmission,
             // A node without the root key knows no names of units.
             gaps: super::convert::gaps(self.requests.gaps_of_network(None).unwrap_or_default()),
             index,

@@ -277,9 +277,14 @@ pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> 
     })
 }
 
-/// Whether the router's address counts as outside, and whether a manager's link waits.
-pub(in crate::api) fn condition(requests: &Requests) -> Result<(bool, bool), Error> {
-    Ok((!trusts_router(requests.view())?, !waiting_managers(requests.view())?.is_empty()))
+/// The fields of a node's condition that say who can sign in.
+pub(in crate::api) fn condition(view: &dyn View) -> Result<v1::GetConditionResponse, Error> {
+    Ok(v1::GetConditionResponse {
+        router_is_outside: !trusts_router(view)?,
+        manager_waits: !waiting_managers(view)?.is_empty(),
+        staff_await_readmission: plantao_domain::rows::people(view)?.iter().any(PersonRow::awaits_readmission),
+        ..Default::default()
+    })
 }
 
 fn wait_minutes(view: &dyn View, row: &PersonRow) -> Result<u64, Error> {
