@@ -89,6 +89,7 @@ async fn the_lead_of_a_network_moves() {
     lead::of_two_operators_with_one_plan_one_moves_the_lead(&world).await;
     lead::the_tool_moves_the_lead_and_shows_it(&world).await;
     lead::the_lead_goes_where_operators_want_it(&world).await;
+    lead::a_pause_holds_if_the_leader_freezes_right_after_its_answer(&mut world).await;
     lead::in_a_pause_nobody_leads_before_an_operator_says_so(&mut world).await;
     lead::in_a_pause_a_handover_that_fails_ends_with_a_leader(&mut world).await;
     lead::a_leader_that_dies_is_in_the_history_and_no_leader_is_told(&mut world).await;

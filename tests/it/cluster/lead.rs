@@ -540,3 +540,25 @@ pub(crate) async fn in_a_pause_a_power_cut_ends_with_a_leader(world: &mut World)
     assert!(set(&world.network, Change::Resume(Nothing {})).await.unwrap(), "the pause still held");
     world.network.digests_agree().await;
 }
+
+pub(crate) async fn a_pause_holds_if_the_leader_freezes_right_after_its_answer(world: &mut World) {
+    let network = &world.network;
+    let leader = network.leader().await;
+    let status = network.status(&leader).await.unwrap();
+    let request = SetLeadPolicyRequest {
+        change: Some(Change::PauseUntilMs(status.now_ms + 3_600_000)),
+        reason: "obra".to_owned(),
+    };
+    network.admin(&leader).set_lead_policy(request).await.unwrap();
+    signal(network, &leader, Signal::STOP);
+    let other = other_unit(&leader);
+    until("a long silence", || async {
+        let found = network.status(other).await.map_err(|error| error.to_string())?;
+        assert_eq!(found.term, status.term, "{other} stood for election in a pause");
+        if found.leader_contact_ms < 4_000 { Err(format!("{} ms", found.leader_contact_ms)) } else { Ok(()) }
+    })
+    .await;
+    signal(network, &leader, Signal::CONT);
+    network.leader().await;
+    assert!(set(network, Change::Resume(Nothing {})).await.unwrap());
+}
