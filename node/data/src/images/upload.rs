@@ -292,7 +292,7 @@ impl Images {
             if !placement::is_refused(&written.outcome) {
                 break;
             }
-            self.wait_applied(written.index).await?;
+            self.requests().wait_applied(written.index).await?;
             *placement = self.choose_nodes(image.image)?;
             let chosen = placement.clone();
             // The caller's request has its answer, the refusal. Another one is harmless, because an upload is opened once.
@@ -310,7 +310,7 @@ impl Images {
     /// Where an upload is after its intent was answered so.
     pub(super) async fn opened(&self, upload: UploadId, written: &Written) -> Result<Option<UploadView>, Error> {
         let Outcome::Confirmed { changed, .. } = written.outcome else { return Ok(None) };
-        self.wait_applied(written.index).await?;
+        self.requests().wait_applied(written.index).await?;
         let row = self.upload_row(upload).await?;
         if row.state != UploadState::Open {
             return Ok(Some(ended_view(upload, &row)));
@@ -419,7 +419,7 @@ impl Images {
                 ) => session.change(Copies::invalidate_receipts),
                 Outcome::Rejected(rejection) => return Ok(Finished::Rejected(rejection.clone())),
                 _ => {
-                    self.wait_applied(written.index).await?;
+                    self.requests().wait_applied(written.index).await?;
                     session.note_committed();
                     work::spawn(replicate_remaining(self.clone(), Arc::clone(&session)));
                     metrics::image_committed();
@@ -470,10 +470,6 @@ impl Images {
         }
         self.requests().up_to_date().await?;
         rows::upload(&**self.requests().state(), upload)?.ok_or(requests::Error::NotFound(What::Upload).into())
-    }
-
-    pub(super) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
-        Ok(self.requests().wait_written(index).await?)
     }
 
     /// Proposes as this node, in its own name.

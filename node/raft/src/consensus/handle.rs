@@ -462,19 +462,6 @@ impl Consensus {
         self.0.applier.progress().clone()
     }
 
-    /// Waits until this node has applied the log up to `index`.
-    ///
-    /// # Errors
-    /// It has not when `deadline` comes, or it stopped.
-    pub async fn wait_applied(&self, index: u64, deadline: Instant) -> Result<Progress, NotApplied> {
-        let mut progress = self.watch_progress();
-        let reached = timeout_at(deadline, progress.wait_for(|progress| progress.index >= index)).await;
-        match reached {
-            Ok(Ok(reached)) => Ok(*reached),
-            Ok(Err(_)) | Err(_) => Err(NotApplied { applied: self.progress().index, wanted: index }),
-        }
-    }
-
     /// Waits until this node knows a leader, itself included.
     pub async fn wait_leader(&self, deadline: Instant) -> Option<u64> {
         timeout_at(deadline, self.leader_other_than(None)).await.ok().flatten()

@@ -234,7 +234,7 @@ impl Repositories {
     /// Proposes in the computer's name, and waits until restic's next request would see the change.
     async fn propose(&self, computer: &ComputerRow, command: Command) -> Result<(), RepositoryError> {
         let written = self.requests().propose_once(computer.actor(), command).await?;
-        self.images.wait_applied(written.index).await?;
+        self.images.requests().wait_applied(written.index).await?;
         match written.outcome {
             Outcome::Rejected(rejection) => Err(rejection.into()),
             _ => Ok(()),

@@ -3,12 +3,11 @@
 //! No answer tells an importer whether a chart has an item already, because a manager may import and may not read charts.
 
 use super::Rights;
-use crate::deadline;
 use crate::requests::people::or_erased;
 use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::pipeline::seal::of_patient;
 use crate::requests::privacy::patient_copy::all_pages;
-use crate::requests::{Error, REQUEST_TIME_MAX, Requests};
+use crate::requests::{Error, Requests};
 use plantao_client_core::essence::essence;
 use plantao_domain::audit::{Action, Module, Object};
 use plantao_domain::command::Tag;
@@ -191,8 +190,7 @@ impl Requests {
     pub(super) async fn propose_about_held(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
         let answers = self.without_forecast().propose_each(*actor, commands).await?;
         let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
-        let applied = self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX));
-        applied.await.map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        self.wait_applied(index).await?;
         answers.into_iter().try_for_each(|written| match written.outcome {
             Outcome::Rejected(Rejection::PatientErased | Rejection::PatientWithdrawn) => Ok(()),
             Outcome::Rejected(rejection) => Err(Error::Rejected(rejection, written.index)),

@@ -6,8 +6,7 @@
 //! Each write deletes its item, so a part that is repeated finds only what is left.
 
 use super::{Kind, Rights};
-use crate::deadline;
-use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests};
+use crate::requests::{Draft, Error, Requests};
 use plantao_domain::agenda::Earlier;
 use plantao_domain::audit::Object;
 use plantao_domain::images::Shelf;
@@ -251,8 +250,7 @@ impl Undoer {
     async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
         let answers = self.requests.propose_each(self.actor, commands).await?;
         let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
-        let applied = self.requests.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX));
-        applied.await.map_err(|_| Error::Unavailable { why: "this node lags behind the leader" })?;
+        self.requests.wait_applied(index).await?;
         let refusal = |outcome| if let Outcome::Rejected(rejection) = outcome { Some(rejection) } else { None };
         Ok(answers.into_iter().map(|written| refusal(written.outcome)).collect())
     }

@@ -13,10 +13,9 @@
 use super::decisions::{Decision, Decisions};
 use super::entry::Entry;
 use super::queue::Waiting;
-use crate::deadline;
 use crate::requests::pipeline::batch::EntryRoom;
 use crate::requests::pipeline::clock_ahead::is_decision;
-use crate::requests::{Draft, Error, REQUEST_TIME_MAX, Requests, Written, node_envelope, propose_as_node};
+use crate::requests::{Draft, Error, Requests, Written, node_envelope, propose_as_node};
 use plantao_client_core::identity::Identity;
 use plantao_domain::audit::Object;
 use plantao_domain::command::{Batch, Grouping, Part};
@@ -304,8 +303,7 @@ impl Requests {
     /// # Errors
     /// That takes too long.
     pub async fn applied(&self, written: Written) -> Result<Written, Error> {
-        let waited = self.consensus().wait_applied(written.index, deadline::bounded(REQUEST_TIME_MAX)).await;
-        waited.map(|_| written).map_err(|_| Error::Unknown)
+        self.wait_applied(written.index).await.map(|()| written).map_err(|_| Error::Unknown)
     }
 
     pub(crate) fn count_delivered(&self, entry: &Entry) -> Result<(), Error> {

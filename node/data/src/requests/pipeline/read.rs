@@ -114,8 +114,8 @@ impl Requests {
     }
 
     /// Waits until this node has applied the index that a write was answered with.
-    pub(crate) async fn wait_written(&self, index: u64) -> Result<(), Error> {
-        self.consensus().wait_written(index, deadline::bounded(REQUEST_TIME_MAX)).await.map(drop).map_err(lags)
+    pub(crate) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
+        self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX)).await.map(drop).map_err(lags)
     }
 
     /// Makes this node fresh enough.
@@ -135,7 +135,7 @@ impl Requests {
                 }
                 Consistency::Local { staleness_ms_max, index_min } => {
                     if index_min > 0 {
-                        self.wait_written(index_min).await?;
+                        self.wait_applied(index_min).await?;
                     }
                     let age = self.consensus().leader_contact();
                     let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));

@@ -11,7 +11,7 @@ impl Requests {
     /// write of `draft` was confirmed at `index` without a change. `None`: there is nothing to compare, or it cannot be
     /// opened here. The caller learns nothing but that the two are equal, so this is no read of a patient's data.
     pub async fn is_kept(&self, index: u64, draft: &Draft) -> Option<bool> {
-        self.wait_written(index).await.ok()?;
+        self.wait_applied(index).await.ok()?;
         self.compare(draft).unwrap_or_else(|error| {
             tracing::warn!(%error, code = error.code(), "content that is there already could not be compared");
             None

@@ -1,4 +1,4 @@
-//! Lets a follower apply its own write as soon as the leader has answered it.
+//! The wait for an applied index. It lets a follower apply its own write as soon as the leader has answered it.
 //!
 //! The leader sends its commit index only after the follower has acknowledged the entry. For a follower that is far from the
 //! majority, that is one round trip after the answer, which already names the committed entry.
@@ -7,7 +7,7 @@ use std::sync::PoisonError;
 
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::AppendEntriesRequest;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 use super::state_machine::Progress;
 use super::types::{Applied, LogId, Vote};
@@ -19,11 +19,11 @@ impl Consensus {
         *latest = applied.committed.max(*latest);
     }
 
-    /// As [`Self::wait_applied`], and sooner for the index of a write that went through this node.
+    /// Waits until this node has applied the log up to `index`.
     ///
     /// # Errors
     /// It has not applied that index when `deadline` comes, or it stopped.
-    pub async fn wait_written(&self, index: u64, deadline: Instant) -> Result<Progress, NotApplied> {
+    pub async fn wait_applied(&self, index: u64, deadline: Instant) -> Result<Progress, NotApplied> {
         let latest = *self.0.own_write.lock().unwrap_or_else(PoisonError::into_inner);
         let hasten = async {
             if let Some(entry) = latest.filter(|entry| entry.index >= index) {
@@ -31,11 +31,15 @@ impl Consensus {
             }
             std::future::pending().await
         };
-        tokio::select! {
+        let mut progress = self.watch_progress();
+        let applied =
+            async { progress.wait_for(|progress| progress.index >= index).await.ok().map(|reached| *reached) };
+        let reached = tokio::select! {
             biased;
-            reached = self.wait_applied(index, deadline) => reached,
+            reached = timeout_at(deadline, applied) => reached.ok().flatten(),
             never = hasten => never,
-        }
+        };
+        reached.ok_or_else(|| NotApplied { applied: self.progress().index, wanted: index })
     }
 
     /// Gives Raft the heartbeat that the entry's leader is about to send. Raft refuses it if another leader has come since.

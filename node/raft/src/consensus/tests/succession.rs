@@ -104,7 +104,7 @@ async fn a_follower_applies_its_own_write_without_another_message_of_the_leader(
         let pace = &cluster.nodes[&1].consensus.0.pace;
         let index = cluster.write(2, number).await;
         pace.fall_silent(cluster.term(), deadline());
-        cluster.nodes[&2].consensus.wait_written(index, deadline()).await.unwrap();
+        cluster.nodes[&2].consensus.wait_applied(index, deadline()).await.unwrap();
         pace.fall_silent(0, Instant::now());
     }
     cluster.stop_all().await;
