@@ -3,9 +3,10 @@
 mod table;
 
 use crate::cbor;
-use crate::id::NodeId;
+use crate::id::{NodeId, PatientId};
 use crate::view::{Changes, Order, Overlay, View, ViewFault};
 use minicbor::{Decode, Encode};
+use std::ops::RangeInclusive;
 
 pub(crate) use table::with_table;
 
@@ -196,6 +197,19 @@ pub(crate) fn each(view: &dyn View, mut range: KeyRange, visit: Visit<'_>) -> Re
             _ => return Ok(()),
         }
     }
+}
+
+/// Calls `visit` for each key that consists of `start`, the id of one of these patients, and more.
+pub(crate) fn each_of_patients(
+    view: &dyn View,
+    start: &[u8],
+    patients: &RangeInclusive<PatientId>,
+    mut visit: impl FnMut(PatientId, &[u8]) -> Result<(), ViewFault>,
+) -> Result<(), ViewFault> {
+    let [from, last] = [patients.start(), patients.end()].map(|id| [start, id.as_bytes()].concat());
+    each(view, KeyRange { from, to: after_all_with(&last) }, &mut |key, _| {
+        visit(PatientId::from_bytes(last_id(key.get(..last.len()).unwrap_or_default())?), key)
+    })
 }
 
 /// The values of a range.

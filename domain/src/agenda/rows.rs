@@ -15,13 +15,14 @@ use super::slot::{LENGTH_MS_MAX, Slot};
 use crate::id::{ActorId, AppointmentId, PatientId, PractitionerId, RoomId, UnitId};
 use crate::outcome::Resource;
 use crate::planted::{Bug, planted};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, delete, key, mark, prefix, prefix_of, put, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, delete, each_of_patients, key, mark, prefix, prefix_of, put, read};
 use crate::rule::Case;
 use crate::terms::{AppointmentState, Sealed};
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 pub(super) use versions::keep;
 pub use versions::{
@@ -337,24 +338,6 @@ pub fn agenda(
     after: Option<AgendaCursor>,
     limit: usize,
 ) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
-    agenda_places(view, of, interval, show, after, limit)?
-        .into_iter()
-        .map(|entry| {
-            let row = appointment(view, entry.appointment)?.ok_or(ViewFault::Row { prefix: prefix::AGENDA.byte() })?;
-            Ok((entry.appointment, row))
-        })
-        .collect()
-}
-
-/// As [`agenda`], without the bookings' rows.
-pub fn agenda_places(
-    view: &dyn View,
-    of: AgendaOf,
-    interval: Interval,
-    show: AgendaShow,
-    after: Option<AgendaCursor>,
-    limit: usize,
-) -> Result<Vec<AgendaEntry>, ViewFault> {
     let mut entries = Vec::new();
     for (occupancy, hidden_by) in [(Occupancy::Held, AgendaShow::Freed), (Occupancy::Freed, AgendaShow::Held)] {
         if show != hidden_by {
@@ -362,11 +345,25 @@ pub fn agenda_places(
         }
     }
     entries.sort_unstable();
-    entries.truncate(limit.min(PAGE_ROWS_MAX));
-    Ok(entries)
+    let with_row = |AgendaEntry { appointment: id, .. }| {
+        Ok((id, appointment(view, id)?.ok_or(ViewFault::Row { prefix: prefix::AGENDA.byte() })?))
+    };
+    entries.into_iter().take(limit.min(PAGE_ROWS_MAX)).map(with_row).collect()
 }
 
-/// As [`agenda_places`], of one occupancy.
+/// Calls `visit` for every booking of these patients. One pass costs far less than a search for each patient.
+pub fn each_booking_of(
+    view: &dyn View,
+    patients: &RangeInclusive<PatientId>,
+    visit: &mut dyn FnMut(PatientId, AgendaEntry),
+) -> Result<(), ViewFault> {
+    let start = [prefix::AGENDA.byte(), AgendaOf::Patient(*patients.start()).parts().0];
+    each_of_patients(view, &start, patients, |patient, key| {
+        AgendaEntry::from_key(key).map(|entry| visit(patient, entry))
+    })
+}
+
+/// As [`agenda`], of one occupancy and without the bookings' rows.
 pub fn agenda_entries(
     view: &dyn View,
     of: AgendaOf,

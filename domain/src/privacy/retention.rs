@@ -17,6 +17,7 @@ use crate::time_of_day::time_of_day;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
 
 /// The term of people without a chart: that of a consumer's claims (Lei 8.078/1990, art. 27).
 const OTHER_YEARS: u16 = 5;
@@ -66,18 +67,27 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
     Ok(Some(Retention { registrations, has_chart: latest.chart.is_some(), last_entry, until, last_held: latest.held }))
 }
 
-/// The term of a person, if it is over and `patient` is the main registration. For most patients this reads one key of an index.
+/// The terms that are over, of the main registrations among `page`, which is sorted. A recent record or booking rules most
+/// patients out, so only the others' rows are read.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn expired(view: &dyn View, patient: PatientId, now: ClusterTime) -> Result<Option<Retention>, ViewFault> {
-    let now = time_of_day(view, now)?;
-    let newest = records::record_places(view, patient, None, Order::Descending, None, 1)?.pop();
-    let is_recent = newest.is_some_and(|place| years_after(place.authored_at, CHART_YEARS_MIN) > now);
-    if is_recent && !patients::is_withdrawn(view, patient)? {
-        return Ok(None);
+pub fn expired(view: &dyn View, page: &[PatientId], now: ClusterTime) -> Result<Vec<Retention>, ViewFault> {
+    let Some(range) = page.first().zip(page.last()).map(|(first, last)| *first..=*last) else { return Ok(Vec::new()) };
+    let (now, mut recent, mut found) = (time_of_day(view, now)?, BTreeSet::new(), Vec::new());
+    records::each_record_of(view, &range, &mut |patient, place| {
+        recent.extend((years_after(place.authored_at, CHART_YEARS_MIN) > now).then_some(patient));
+    })?;
+    agenda::each_booking_of(view, &range, &mut |patient, entry| {
+        recent.extend((years_after(entry.start, OTHER_YEARS) > now).then_some(patient));
+    })?;
+    for patient in page {
+        if !recent.contains(patient) || patients::is_withdrawn(view, *patient)? {
+            let is_over = |term: &Retention| term.until <= now && term.registrations.first() == Some(patient);
+            found.extend(retention(view, *patient)?.filter(is_over));
+        }
     }
-    Ok(retention(view, patient)?.filter(|term| term.until <= now && term.registrations.first() == Some(&patient)))
+    Ok(found)
 }
 
 #[derive(Default)]

@@ -7,11 +7,12 @@
 //! ```
 
 use crate::id::{ActorId, PatientId, RecordId, UnitId};
-use crate::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix, prefix_of, read};
+use crate::row::{KeyRange, PAGE_ROWS_MAX, each_of_patients, key, last_id, prefix, prefix_of, read};
 use crate::terms::Sealed;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
+use std::ops::RangeInclusive;
 
 /// A record: structure only. The document is in the row of each version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -116,21 +117,6 @@ pub fn records_of_patient(
     after: Option<RecordCursor>,
     limit: usize,
 ) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
-    let with_row = |RecordCursor { record: id, .. }| {
-        Ok((id, record(view, id)?.ok_or(ViewFault::Row { prefix: prefix::RECORD_BY_PATIENT.byte() })?))
-    };
-    record_places(view, patient, authored, order, after, limit)?.into_iter().map(with_row).collect()
-}
-
-/// As [`records_of_patient`], without the records' rows.
-pub fn record_places(
-    view: &dyn View,
-    patient: PatientId,
-    authored: Option<Interval>,
-    order: Order,
-    after: Option<RecordCursor>,
-    limit: usize,
-) -> Result<Vec<RecordCursor>, ViewFault> {
     let nil = RecordId::default();
     let mut range = KeyRange::with_start(key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes()]));
     if let Some(Interval { start, end }) = authored {
@@ -142,12 +128,23 @@ pub fn record_places(
         range = range.beyond(place, order);
     }
     let found = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
-    found
-        .iter()
-        .map(|(mark, _)| {
-            let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
-            let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);
-            Ok(RecordCursor { authored_at, record: RecordId::from_bytes(last_id(mark)?) })
-        })
-        .collect()
+    let with_row = |mark: &[u8]| {
+        let id = RecordId::from_bytes(last_id(mark)?);
+        Ok((id, record(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
+    };
+    found.iter().map(|(mark, _)| with_row(mark)).collect()
+}
+
+/// Calls `visit` for every record of these patients. One pass costs far less than a search for each patient.
+pub fn each_record_of(
+    view: &dyn View,
+    patients: &RangeInclusive<PatientId>,
+    visit: &mut dyn FnMut(PatientId, RecordCursor),
+) -> Result<(), ViewFault> {
+    each_of_patients(view, &[prefix::RECORD_BY_PATIENT.byte()], patients, |patient, mark| {
+        let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
+        let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);
+        visit(patient, RecordCursor { authored_at, record: RecordId::from_bytes(last_id(mark)?) });
+        Ok(())
+    })
 }

@@ -172,11 +172,11 @@ fn a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
             let mut world = World { now: end - early, ..world.clone() };
             let kept = Rejection::StillKept { patient: patient(4), until: time(end) };
             assert_eq!(world.send(ask(&[4], basis)), rejected(kept));
-            assert_eq!(expired(&world.rows, patient(4), time(world.now)).unwrap(), None);
+            assert_eq!(expired(&world.rows, &[patient(4)], time(world.now)).unwrap(), []);
         }
     }
     world.now = end - 1_000;
-    assert!(expired(&world.rows, patient(4), time(end)).unwrap().is_some());
+    assert_eq!(expired(&world.rows, &[patient(4)], time(end)).unwrap().len(), 1);
     assert_eq!(world.send(ask(&[4], Basis::Expired)), confirmed(1, true));
 }
 

@@ -283,13 +283,14 @@ fn expired(
     let mut found = Vec::new();
     for _ in 0..SCANNED_MAX / rows::PAGE_ROWS_MAX {
         let page = rows::every_patient(view, after, rows::PAGE_ROWS_MAX)?;
-        for patient in &page {
-            found.extend(privacy::expired(view, *patient, now)?);
-            after = Some(*patient);
+        for term in privacy::expired(view, &page, now)? {
+            let main = term.registrations.first().copied();
+            found.push(term);
             if found.len() == limit {
-                return Ok((found, after));
+                return Ok((found, main));
             }
         }
+        after = page.last().copied();
         if page.len() < rows::PAGE_ROWS_MAX {
             return Ok((found, None));
         }

@@ -1,6 +1,5 @@
 //! The parts of the officer's desk that need keys: its sealed texts, the names of actors, and the patients of an incident.
 
-use super::patient_copy::all_pages;
 use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::undo::authors::short_name;
 use crate::requests::{DemographicsContent, Error, Requests};
@@ -10,11 +9,10 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::audit::{Module, Object};
 use plantao_domain::command::AppointmentState;
 use plantao_domain::oversight::{Grantee, Scope, affected, may_affect_others};
-use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX};
-use plantao_domain::view::Order;
+use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ActorId, AppointmentId, ClusterTime, Interval, PatientId, RecordId, Role, Sealed, UnitId};
 use plantao_node_base::work::blocking;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
 /// No person has a sealed part with this number.
@@ -176,35 +174,36 @@ impl Requests {
         let (view, mut after, mut uncounted) = (self.view(), None, Uncounted::default());
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
-            let Some((last, _)) = page.last() else { return self.count(uncounted, visit) };
+            let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
+                return self.count(uncounted, visit);
+            };
             after = Some(*last);
-            for (main, _) in page {
-                let registrations = readable_registrations(view, main)?;
-                if registrations.first() == Some(&main) {
-                    registrations.into_iter().try_for_each(|id| self.add_ids(id, period, &mut uncounted))?;
-                    uncounted.people.push(main);
+            // The place in `uncounted.people` of each registration's person.
+            let (mut places, mut ranges) = (BTreeMap::new(), vec![*first..=*last]);
+            for (main, _) in &page {
+                let registrations = readable_registrations(view, *main)?;
+                if registrations.first() == Some(main) {
+                    let elsewhere = registrations.iter().filter(|id| !(first..=last).contains(id));
+                    ranges.extend(elsewhere.map(|id| *id..=*id));
+                    places.extend(registrations.into_iter().map(|id| (id, uncounted.people.len())));
+                    uncounted.people.push(*main);
                 }
+            }
+            for patients in &ranges {
+                rows::each_booking_of(view, patients, &mut |patient, entry| {
+                    let place = places.get(&patient).filter(|_| entry.start < period.end && entry.end > period.start);
+                    uncounted.bookings.extend(place.map(|place| (entry.appointment, *place)));
+                })?;
+                rows::each_record_of(view, patients, &mut |patient, cursor| {
+                    let place =
+                        places.get(&patient).filter(|_| (period.start..period.end).contains(&cursor.authored_at));
+                    uncounted.records.extend(place.map(|place| (cursor.record, *place)));
+                })?;
             }
             if uncounted.people.len() + uncounted.bookings.len() + uncounted.records.len() >= COUNTED_AT_ONCE {
                 self.count(std::mem::take(&mut uncounted), visit)?;
             }
         }
-    }
-
-    /// Adds the bookings and records of one registration to the person who comes next.
-    fn add_ids(&self, patient: PatientId, period: Interval, uncounted: &mut Uncounted) -> Result<(), Error> {
-        let (view, of, person) = (self.view(), AgendaOf::Patient(patient), uncounted.people.len());
-        let bookings = all_pages(
-            |after| rows::agenda_places(view, of, period, AgendaShow::All, after, PAGE_ROWS_MAX),
-            |entry| AgendaCursor { start: entry.start, appointment: entry.appointment },
-        )?;
-        uncounted.bookings.extend(bookings.into_iter().map(|entry| (entry.appointment, person)));
-        let records = all_pages(
-            |after| rows::record_places(view, patient, Some(period), Order::Ascending, after, PAGE_ROWS_MAX),
-            |place| *place,
-        )?;
-        uncounted.records.extend(records.into_iter().map(|place| (place.record, person)));
-        Ok(())
     }
 
     /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a block of the disk.
