@@ -86,6 +86,7 @@ fn main() {
     fs::write(out.join("rpc.rs"), rpc).expect("OUT_DIR can be written");
     tonic_prost_build::configure()
         .bytes(".")
+        .btree_map(".plantao.public.v1.Text")
         .codec_path("crate::strict::StrictCodec")
         .compile_fds(descriptors)
         .expect("code is generated");

@@ -9,6 +9,7 @@ use plantao_client::identity::Slug;
 use plantao_client::lock::KeyFolder;
 use plantao_client::pki::{Authority, Request};
 use plantao_client::transport::{Credentials, CredentialsPaths, Leaf, unix_seconds};
+use plantao_message::text;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -100,7 +101,7 @@ pub(crate) fn check_is_boxed(directory: &Path, name: &Slug) -> Result<(), Failur
     let file = format!("'{}'", key.display().to_string().replace('\'', r"'\''"));
     let create = if key.exists() { String::new() } else { format!("install -Dm600 /dev/null {file} && ") };
     let command = format!("{create}plantaod lock add {file}");
-    let why = format!("the new key would be unprotected on the disk of this locked server, so first run {command}");
+    let why = text!("cli-new-key-would-unprotected", command).to_string();
     Err(Failure::BadValue { field: "--name", why })
 }
 

@@ -10,9 +10,15 @@ use crate::session::Session;
 use clap::{Parser, Subcommand};
 use futures_util::future::LocalBoxFuture;
 
-/// Operates a Plantão cluster
 #[derive(Debug, Parser)]
-#[command(name = "plantao", version, propagate_version = false, disable_help_subcommand = true, max_term_width = 100)]
+#[command(
+    name = "plantao",
+    version,
+    propagate_version = false,
+    disable_help_subcommand = true,
+    max_term_width = 100,
+    about = "help-args"
+)]
 pub(crate) struct Cli {
     /// Options of every command.
     #[command(flatten)]
@@ -25,155 +31,125 @@ pub(crate) struct Cli {
 /// What to do.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Show what is left to do, by urgency
+    #[command(about = "help-args-todo")]
     Todo(cmd::todo::TodoArgs),
-    /// Do the monthly routine: backup, drills and proof of copies
+    #[command(about = "help-args-monthly")]
     Monthly(cmd::monthly::MonthlyArgs),
-    /// Show the recent log of a node or its web app
+    #[command(about = "help-args-logs")]
     Logs(cmd::logs::LogsArgs),
-    /// Collect one file for support, without patient data
+    #[command(about = "help-args-support")]
     Support(cmd::support::SupportArgs),
-    /// Restart the nodes and web apps, one at a time
+    #[command(about = "help-args-restart")]
     Restart(cmd::restart::RestartArgs),
-    /// Show the nodes and whether the cluster works
+    #[command(about = "help-args-status")]
     Status(cmd::status::StatusArgs),
-    /// Watch the cluster on one screen
+    #[command(about = "help-args-top")]
     Top,
-    /// Check the health of each node
+    #[command(about = "help-args-health")]
     Health,
-    /// Look for common problems, and say how to fix them
+    #[command(about = "help-args-doctor")]
     Doctor(cmd::doctor::DoctorArgs),
-    /// Show what happened on the nodes
+    #[command(about = "help-args-events")]
     Events(cmd::events::EventsArgs),
-    /// Print the address of a node, for scripts
+    #[command(about = "help-args-endpoint")]
     Endpoint(cmd::endpoint::EndpointArgs),
-    /// Hand leadership to another node, without losing data
+    #[command(about = "help-args-switchover")]
     Switchover(cmd::switchover::SwitchoverArgs),
-    /// Hand leadership back to the preferred node
+    #[command(about = "help-args-failback")]
     Failback(cmd::switchover::FailbackArgs),
-    /// Make a node the leader when the current leader is failing or unreachable
+    #[command(about = "help-args-failover")]
     Failover(cmd::failover::FailoverArgs),
-    /// Pause automatic failover for a time; a leader that fails meanwhile is not replaced
+    #[command(about = "help-args-pause")]
     Pause(cmd::lead::Until),
-    /// Resume automatic failover
+    #[command(about = "help-args-resume")]
     Resume(cmd::lead::Consent),
-    /// Commands for one node
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-node")]
     Node(cmd::lead::NodeCommand),
-    /// Start or end a maintenance window
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-maintenance")]
     Maintenance(cmd::lead::MaintenanceCommand),
-    /// Show each change of leader and how long writes waited
+    #[command(about = "help-args-history")]
     History(cmd::history::HistoryArgs),
-    /// E-mail about incidents, and the monthly report
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-notice")]
     Notice(cmd::notice::NoticeCommand),
-    /// Failover gateway: staff and programs work through another unit when their server stops
-    #[command(subcommand, name = "gateway")]
+    #[command(subcommand, name = "gateway", about = "help-args-door")]
     Door(cmd::door::DoorCommand),
-    /// Show the provisional writes that nodes saved while cut off and have yet to deliver
+    #[command(about = "help-args-outbox")]
     Outbox(cmd::outbox::OutboxArgs),
-    /// List provisional writes that the cluster could not apply, and that need a person's decision
+    #[command(about = "help-args-pending")]
     Pending(cmd::pending::PendingArgs),
-    /// Check that all nodes hold the same data
+    #[command(about = "help-args-digest")]
     Digest(cmd::digest::DigestArgs),
-    /// Inspect the quorum, or recover from its loss
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-quorum")]
     Quorum(cmd::quorum::QuorumCommand),
-    /// Show where the copies of the data are
+    #[command(about = "help-args-copies")]
     Copies(cmd::copies::CopiesArgs),
-    /// Prove that there are enough copies in enough places
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-compliance")]
     Compliance(cmd::compliance::ComplianceCommand),
-    /// Follow changes as they happen
+    #[command(about = "help-args-watch")]
     Watch(cmd::watch::WatchArgs),
-    /// Import spreadsheets, calendars, FHIR files and images from other software
+    #[command(about = "help-args-import")]
     Import(cmd::import::ImportArgs),
-    /// Benchmark the cluster; writes synthetic data that cannot be deleted
+    #[command(about = "help-args-bench")]
     Bench(cmd::bench::BenchArgs),
-    /// Patients
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-patient")]
     Patient(cmd::patient::PatientCommand),
-    /// Appointments
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-agenda")]
     Agenda(cmd::agenda::AgendaCommand),
-    /// Patient records
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-record")]
     Record(cmd::record::RecordCommand),
-    /// Consents
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-consent")]
     Consent(cmd::consent::ConsentCommand),
-    /// Clinical images
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-image")]
     Image(cmd::image::ImageCommand),
-    /// Documents of patients and units: consent forms, reports, contracts
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-file")]
     File(cmd::file::FileCommand),
-    /// Units
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-unit")]
     Unit(cmd::directory::UnitCommand),
-    /// Professionals
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-practitioner")]
     Practitioner(cmd::directory::PractitionerCommand),
-    /// Rooms
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-room")]
     Room(cmd::directory::RoomCommand),
-    /// Undo changes to appointments, patients and records
-    #[command(subcommand, name = "undo")]
+    #[command(subcommand, name = "undo", about = "help-args-restore")]
     Restore(cmd::restore::RestoreCommand),
-    /// Back up the last 30 days to disks and buckets
-    #[command(subcommand, name = "backup")]
+    #[command(subcommand, name = "backup", about = "help-args-archive")]
     Archive(cmd::archive::ArchiveCommand),
-    /// Back up the clinic's other computers with restic
-    #[command(subcommand, name = "computer")]
+    #[command(subcommand, name = "computer", about = "help-args-protect")]
     Protect(cmd::protect::ProtectCommand),
-    /// Run recovery drills, which test that the data can be restored
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-drill")]
     Drill(cmd::drill::DrillCommand),
-    /// The audit trail
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-audit")]
     Audit(cmd::audit::AuditCommand),
-    /// Manage the accounts of the web app
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-person")]
     Person(cmd::person::PersonCommand),
-    /// LGPD tasks: deadlines, patients' copies, alerts, incidents and reports
+    #[command(about = "help-args-privacy")]
     Privacy(cmd::privacy::PrivacyArgs),
-    /// How long patients' data is kept, and legal holds
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-retention")]
     Retention(cmd::retention::RetentionCommand),
-    /// Follow the erasures of patients that the data protection officer requests in the web app
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-erasure")]
     Erasure(cmd::erasure::ErasureCommand),
-    /// Check and rotate the root key and the recovery key
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-keys")]
     Keys(cmd::keys::KeysCommand),
-    /// Manage the lock, which keeps a server's keys off its disk in case of theft
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-lock")]
     Lock(cmd::lock::LockCommand),
-    /// Manage the certificates of the built-in certificate authority (CA)
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-pki")]
     Pki(cmd::pki::PkiCommand),
-    /// Add, replace and remove nodes, and choose the voters
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-member")]
     Member(cmd::member::MemberCommand),
-    /// Tokens with which nodes join
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-token")]
     Token(cmd::token::TokenCommand),
-    /// Follow and finish a rolling upgrade
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-upgrade")]
     Upgrade(cmd::upgrade::UpgradeCommand),
-    /// Saved connections to clusters
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-args-context")]
     Context(cmd::context::ContextCommand),
-    /// Print a completion script for a shell
+    #[command(about = "help-args-completion")]
     Completion(cmd::completion::CompletionArgs),
-    /// Write emergency runbooks for this cluster's current nodes, in Portuguese
+    #[command(about = "help-args-runbook")]
     Runbook(cmd::runbook::RunbookArgs),
-    /// Write the man pages of all commands into a directory
+    #[command(about = "help-args-man")]
     Man(cmd::man::ManArgs),
-    /// Explain an error code or an alert
+    #[command(about = "help-args-explain")]
     Explain(cmd::explain::ExplainArgs),
-    /// Print the version
+    #[command(about = "help-args-version")]
     Version,
 }
 

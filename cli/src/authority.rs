@@ -5,18 +5,17 @@ use crate::session::Session;
 use crate::{context, input};
 use clap::Args;
 use plantao_client::pki::{self, Authority, IssuedRecord, Passphrase};
-use plantao_text::install;
+use plantao_message::{Phrase, text};
+use plantao_text::say;
 use std::path::PathBuf;
 
 const PHRASE_BYTES_MAX: u64 = 4_096;
 
 #[derive(Debug, Args)]
 pub(crate) struct AuthorityArgs {
-    /// Directory of the certificate authority; default: that of the context
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-authority-dir")]
     pub(crate) dir: Option<PathBuf>,
-    /// File with the recovery key, if the CA is encrypted; default: ask for it
-    #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE")]
+    #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE", help = "help-authority-recovery-file")]
     recovery_file: Option<PathBuf>,
 }
 
@@ -25,8 +24,8 @@ impl AuthorityArgs {
         let known = self.dir.clone().or_else(|| context::resolve(&session.global).ok()?.context.authority);
         match known {
             Some(directory) => Ok(directory),
-            None if session.may_ask() => Ok(input::line(&(install::ask_medium(session.out.lang) + ":"))?.into()),
-            None => Err(Failure::BadValue { field: "--dir", why: "name the directory of the CA".to_owned() }),
+            None if session.may_ask() => Ok(input::line(&(say!(session.out.lang, "install-ask-medium") + ":"))?.into()),
+            None => Err(Failure::BadValue { field: "--dir", why: Phrase("cli-name-directory-of-ca").to_string() }),
         }
     }
 
@@ -39,7 +38,7 @@ impl AuthorityArgs {
     pub(crate) fn open(&self, session: &Session) -> Result<Authority, Failure> {
         let directory = self.directory(session)?;
         if !directory.join("authority.json").exists() {
-            let why = format!("no CA is at {}: mount the CA drive, or give its path with --dir", directory.display());
+            let why = text!("cli-no-ca", directory).to_string();
             return Err(Failure::Authority { why });
         }
         let authority = Authority::open(&directory)?;
@@ -48,7 +47,7 @@ impl AuthorityArgs {
         }
         let typed = match &self.recovery_file {
             Some(file) => input::text_file(file, PHRASE_BYTES_MAX)?,
-            None if session.may_ask() => input::secret(&install::ask_paper(session.out.lang))?,
+            None if session.may_ask() => input::secret(&say!(session.out.lang, "install-ask-paper"))?,
             None => return Err(Failure::BadValue { field: "--recovery-file", why: pki::Error::Locked.to_string() }),
         };
         Ok(Authority::open_with(&directory, Some(Passphrase::new(&typed)))?)

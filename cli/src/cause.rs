@@ -15,9 +15,10 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Error};
+use plantao_message::{Phrase, code, text};
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1::GetConditionRequest;
-use plantao_text::remarks;
+use plantao_text::say;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 
@@ -29,7 +30,6 @@ const KNOCK_TIME_MAX: Duration = Duration::from_millis(1_200);
 const SLOW_AFTER: Duration = Duration::from_millis(1_300);
 const SHUNNED_FOR: Duration = Duration::from_secs(5);
 const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
-const WITHOUT_LEASE: u32 = 1003;
 
 /// What a command needs of the network.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -92,7 +92,7 @@ pub(crate) async fn run(
         };
         if let Some(failure) = cause(knock(needs, session).await).filter(is_wanted) {
             let Told { what, now, .. } = Told::of(&failure, session.out.lang, &Subject::default());
-            session.out.remark(&remarks::still_trying(session.out.lang, failure.code(), what, now));
+            session.out.remark(&say!(session.out.lang, "cli-still-trying", code = failure.code(), what, advice = now));
         }
     };
     let ended = tokio::select! {
@@ -130,7 +130,7 @@ fn cause(knocks: Vec<(String, Knock)>) -> Option<Failure> {
         (_, Knock::NoLeader) => Some(Failure::NoLeader),
         (_, Knock::Refused(failure)) => Some(failure),
         (address, Knock::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
-        (address, Knock::Hung) => Some(Failure::Connect { why: format!("{address}: no answer in time") }),
+        (address, Knock::Hung) => Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() }),
     }
 }
 
@@ -179,8 +179,8 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
 /// Whether anybody accepts a connection at `address`, or why not.
 pub(crate) async fn try_port(address: &str, patience: Duration) -> Result<(), String> {
     match timeout(patience, tokio::net::TcpStream::connect(address)).await {
-        Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
-        Err(_) => Err("no answer in time".to_owned()),
+        Ok(connected) => connected.map(drop).map_err(|error| chain(&error)),
+        Err(_) => Err(Phrase("service-no-answer-in-time").to_string()),
     }
 }
 
@@ -204,8 +204,8 @@ async fn knock_at(cluster: &Cluster, needs: Needs, at: usize, address: &str) -> 
     match answer {
         Ok(knock) => knock,
         Err(error @ Error::Denied(_)) => Knock::Refused(error.into()),
-        Err(error) if error.code() == Some(WITHOUT_LEASE) => {
-            Knock::Refused(Failure::Unadmitted { help: error.help().to_owned() })
+        Err(error) if error.code() == Some(code::NOT_ADMITTED) => {
+            Knock::Refused(Failure::Unadmitted { help: error.advice() })
         }
         // The node is starting.
         Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => Knock::Works,

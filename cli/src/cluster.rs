@@ -10,6 +10,7 @@ use plantao_client::id::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, RestorePlan};
 use plantao_client::{Cluster, Written};
+use plantao_message::{Phrase, code, text};
 pub(crate) use plantao_proto::public::v1::find_patients_request::By as Find;
 use plantao_proto::public::v1::{self, AsOf, ReadOptions};
 use std::time::Duration;
@@ -18,7 +19,6 @@ use std::time::Duration;
 const PAGES_MAX: usize = 1_000;
 /// Items of a page, as large as the cluster gives.
 const PAGE_ITEMS: u32 = 500;
-const SEALED: u32 = 2001;
 
 /// A whole list and what it reflects.
 type Listed<T> = Result<(Option<AsOf>, Vec<T>), Failure>;
@@ -71,7 +71,7 @@ macro_rules! lists {
                     }
                     token = answer.next_page_token;
                 }
-                Err(Failure::BadAnswer { why: format!("a list of more than {PAGES_MAX} pages") })
+                Err(Failure::BadAnswer { why: text!("cli-list-of-more-than-pages", pages_max = PAGES_MAX).to_string() })
             }
         )*}
     };
@@ -96,7 +96,7 @@ impl ClusterCalls {
             all.records.extend(next.records);
             all.next_page_token = next.next_page_token;
         }
-        Err(Failure::BadAnswer { why: format!("a list of more than {PAGES_MAX} pages") })
+        Err(Failure::BadAnswer { why: text!("cli-list-of-more-than-pages", pages_max = PAGES_MAX).to_string() })
     }
 }
 
@@ -331,7 +331,7 @@ impl ClusterCalls {
         match self.cluster.list_units(v1::ListUnitsRequest { read: Some(self.read), page }).await {
             Ok(answer) => Ok(answer.zones),
             // The off-site node shows the agenda, but not the directory.
-            Err(error) if error.code() == Some(SEALED) => Ok(Vec::new()),
+            Err(error) if error.code() == Some(code::NO_ROOT_KEY) => Ok(Vec::new()),
             Err(error) => Err(error.into()),
         }
     }
@@ -339,7 +339,7 @@ impl ClusterCalls {
     /// The id of the patient whom a source calls `label`, registered or not.
     pub(crate) async fn patient_id(&self, label: &str) -> Result<Id, Failure> {
         let ids = self.cluster.patient_ids(&[label.to_owned()], self.read).await?;
-        ids.first().copied().ok_or_else(|| Failure::BadAnswer { why: "the id is missing in the answer".to_owned() })
+        ids.first().copied().ok_or_else(|| Failure::BadAnswer { why: Phrase("cli-id-missing-in-answer").to_string() })
     }
 
     /// A patient; audited.
@@ -495,7 +495,7 @@ async fn results_at(cluster: &Cluster, read: ReadOptions, requests: &[Id]) -> Re
     let request = v1::GetResultsRequest { read: Some(read), request_ids };
     let answer = cluster.accepting_provisional().get_results(request).await?;
     if answer.results.len() != requests.len() {
-        return Err(Failure::BadAnswer { why: "the number of results is not that of the requests".to_owned() });
+        return Err(Failure::BadAnswer { why: Phrase("cli-number-of-results").to_string() });
     }
     Ok(answer.results)
 }
@@ -505,7 +505,7 @@ fn wire<B: Default + From<Vec<u8>>>(id: Option<Id>) -> B {
 }
 
 fn present<T>(part: Option<T>) -> Result<T, Failure> {
-    part.ok_or_else(|| Failure::BadAnswer { why: "the object is missing in the answer".to_owned() })
+    part.ok_or_else(|| Failure::BadAnswer { why: Phrase("cli-object-missing-in-answer").to_string() })
 }
 
 /// Waits for a write as long as `header` says. Giving up early leaves the outcome unknown, whatever was going on.
@@ -518,7 +518,7 @@ async fn patiently(header: &Header, writing: impl Future<Output = Result<Written
                 return Err(Failure::Unknown {
                     request_id: header.request_id.to_string(),
                     not_after_ms: header.not_after_ms,
-                    why: "no answer in time".to_owned(),
+                    why: Phrase("service-no-answer-in-time").to_string(),
                 });
             }
         },

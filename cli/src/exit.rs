@@ -3,7 +3,7 @@
 //! A code that is not in the table has to be treated as a failure by scripts.
 
 use plantao_text::warnings::{DISK_HANGS, Kind};
-use plantao_text::{Lang, exits};
+use plantao_text::{Lang, say};
 use std::process::ExitCode;
 
 /// How a command ended.
@@ -43,8 +43,6 @@ pub(crate) enum Exit {
     Interrupted,
 }
 
-/// The number in `PLT-nnnn` of a command line that was not understood.
-pub(crate) const USAGE_CODE: u32 = 9033;
 /// What it ends with.
 pub(crate) const USAGE_EXIT: Exit = Exit::Usage;
 
@@ -141,8 +139,8 @@ impl Exit {
     }
 
     /// One clause for help pages.
-    pub(crate) const fn meaning(self, lang: Lang) -> &'static str {
-        exits::meaning(lang, self.code())
+    pub(crate) fn meaning(self, lang: Lang) -> String {
+        say!(lang, "help-exit", key = self.code())
     }
 }
 

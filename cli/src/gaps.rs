@@ -2,20 +2,20 @@
 
 use crate::session::Session;
 use plantao_client::readable::gap_sentences;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::Gap;
-use plantao_text::{Lang, remarks};
 
 /// For a count, a list or a report.
 pub(crate) fn advise(session: &Session, gaps: &[Gap]) {
-    advise_with(session, gaps, remarks::may_be_incomplete);
+    advise_with(session, gaps, Phrase("cli-may-be-incomplete"));
 }
 
 /// `consequence` says what the gaps mean for this answer.
-pub(crate) fn advise_with(session: &Session, gaps: &[Gap], consequence: fn(Lang) -> String) {
+pub(crate) fn advise_with(session: &Session, gaps: &[Gap], consequence: Phrase) {
     let lang = session.out.lang;
     let sentences = gap_sentences(lang, gaps, &|ms| session.zone.minute(ms, lang));
     if !sentences.is_empty() {
-        session.advise(&format!("{} {}", consequence(lang), sentences.join(" ")));
+        session.advise(&format!("{} {}", lang.word(consequence), sentences.join(" ")));
     }
 }
 

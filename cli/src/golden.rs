@@ -8,13 +8,15 @@ use crate::failure::Failure;
 use crate::help;
 use crate::names::Subject;
 use crate::output::{Format, Out, Report, Style, told};
+use crate::when::Slot;
 use crate::when::{ZONE_DEFAULT, Zone};
 use clap::Command;
 use plantao_client::error::{Held, Refusal};
 use plantao_client::id::Id;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::public::v1::{AsOf, Consistency, ResourceKind};
+use plantao_text::Lang;
 use plantao_text::alerts::ALERTS;
-use plantao_text::{Lang, Slot};
 use std::path::PathBuf;
 
 /// 21 November 2026, 14:32:07 in São Paulo.
@@ -39,6 +41,34 @@ pub(crate) fn at() -> AsOf {
         node_id: 1,
         ..AsOf::default()
     }
+}
+
+thread_local! {
+    /// Stands in for the language of the process, which the tests share.
+    static LOCAL: std::cell::Cell<Lang> = const { std::cell::Cell::new(Lang::En) };
+}
+
+/// An error as a command holds it: already worded in the language of its process.
+pub(crate) fn local(error: impl std::fmt::Display) -> String {
+    LOCAL.get().say(error)
+}
+
+/// The cause of a connection that a stopped node has refused.
+pub(crate) fn refused() -> String {
+    local(Phrase("system-connection-refused"))
+}
+
+/// The cause of a call that a frozen node has not answered.
+pub(crate) fn timed_out() -> String {
+    local(Phrase("service-no-answer-in-time"))
+}
+
+/// Runs `make` as a process of this language would.
+pub(crate) fn in_language<T>(lang: Lang, make: impl FnOnce() -> T) -> T {
+    let before = LOCAL.replace(lang);
+    let made = make();
+    LOCAL.set(before);
+    made
 }
 
 fn check(name: &str, actual: &str) {
@@ -67,7 +97,11 @@ fn every_format(report: impl Fn(Lang) -> Report) -> String {
         ("jsonl", Format::Jsonl, Lang::PtBr, false),
     ];
     for (title, format, lang, framed) in kinds {
-        text.push_str(&format!("== {title}\n{}", out(format, lang, framed).render(&report(lang))));
+        let local = if matches!(format, Format::Json | Format::Jsonl) { Lang::En } else { lang };
+        text.push_str(&format!(
+            "== {title}\n{}",
+            out(format, lang, framed).render(&in_language(local, || report(lang)))
+        ));
     }
     text
 }
@@ -267,6 +301,7 @@ fn json_is_the_same_in_every_language() {
 fn failures_are_told_as_in_their_file() {
     let id = |byte| Id::from_bytes([byte; 16]);
     let refusal = |code| Refusal {
+        text: Text::Literal("the slot is taken\u{1b}[2J".into()),
         code,
         message: "the slot is taken\u{1b}[2J".into(),
         help: "choose another time".into(),
@@ -278,32 +313,30 @@ fn failures_are_told_as_in_their_file() {
         clock_ms: None,
         is_provisional: false,
     };
-    let unknown = |not_after_ms| Failure::Unknown {
-        request_id: id(88).to_string(),
-        not_after_ms,
-        why: "no answer in time".into(),
+    let unknown = |not_after_ms| Failure::Unknown { request_id: id(88).to_string(), not_after_ms, why: timed_out() };
+    let failures = || {
+        [
+            Failure::NoContext { missing: "--cluster" },
+            Failure::NeedsConfirmation { flag: "--yes".into() },
+            Failure::Rejected(Box::new(refusal(1204))),
+            Failure::Rejected(Box::new(refusal(8999))),
+            unknown(MOMENT - 100 * 365 * 86_400_000),
+            unknown(253_402_300_799_000),
+            Failure::Connect { why: format!("127.0.0.1:7101: {}", refused()) },
+            Failure::AmbiguousId {
+                what: Phrase("patient"),
+                text: "875a\u{1b}".into(),
+                matches: vec![id(1).to_string(), id(2).to_string()],
+            },
+            Failure::DigestsDiffer { index: 50 },
+            Failure::NoBasis { country: "US".into() },
+            Failure::NoClinician { login: "renata".into() },
+        ]
     };
-    let failures = [
-        Failure::NoContext { missing: "--cluster" },
-        Failure::NeedsConfirmation { flag: "--yes".into() },
-        Failure::Rejected(Box::new(refusal(1204))),
-        Failure::Rejected(Box::new(refusal(8999))),
-        unknown(MOMENT - 100 * 365 * 86_400_000),
-        unknown(253_402_300_799_000),
-        Failure::Connect { why: "127.0.0.1:7101: connection refused".into() },
-        Failure::AmbiguousId {
-            what: plantao_text::Word::Patient,
-            text: "875a\u{1b}".into(),
-            matches: vec![id(1).to_string(), id(2).to_string()],
-        },
-        Failure::DigestsDiffer { index: 50 },
-        Failure::NoBasis { country: "US".into() },
-        Failure::NoClinician { login: "renata".into() },
-    ];
     let mut text = String::new();
-    for failure in &failures {
+    for (failure, portuguese) in failures().iter().zip(&in_language(Lang::PtBr, failures)) {
         text.push_str(&format!("== exit {}\n", failure.exit().code()));
-        for lang in [Lang::PtBr, Lang::En] {
+        for (failure, lang) in [(portuguese, Lang::PtBr), (failure, Lang::En)] {
             text.push_str(&crate::escape::lines(&told(failure, lang, &Subject::default())));
             text.push('\n');
         }
@@ -315,10 +348,11 @@ fn failures_are_told_as_in_their_file() {
     let slot = Slot { day: "24/11/2026".into(), from: "14:45".into(), to: "15:30".into() };
     let subject = Subject { name: Some("Sala 1".into()), slot: Some(slot) };
     let taken = Failure::Rejected(Box::new(refusal(1204)));
-    let unread = "10.0.0.1:7101: by.cpf: is not a valid CPF: its check digits do not match (PLT-1401); correct the field \
-                  and send a new request";
+    let invalid = text!("code-INVALID_VALUE.field", field = "by.cpf", why = Phrase("service-not-valid-cpf"));
+    let unread =
+        Lang::PtBr.say(format_args!("10.0.0.1:7101: {invalid} (PLT-1401); {}", Phrase("code-INVALID_VALUE.advice-2")));
     let told = [told(&taken, Lang::PtBr, &subject), told(&taken, Lang::En, &subject)].into_iter();
-    let told = told.chain([self::told(&Failure::Invalid { why: unread.into() }, Lang::PtBr, &Subject::default())]);
+    let told = told.chain([self::told(&Failure::Invalid { why: unread }, Lang::PtBr, &Subject::default())]);
     check("failures-named.txt", &told.map(|text| crate::escape::lines(&text) + "\n").collect::<String>());
 }
 
@@ -357,7 +391,7 @@ fn every_command_has_examples_and_every_text_its_portuguese() {
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
         let helps = command.get_arguments().map(|arg| arg.get_help().map(ToString::to_string).unwrap_or_default());
         for text in std::iter::once(about).chain(helps) {
-            if Lang::PtBr.help(&text).is_none() {
+            if Lang::PtBr.find(&text).is_none() {
                 missing.push(text);
             }
         }

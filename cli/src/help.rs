@@ -5,10 +5,10 @@ mod groups;
 
 use crate::args::Cli;
 use crate::examples::{self, Examples};
-use crate::exit::{Exit, USAGE_CODE};
+use crate::exit::Exit;
 use clap::{Command, CommandFactory};
-use plantao_text::help::Frame;
-use plantao_text::{Lang, help_groups};
+use plantao_message::{Phrase, code};
+use plantao_text::{Lang, say};
 use plantao_text_help::{dress, in_words, misunderstood};
 use std::ffi::OsString;
 
@@ -24,28 +24,10 @@ const USUAL_EXITS: [Exit; 8] = [
     Exit::Interrupted,
 ];
 
-/// Whether a program is to read the answer, before the command line is understood: flag, then environment.
-pub(crate) fn wants_json(arguments: &[OsString]) -> bool {
-    let mut texts = arguments.iter().filter_map(|argument| argument.to_str());
-    while let Some(text) = texts.next() {
-        let value = match text {
-            "-o" | "--output" => texts.next(),
-            _ => text
-                .strip_prefix("--output=")
-                .or_else(|| text.strip_prefix("-o"))
-                .map(|value| value.trim_start_matches('=')),
-        };
-        if let Some(value) = value {
-            return matches!(value, "json" | "jsonl");
-        }
-    }
-    matches!(std::env::var("PLANTAO_OUTPUT").as_deref(), Ok("json" | "jsonl"))
-}
-
 /// The tree in a language, every option shown everywhere: for completion.
 pub(crate) fn command(lang: Lang) -> Command {
     dress(Cli::command(), lang, &|path, _| {
-        examples::all().find(|examples| examples.path == path).map(|examples| after(examples, &Frame::of(lang), lang))
+        examples::all().find(|examples| examples.path == path).map(|examples| after(examples, lang))
     })
 }
 
@@ -76,12 +58,12 @@ fn hide(command: Command, globals: &[String]) -> Command {
         .mut_subcommands(|sub| hide(sub, globals))
 }
 
-fn after(examples: &Examples, words: &Frame, lang: Lang) -> String {
-    let mut text = format!("{}:\n", words.examples);
+fn after(examples: &Examples, lang: Lang) -> String {
+    let mut text = format!("{}:\n", lang.word(Phrase("help-page-examples")));
     for example in examples.lines {
         text.push_str(&format!("  {example}\n"));
     }
-    text.push_str(&format!("\n{}:\n", words.exits));
+    text.push_str(&format!("\n{}:\n", lang.word(Phrase("help-page-exits"))));
     let (usual, special): (Vec<Exit>, Vec<Exit>) =
         examples.exits.iter().copied().partition(|exit| !examples.path.is_empty() && USUAL_EXITS.contains(exit));
     for exit in special {
@@ -89,10 +71,10 @@ fn after(examples: &Examples, words: &Frame, lang: Lang) -> String {
     }
     if !usual.is_empty() {
         let codes = Vec::from_iter(usual.iter().map(|exit| exit.code().to_string()));
-        text.push_str(&format!("    {}\n", help_groups::usual_exits(lang, codes.join(", "))));
+        text.push_str(&format!("    {}\n", say!(lang, "help-usual-exits", codes = codes.join(", "))));
     }
     if !examples.path.is_empty() {
-        text.push_str(&format!("\n{}", words.globals_are));
+        text.push_str(&format!("\n{}", lang.word(Phrase("help-page-globals-are"))));
     }
     text.trim_end().to_owned()
 }
@@ -100,7 +82,7 @@ fn after(examples: &Examples, words: &Frame, lang: Lang) -> String {
 /// What is said about a command line that cannot be understood.
 pub(crate) fn usage_error(error: &clap::Error, lang: Lang) -> String {
     if lang == Lang::En {
-        return error.render().to_string().trim_end().replacen("error:", &format!("error PLT-{USAGE_CODE}:"), 1);
+        return error.render().to_string().trim_end().replacen("error:", &format!("error PLT-{}:", code::USAGE), 1);
     }
-    format!("erro PLT-{USAGE_CODE}: {}", misunderstood(error))
+    format!("erro PLT-{}: {}", code::USAGE, misunderstood(error))
 }

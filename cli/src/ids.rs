@@ -3,7 +3,7 @@
 use crate::cluster::ClusterCalls;
 use crate::failure::Failure;
 use plantao_client::id::{Id, LabelKind, id_for_label};
-use plantao_text::Word;
+use plantao_message::Phrase;
 
 /// A prefix shorter than this says too little.
 const PREFIX_CHARS_MIN: usize = 4;
@@ -30,7 +30,7 @@ pub(crate) fn hex(bytes: &[u8]) -> String {
 }
 
 /// A UUID, or a label that a file gave it; nobody is asked.
-pub(crate) fn direct(what: Word, kind: LabelKind, text: &str) -> Result<Id, Failure> {
+pub(crate) fn direct(what: Phrase, kind: LabelKind, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -43,7 +43,7 @@ pub(crate) fn direct(what: Word, kind: LabelKind, text: &str) -> Result<Id, Fail
 }
 
 /// Which of `candidates` (id and label; labels may be empty) is meant: by label, or by a prefix that only one has.
-pub(crate) fn pick(what: Word, kind: LabelKind, text: &str, candidates: &[(Id, String)]) -> Result<Id, Failure> {
+pub(crate) fn pick(what: Phrase, kind: LabelKind, text: &str, candidates: &[(Id, String)]) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -82,7 +82,7 @@ pub(crate) async fn unit(cluster: &ClusterCalls, text: &str) -> Result<Id, Failu
     }
     let (_, units) = cluster.units().await?;
     let candidates = units.iter().filter_map(|unit| Some((Id::from_wire(&unit.id).ok()?, unit.slug.clone())));
-    pick(Word::Unit, LabelKind::Unit, text, &candidates.collect::<Vec<_>>())
+    pick(Phrase("unit"), LabelKind::Unit, text, &candidates.collect::<Vec<_>>())
 }
 
 /// As [`unit`], where it may be left out.
@@ -100,7 +100,7 @@ pub(crate) async fn practitioner(cluster: &ClusterCalls, text: &str) -> Result<I
     }
     let (_, all) = cluster.practitioners(None).await?;
     let candidates = all.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, one.label.clone())));
-    pick(Word::Practitioner, LabelKind::Practitioner, text, &candidates.collect::<Vec<_>>())
+    pick(Phrase("practitioner"), LabelKind::Practitioner, text, &candidates.collect::<Vec<_>>())
 }
 
 /// A room, by id, label or prefix.
@@ -110,7 +110,7 @@ pub(crate) async fn room(cluster: &ClusterCalls, text: &str) -> Result<Id, Failu
     }
     let (_, all) = cluster.rooms(None).await?;
     let candidates = all.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, one.label.clone())));
-    pick(Word::Room, LabelKind::Room, text, &candidates.collect::<Vec<_>>())
+    pick(Phrase("room"), LabelKind::Room, text, &candidates.collect::<Vec<_>>())
 }
 
 /// A patient, by id, label or prefix. What a label means the network says: it derives the id with a secret key.
@@ -124,12 +124,12 @@ pub(crate) async fn patient(cluster: &ClusterCalls, text: &str) -> Result<Id, Fa
         let id = Id::from_wire(&one.id).ok()?;
         Some((id, if id == labelled { text.to_owned() } else { String::new() }))
     });
-    pick(Word::Patient, LabelKind::Patient, text, &candidates.collect::<Vec<_>>())
+    pick(Phrase("patient"), LabelKind::Patient, text, &candidates.collect::<Vec<_>>())
 }
 
 /// The id of a patient by UUID or label, registered or not.
 pub(crate) async fn patient_label(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
-    let public = direct(Word::Patient, LabelKind::Patient, text)?;
+    let public = direct(Phrase("patient"), LabelKind::Patient, text)?;
     if text.parse::<Id>().is_ok() { Ok(public) } else { cluster.patient_id(text).await }
 }
 
@@ -146,7 +146,7 @@ mod tests {
     }
 
     fn find(text: &str) -> Result<Id, Failure> {
-        pick(Word::Practitioner, LabelKind::Practitioner, text, &candidates())
+        pick(Phrase("practitioner"), LabelKind::Practitioner, text, &candidates())
     }
 
     #[test]
@@ -156,10 +156,10 @@ mod tests {
         assert_eq!(find("875ac127-ec8a-41b8-bb68-0c2161c61914").unwrap().to_string(), B);
         assert_eq!(find("875AC127EC8A41B8BB680C2161C6191").map_err(|e| e.exit().code()), Err(7), "begins both");
         let one = [(B.parse().unwrap(), String::new())];
-        let found = pick(Word::Patient, LabelKind::Patient, "875a", &one).unwrap();
+        let found = pick(Phrase("patient"), LabelKind::Patient, "875a", &one).unwrap();
         assert_eq!(found.to_string(), B);
         let derived = [(id_for_label(LabelKind::Patient, "p-1"), String::new())];
-        assert_eq!(pick(Word::Patient, LabelKind::Patient, "p-1", &derived).unwrap(), derived[0].0);
+        assert_eq!(pick(Phrase("patient"), LabelKind::Patient, "p-1", &derived).unwrap(), derived[0].0);
     }
 
     #[test]
@@ -171,6 +171,6 @@ mod tests {
             assert!(matches!(find(text), Err(Failure::BadId { .. })), "{text:?}");
         }
         let slip = "875ac127-ec8a-41b8-bb68-0c2161c6191";
-        assert!(direct(Word::Record, LabelKind::Record, slip).is_err());
+        assert!(direct(Phrase("record"), LabelKind::Record, slip).is_err());
     }
 }

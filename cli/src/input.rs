@@ -1,6 +1,7 @@
 //! What comes from files and the standard input, bounded; and questions to a person.
 
 use crate::failure::Failure;
+use plantao_message::{Phrase, text};
 use std::fs::File;
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
@@ -21,7 +22,7 @@ pub(crate) fn file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
     if bytes.len() as u64 > bytes_max {
         return Err(Failure::ReadFile {
             path: path.to_owned(),
-            source: io::Error::other(format!("longer than {bytes_max} bytes")),
+            source: io::Error::other(text!("cli-longer-than-bytes", bytes_max).to_string()),
         });
     }
     Ok(bytes)
@@ -49,7 +50,8 @@ pub(crate) fn value(flag: String) -> Result<String, Failure> {
 /// A text from the standard input, of at most `bytes_max` bytes, without the line break at its end.
 pub(crate) fn text(bytes_max: u64) -> Result<String, Failure> {
     let fail = |what: &str| Failure::BadValue { field: "-", why: what.to_owned() };
-    let text = String::from_utf8(file(Path::new("-"), bytes_max)?).map_err(|_| fail("it is not UTF-8"))?;
+    let text =
+        String::from_utf8(file(Path::new("-"), bytes_max)?).map_err(|_| fail(Phrase("cli-not-utf-8").local()))?;
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 

@@ -53,8 +53,15 @@ pub fn main() -> ExitCode {
     plantao_client::process::program::forbid_dumps();
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let lang = plantao_text_help::language(&arguments);
+    // Documents for programs are the same in every language.
+    if !plantao_text_help::wants_json(&arguments) {
+        lang.make_local();
+    }
     let parse = |arguments: &[OsString]| {
-        help::pages(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found))
+        // Only a help page or an error needs the words of the tree.
+        let worded =
+            |_| help::pages(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found));
+        <Cli as clap::Parser>::try_parse_from(arguments).or_else(worded)
     };
     let of_folder = cmd::import::with_folder_as_path(&arguments).find_map(|(arguments, path)| {
         parse(&arguments).ok().filter(|cli| matches!(&cli.command, Command::Import(args) if args.imports_only(&path)))
@@ -84,7 +91,7 @@ fn not_run(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
             let page = if is_short { help::page_of(&[], lang) } else { page };
             out.raw(page.as_bytes()).map_or_else(|failure| failure.exit(), |()| Exit::Done)
         }
-        _ if help::wants_json(arguments) => {
+        _ if plantao_text_help::wants_json(arguments) => {
             out.line(&output::json::usage(error));
             USAGE_EXIT
         }

@@ -14,8 +14,7 @@ use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, IssuedRecord, Request};
 use plantao_client::transport::{Distrust, unix_seconds};
 use plantao_proto::admin::v1::{Certificate, NodeStanding, Standing};
-use plantao_text::changes;
-use plantao_text::machines as say;
+use plantao_text::say;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -72,14 +71,14 @@ impl MachineKeys {
             keys.running.extend(own.map(|one| one.node_id));
             keys.warnings.extend(
                 own.filter(|one| one.requests + one.files + one.held_files > 0)
-                    .map(|_| changes::holds_work(lang, name)),
+                    .map(|_| say!(lang, "change-holds-work", name)),
             );
             let units = status
                 .door
                 .iter()
                 .flat_map(|door| &door.units)
                 .filter(|unit| unit.node_name == *name && unit.browsers > 0);
-            keys.warnings.extend(units.map(|unit| changes::suspends_browsers(lang, name, unit.browsers)));
+            keys.warnings.extend(units.map(|unit| say!(lang, "change-suspends-browsers", name, count = unit.browsers)));
         }
         let Ok(cluster) = status.cluster_name.parse::<Slug>() else {
             return Ok(keys);
@@ -115,7 +114,7 @@ impl MachineKeys {
     pub(crate) fn announce(&self, session: &Session) {
         self.warnings.iter().for_each(|warning| session.advise(warning));
         if !self.certificates.is_empty() {
-            session.out.remark(&say::will_revoke(session.out.lang, names(&self.certificates)));
+            session.out.remark(&say!(session.out.lang, "member-will-revoke", names = names(&self.certificates)));
         }
     }
 
@@ -132,16 +131,20 @@ impl MachineKeys {
         if !self.certificates.is_empty() {
             context::follow_members(&session.global).await;
             revoke(session, self.certificates.clone()).await.inspect_err(|_| self.advise(session))?;
-            session.out.remark(&say::revoked(lang, names(&self.certificates)));
+            session.out.remark(&say!(lang, "member-revoked", names = names(&self.certificates)));
         }
-        self.unknown.iter().for_each(|node| session.out.line(&say::not_known(lang, node)));
+        self.unknown.iter().for_each(|node| session.out.line(&say!(lang, "member-not-known", node)));
         for node in self.nodes.iter().filter(|node| node.keyed) {
-            session.out.line(&say::root_key_stays(lang, &node.name));
+            session.out.line(&say!(lang, "member-root-key-stays", name = node.name));
         }
         let closed = if let Some(closed) = early { closed } else { self.closed(session).await? };
         for NodeStanding { node_id, name, .. } in &self.nodes {
-            let verdict = if closed.contains(node_id) { changes::closed } else { changes::may_be_open };
-            session.out.line(&verdict(lang, format!("{name} ({node_id})")));
+            let name = format!("{name} ({node_id})");
+            session.out.line(&if closed.contains(node_id) {
+                say!(lang, "change-closed", name)
+            } else {
+                say!(lang, "change-may-be-open", name)
+            });
         }
         Ok(closed)
     }
@@ -164,7 +167,7 @@ impl MachineKeys {
     /// For a command that ends before it can revoke them.
     pub(crate) fn advise(&self, session: &Session) {
         for node in self.nodes.iter().filter(|_| !self.certificates.is_empty()) {
-            session.out.line(&say::revoke_later(session.out.lang, &node.name, node.node_id));
+            session.out.line(&say!(session.out.lang, "member-revoke-later", name = node.name, node = node.node_id));
         }
     }
 }
@@ -172,7 +175,7 @@ impl MachineKeys {
 /// Warns, also with `--quiet`, if this run calls with one of these.
 pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
     if let Some(own) = own_among(session, certificates) {
-        session.out.line(&say::own_is_revoked(session.out.lang, short(&own.identity)));
+        session.out.line(&say!(session.out.lang, "member-own-is-revoked", name = short(&own.identity)));
     }
 }
 

@@ -10,12 +10,12 @@ use crate::failure::Failure;
 use crate::ids;
 use crate::output::Format;
 use crate::session::Session;
+use crate::when::Slot;
 use futures_util::StreamExt;
 use plantao_client::id::Id;
 use plantao_client::identity::{Identity, Kind};
 use plantao_client::patients::{called, shown};
 use plantao_client::transport::{Credentials, CredentialsPaths};
-use plantao_text::Slot;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 

@@ -23,31 +23,43 @@ pub(crate) fn role_of_person() -> impl TypedValueParser<Value = Kind> {
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Global {
-    /// Context to use, instead of the current one
-    #[arg(long, short = 'c', global = true, env = "PLANTAO_CONTEXT", value_name = "NAME")]
+    #[arg(
+        long,
+        short = 'c',
+        global = true,
+        env = "PLANTAO_CONTEXT",
+        value_name = "NAME",
+        help = "help-global-context"
+    )]
     pub(crate) context: Option<String>,
-    /// Contexts file
-    #[arg(long, global = true, env = "PLANTAO_CONFIG", value_name = "FILE")]
+    #[arg(long, global = true, env = "PLANTAO_CONFIG", value_name = "FILE", help = "help-global-config")]
     pub(crate) config: Option<PathBuf>,
-    /// Public addresses, host:port
-    #[arg(long, global = true, env = "PLANTAO_ENDPOINTS", value_name = "ADDRESS", value_delimiter = ',')]
+    #[arg(
+        long,
+        global = true,
+        env = "PLANTAO_ENDPOINTS",
+        value_name = "ADDRESS",
+        value_delimiter = ',',
+        help = "help-global-endpoint"
+    )]
     pub(crate) endpoint: Vec<String>,
-    /// Admin addresses, host:port
-    #[arg(long, global = true, env = "PLANTAO_ADMIN_ENDPOINTS", value_name = "ADDRESS", value_delimiter = ',')]
+    #[arg(
+        long,
+        global = true,
+        env = "PLANTAO_ADMIN_ENDPOINTS",
+        value_name = "ADDRESS",
+        value_delimiter = ',',
+        help = "help-global-admin-endpoint"
+    )]
     pub(crate) admin_endpoint: Vec<String>,
-    /// Root certificates of the cluster, PEM
-    #[arg(long, global = true, env = "PLANTAO_CA", value_name = "FILE")]
+    #[arg(long, global = true, env = "PLANTAO_CA", value_name = "FILE", help = "help-global-ca")]
     pub(crate) ca: Option<PathBuf>,
-    /// Your certificate, PEM
-    #[arg(long, global = true, env = "PLANTAO_CERT", value_name = "FILE")]
+    #[arg(long, global = true, env = "PLANTAO_CERT", value_name = "FILE", help = "help-global-cert")]
     pub(crate) cert: Option<PathBuf>,
-    /// Key of the certificate, PEM, readable by its owner only
-    #[arg(long, global = true, env = "PLANTAO_KEY", value_name = "FILE")]
+    #[arg(long, global = true, env = "PLANTAO_KEY", value_name = "FILE", help = "help-global-key")]
     pub(crate) key: Option<PathBuf>,
-    /// Short name of the cluster that has to answer
-    #[arg(long, global = true, env = "PLANTAO_CLUSTER", value_name = "NAME")]
+    #[arg(long, global = true, env = "PLANTAO_CLUSTER", value_name = "NAME", help = "help-global-cluster")]
     pub(crate) cluster: Option<String>,
-    /// How results are printed
     #[arg(
         long,
         short = 'o',
@@ -55,57 +67,54 @@ pub(crate) struct Global {
         env = "PLANTAO_OUTPUT",
         value_name = "FORMAT",
         value_enum,
-        default_value_t
+        default_value_t,
+        help = "help-global-output"
     )]
     pub(crate) output: Format,
     #[command(flatten)]
     _lang: LangOption,
-    /// Time zone; default: that of the unit, or America/Sao_Paulo
-    #[arg(long, global = true, env = "PLANTAO_ZONE", value_name = "ZONE")]
+    #[arg(long, global = true, env = "PLANTAO_ZONE", value_name = "ZONE", help = "help-global-zone")]
     pub(crate) zone: Option<String>,
-    /// When colours are used
-    #[arg(long, global = true, env = "PLANTAO_COLOR", value_name = "WHEN", value_enum, default_value_t)]
+    #[arg(
+        long,
+        global = true,
+        env = "PLANTAO_COLOR",
+        value_name = "WHEN",
+        value_enum,
+        default_value_t,
+        help = "help-global-color"
+    )]
     pub(crate) color: Colour,
-    /// Timeout for an answer, in seconds
     #[arg(long, global = true, env = "PLANTAO_TIMEOUT", value_name = "SEC", default_value_t = 30,
-        value_parser = clap::value_parser!(u64).range(1..=540))]
+        value_parser = clap::value_parser!(u64).range(1..=540), help = "help-global-timeout")]
     pub(crate) timeout: u64,
-    /// Read from the nearest node, even without a leader; the data may be stale
-    #[arg(long, global = true, env = "PLANTAO_STALE", action = ArgAction::SetTrue)]
+    #[arg(long, global = true, env = "PLANTAO_STALE", action = ArgAction::SetTrue, help = "help-global-stale")]
     pub(crate) stale: bool,
-    /// With --stale: refuse an answer older than this, in seconds
     #[arg(long, global = true, env = "PLANTAO_STALENESS_MAX", value_name = "SEC",
-        value_parser = clap::value_parser!(u32).range(1..=4_000_000))]
+        value_parser = clap::value_parser!(u32).range(1..=4_000_000), help = "help-global-staleness-max")]
     pub(crate) staleness_max: Option<u32>,
-    /// If the unit's node is cut off, save the write on that node only (provisional) and exit with code 13
-    #[arg(long, global = true, env = "PLANTAO_PROVISIONAL", action = ArgAction::SetTrue)]
+    #[arg(long, global = true, env = "PLANTAO_PROVISIONAL", action = ArgAction::SetTrue, help = "help-global-provisional")]
     pub(crate) provisional: bool,
-    /// Never ask; fail where an answer would be needed
-    #[arg(long, global = true, env = "PLANTAO_NO_INPUT", action = ArgAction::SetTrue)]
+    #[arg(long, global = true, env = "PLANTAO_NO_INPUT", action = ArgAction::SetTrue, help = "help-global-no-input")]
     pub(crate) no_input: bool,
-    /// Print no messages except errors
-    #[arg(long, short = 'q', global = true, env = "PLANTAO_QUIET", action = ArgAction::SetTrue)]
+    #[arg(long, short = 'q', global = true, env = "PLANTAO_QUIET", action = ArgAction::SetTrue, help = "help-global-quiet")]
     pub(crate) quiet: bool,
 }
 
 /// Options of commands that change something: they make a repetition harmless.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct Write {
-    /// Retry the request with this id; the cluster applies it at most once
-    #[arg(long, value_name = "UUID")]
+    #[arg(long, value_name = "UUID", help = "help-write-request-id")]
     pub(crate) request_id: Option<Id>,
-    /// Deadline of the request; when retrying, use the one that the first attempt printed
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-write-not-after")]
     pub(crate) not_after: Option<String>,
 }
 
 /// Whose things a list is of, and in which order.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct OfPatient {
-    /// Patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
     pub(crate) patient: String,
-    /// Newest first
-    #[arg(long)]
+    #[arg(long, help = "help-of-patient-newest-first")]
     pub(crate) newest_first: bool,
 }

@@ -14,20 +14,19 @@ use crate::{ids, input};
 use clap::Args;
 use plantao_client::Written;
 use plantao_client::country::{Basis, Country};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, TransferBasis};
-use plantao_text::{Lang, desk as say, reasons};
+use plantao_text::say;
 use std::fmt::Display;
 use std::str::FromStr;
 
 /// Where a node or a copy is.
 #[derive(Debug, Args)]
 pub(crate) struct CountryArgs {
-    /// The country in which it is, such as BR; without this option a terminal asks the first time
-    #[arg(long, value_name = "COUNTRY")]
+    #[arg(long, value_name = "COUNTRY", help = "help-residence-country")]
     country: Option<Country>,
-    /// For a country other than Brazil: record this legal basis (LGPD art. 33)
-    #[arg(long, value_name = "TEXT", requires = "country")]
+    #[arg(long, value_name = "TEXT", requires = "country", help = "help-residence-country-basis")]
     basis: Option<Basis>,
 }
 
@@ -54,7 +53,7 @@ impl CountryArgs {
             Some(country) => country.clone(),
             None if question == Question::Skip => return Ok(None),
             None => {
-                let question = say::ask_country(session.out.lang, crate::escape::shown(place));
+                let question = say!(session.out.lang, "privacy-ask-country", place = crate::escape::shown(place));
                 ask(format!("{question} [{}]:", Country::default()), session).await?.unwrap_or_default()
             }
         };
@@ -74,7 +73,7 @@ pub(crate) async fn ensure_basis(country: &Country, basis: Option<&Basis>, sessi
         Some(basis) => basis,
         None if cluster.residency().await?.bases.iter().any(|known| known.country == country.as_str()) => return Ok(()),
         None => {
-            let question = say::ask_basis(session.out.lang, country) + ":";
+            let question = say!(session.out.lang, "privacy-ask-basis", country) + ":";
             typed = if session.may_ask() { ask(question, session).await? } else { None };
             typed.as_ref().ok_or_else(|| Failure::NoBasis { country: country.to_string() })?
         }
@@ -90,10 +89,7 @@ pub(crate) async fn set_basis(
     session: &Session,
 ) -> Result<Written, Failure> {
     if !country.is_abroad() {
-        return Err(Failure::BadValue {
-            field: "--basis",
-            why: "data in Brazil needs no legal basis for a transfer".to_owned(),
-        });
+        return Err(Failure::BadValue { field: "--basis", why: Phrase("cli-data-in-brazil-needs").to_string() });
     }
     let basis = TransferBasis { country: country.to_string(), basis: basis.map_or("", Basis::as_str).to_owned() };
     let request = SetTransferBasisRequest { header: None, basis: Some(basis) };
@@ -114,7 +110,11 @@ pub(crate) async fn confirm(place: Place, country: &Country, session: &Session) 
 }
 
 pub(crate) fn confirm_later(place: &Place, country: &Country, session: &Session) {
-    session.out.line(&say::country_not_recorded(session.out.lang, declare_command(place, country.as_str())));
+    session.out.line(&say!(
+        session.out.lang,
+        "privacy-country-not-recorded",
+        command = declare_command(place, country.as_str())
+    ));
 }
 
 pub(crate) fn declare_command(place: &Place, country: &str) -> String {
@@ -136,7 +136,6 @@ async fn ask<T: FromStr<Err: Display>>(question: String, session: &Session) -> R
         }
         match typed.parse::<T>().map_err(|why| why.to_string()) {
             Ok(value) => return Ok(Some(value)),
-            Err(why) if session.out.lang == Lang::PtBr => session.out.line(&format!("  {}", reasons::portuguese(&why))),
             Err(why) => session.out.line(&format!("  {why}")),
         }
     }

@@ -19,9 +19,9 @@ use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::transport::Distrust;
 use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::public::v1::{AsOf, Consistency, KeptContent, ReadOptions};
-use plantao_text::outbox::{self, OutboxWord};
-use plantao_text::{Named, Say, Word};
+use plantao_text::say;
 use serde_json::{Map, json};
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -53,12 +53,19 @@ pub(crate) struct Change {
 impl Header {
     /// Id of an object that this request makes: the caller's, or one that follows from the request id, so that a
     /// repetition means the same object.
-    pub(crate) fn new_object(&self, what: Word, kind: LabelKind, given: Option<&str>) -> Result<Id, Failure> {
+    pub(crate) fn new_object(&self, what: Phrase, kind: LabelKind, given: Option<&str>) -> Result<Id, Failure> {
         match given {
             Some(text) => ids::direct(what, kind, text),
             None => Ok(id_for_label(kind, &format!("request {}", self.request_id))),
         }
     }
+}
+
+/// What has a name that the operator types before it changes for good.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Named {
+    Node,
+    Network,
 }
 
 impl Session {
@@ -172,11 +179,11 @@ impl Session {
     /// Prints a list or an object.
     pub(crate) fn list(&self, report: &Report) -> Result<Exit, Failure> {
         if matches!(&report.items, Items::Many(_, items) if items.is_empty()) && !self.out.format.is_json() {
-            self.out.note(&Say::NothingFound);
+            self.out.note(&text!("cli-nothing-found"));
         }
         self.out.report(report)?;
         if shows_forecast(report) {
-            self.advise(&outbox::shows_forecast(self.out.lang));
+            self.advise(&say!(self.out.lang, "outbox-shows-forecast"));
         }
         Ok(Exit::Done)
     }
@@ -185,7 +192,7 @@ impl Session {
     pub(crate) fn raw(&self, at: Option<&AsOf>, document: &[u8]) -> Result<Exit, Failure> {
         self.out.raw(document)?;
         if at.is_some_and(|at| at.provisional) {
-            self.advise(&outbox::shows_forecast(self.out.lang));
+            self.advise(&say!(self.out.lang, "outbox-shows-forecast"));
         }
         Ok(Exit::Done)
     }
@@ -199,7 +206,7 @@ impl Session {
 
     /// Says that a request only waits in an outbox.
     pub(crate) fn provisional(&self, request_id: Id) -> Exit {
-        self.advise(&outbox::saved_provisionally(self.out.lang, request_id));
+        self.advise(&say!(self.out.lang, "outbox-saved-provisionally", request = request_id));
         Exit::Provisional
     }
 
@@ -229,7 +236,7 @@ impl Session {
         }
         let written = written?;
         if written.unit_is_silent {
-            self.advise(&outbox::unit_is_silent(self.out.lang));
+            self.advise(&say!(self.out.lang, "outbox-unit-is-silent"));
         }
         match written.conflict {
             Some(held) => Err(Failure::Conflict { holder: held.holder.to_string() }),
@@ -241,7 +248,7 @@ impl Session {
     /// As [`Self::written`], for a new unit, room or professional. Finding the id in use with other data is a failure.
     pub(crate) fn added(
         &self,
-        (what, name): (Word, &str),
+        (what, name): (Phrase, &str),
         change: Change,
         header: &Header,
         written: Result<Written, Failure>,
@@ -249,9 +256,10 @@ impl Session {
         let is_other = |done: &Written| !done.changed && done.kept_content == KeptContent::Different;
         match &written {
             Ok(done) if !is_other(done) && !self.out.format.is_json() => {
-                let (lang, outcome) = (self.out.lang, if done.changed { Word::Confirmed } else { Word::AlreadySo });
+                let (lang, outcome) =
+                    (self.out.lang, if done.changed { Phrase("confirmed") } else { Phrase("already-so") });
                 let (outcome, id) = (lang.word(outcome), change.object.to_string());
-                let fields = vec![(Word::Outcome, outcome.into()), (what, name.into()), (Word::Id, id.into())];
+                let fields = vec![(Phrase("outcome"), outcome.into()), (what, name.into()), (Phrase("id"), id.into())];
                 self.list(&Report { table: Table::pairs(lang, fields), ..written_view(self, change, header, &written) })
             }
             _ => self.written(change, header, written),
@@ -267,7 +275,7 @@ impl Session {
     }
 
     /// Goes on only with a yes: from `--yes`, or from a person at a terminal.
-    pub(crate) fn confirm(&self, yes: bool, question: &Say) -> Result<(), Failure> {
+    pub(crate) fn confirm(&self, yes: bool, question: &Text) -> Result<(), Failure> {
         self.confirm_text(yes, &self.out.lang.say(question))
     }
 
@@ -289,7 +297,8 @@ impl Session {
                 return Err(Failure::NeedsConfirmation { flag: format!("--confirm {}", shell_word(name)) });
             }
             None => {
-                let question = Say::TypeName { of, name: name.to_owned(), label: label.to_owned() };
+                let question =
+                    text!("cli-type-name", of = if of == Named::Node { "node" } else { "cluster" }, name, label);
                 input::line(&self.out.lang.say(&question))?
             }
         };
@@ -350,16 +359,16 @@ fn written_view(session: &Session, change: Change, header: &Header, written: &Re
             }
             value["holder_appointment_id"] = written.conflict.map(|held| held.holder.to_string()).into();
             let word = match (written.changed, written.kept_content) {
-                _ if written.is_provisional => OutboxWord::Provisional.into(),
-                (true, _) => Word::Confirmed,
-                (false, KeptContent::Different) => Word::KeptOther,
-                (false, _) => Word::AlreadySo,
+                _ if written.is_provisional => Phrase("outbox-provisional"),
+                (true, _) => Phrase("confirmed"),
+                (false, KeptContent::Different) => Phrase("kept-other"),
+                (false, _) => Phrase("already-so"),
             };
-            value["differs"] = (word == Word::KeptOther).into();
-            fields.push((Word::Outcome, lang.word(word).into()));
-            fields.push((Word::Id, change.object.to_string().into()));
-            fields.push((Word::Version, written.version.to_string().into()));
-            fields.push((Word::Request, header.request_id.to_string().into()));
+            value["differs"] = (word == Phrase("kept-other")).into();
+            fields.push((Phrase("outcome"), lang.word(word).into()));
+            fields.push((Phrase("id"), change.object.to_string().into()));
+            fields.push((Phrase("version"), written.version.to_string().into()));
+            fields.push((Phrase("request"), header.request_id.to_string().into()));
         }
         Err(Failure::Rejected(refusal)) => {
             value["outcome"] = "rejected".into();
@@ -395,7 +404,7 @@ mod tests {
     fn the_object_follows_from_the_request() {
         let header = |id: &str| Header { request_id: id.parse().unwrap(), not_after_ms: 0, patience: None };
         let one = header("019abb1e-7400-7abc-8def-0123456789ab");
-        let object = |header: &Header| header.new_object(Word::Record, LabelKind::Record, None).unwrap();
+        let object = |header: &Header| header.new_object(Phrase("record"), LabelKind::Record, None).unwrap();
         assert_eq!(object(&one), object(&one));
         assert_ne!(object(&one), object(&header("019abb1e-7400-7abc-8def-0123456789ac")));
         assert_ne!(object(&one), one.request_id);

@@ -3,11 +3,12 @@
 
 use crate::failure::Failure;
 use crate::names::Subject;
-use crate::when;
+use crate::when::{self, Slot};
 use plantao_client::error::Refusal;
 use plantao_client::id::Id;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::public::v1::ResourceKind;
-use plantao_text::{Lang, Say, Word, codes, reasons};
+use plantao_text::{Lang, codes, say};
 
 /// How a failure is told: what, why, what now.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -26,21 +27,19 @@ impl Told {
         let (mut what, mut now) = match codes::find(failure.code()) {
             Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
             // A refusal of a newer cluster: it brings its own words.
-            None => (failure.to_string(), lang.say(&Say::SeeStatus)),
+            None => (failure.to_string(), say!(lang, "cli-see-status")),
         };
         let mut why = None;
         match failure {
             Failure::Rejected(refusal) => {
                 if codes::find(refusal.code).is_none() {
                     (what, now) = (refusal.message.clone(), refusal.help.clone());
-                } else if lang == Lang::En {
-                    what.clone_from(&refusal.message);
-                } else if let Some(said) = reasons::sentence(&refusal.message) {
-                    what = said;
+                } else if lang == Lang::En || !matches!(refusal.text, Text::Literal(_)) {
+                    what = lang.say(&refusal.text);
                 }
                 why = names(refusal, lang, subject);
             }
-            Failure::NoContext { missing } => why = Some(lang.say(&Say::NotSet { setting: missing })),
+            Failure::NoContext { missing } => why = Some(say!(lang, "cli-not-set", setting = missing)),
             Failure::UnknownContext { name: text }
             | Failure::UnknownAuthor { text }
             | Failure::BadTime { text }
@@ -59,20 +58,22 @@ impl Told {
                     now = help;
                 }
             }
-            Failure::Unadmitted { help } => now = plantao_text::faults::help(lang, failure.code(), help),
-            Failure::WrongPaper => (why, now) = (Some(failure.to_string()), plantao_text::install::wrong_paper(lang)),
+            Failure::Unadmitted { help } => now = lang.say(help),
+            Failure::WrongPaper => {
+                (why, now) = (Some(say!(lang, "cli-recovery-key-does-not-open-ca")), say!(lang, "install-wrong-paper"))
+            }
             Failure::NoBasis { country } => {
-                (what, now) = (format!("{what}: {country}"), plantao_text::desk::record_basis(lang, country));
+                (what, now) = (format!("{what}: {country}"), say!(lang, "privacy-record-basis", country));
             }
             Failure::NoClinician { login } => why = Some(login.clone()),
-            Failure::NeedsConfirmation { flag } => now = lang.say(&Say::AddFlag { flag: flag.clone() }),
+            Failure::NeedsConfirmation { flag } => now = say!(lang, "cli-add-flag", flag),
             Failure::BadValue { field, why: clause } => {
                 what = format!("{what}: {field}");
                 why = Some(clause.clone());
             }
             Failure::ReadFile { path, source } | Failure::WriteFile { path, source } => {
                 what = format!("{what}: {}", path.display());
-                why = Some(source.to_string());
+                why = Some(lang.say(plantao_message::cause(source)));
             }
             Failure::ImageCutShort { path } | Failure::NoImage { path } | Failure::NoOutbox { path } => {
                 what = format!("{what}: {}", path.display())
@@ -86,13 +87,9 @@ impl Told {
             Failure::Unknown { request_id, not_after_ms, why: clause } => {
                 why = Some(clause.clone());
                 let not_after = when::rfc3339(*not_after_ms).unwrap_or_default();
-                now = lang.say(&Say::HowToCheck {
-                    request_id: request_id.clone(),
-                    over: *not_after_ms <= when::now_ms(),
-                    not_after,
-                });
+                now = say!(lang, "cli-how-to-check", request_id, over = *not_after_ms <= when::now_ms(), not_after);
             }
-            Failure::Conflict { holder } => why = Some(lang.say(&Say::HeldBy { holder: holder.clone(), slot: None })),
+            Failure::Conflict { holder } => why = Some(say!(lang, "cli-held-by", holder)),
             Failure::OtherLeader { expected, actual }
             | Failure::OtherName { expected, actual }
             | Failure::OtherNetwork { expected, actual } => {
@@ -122,10 +119,12 @@ impl Told {
             | Failure::MembersUnderWay { why: clause }
             | Failure::NoDisk { why: clause }
             | Failure::Work { why: clause } => why = Some(clause.clone()),
-            Failure::Output(source) | Failure::NoReplay(source) => why = Some(source.to_string()),
-            Failure::Archive(error) => why = Some(crate::failure::chain(error)),
-            Failure::NoPage { nodes } if nodes.is_empty() => why = Some("no node runs a web app".to_owned()),
-            Failure::NoPage { nodes } => why = Some(format!("these nodes run a web app: {}", nodes.join(", "))),
+            Failure::Output(source) | Failure::NoReplay(source) => why = Some(lang.say(plantao_message::cause(source))),
+            Failure::Archive(error) => why = Some(lang.say(plantao_message::chain(error))),
+            Failure::NoPage { nodes } if nodes.is_empty() => why = Some(Phrase("cli-no-node-runs-web-app").to_string()),
+            Failure::NoPage { nodes } => {
+                why = Some(text!("cli-these-nodes-run-web-app", nodes = nodes.join(", ")).to_string())
+            }
             Failure::NoArchive
             | Failure::HandoverWaits
             | Failure::HandoverEnded
@@ -143,8 +142,6 @@ impl Told {
             | Failure::OutputClosed
             | Failure::Interrupted => {}
         }
-        // Nodes, files and libraries speak English.
-        let why = why.map(|why| if lang == Lang::PtBr { reasons::portuguese(&why) } else { why });
         Self { what, why, now }
     }
 }
@@ -154,19 +151,22 @@ fn names(refusal: &Refusal, lang: Lang, subject: &Subject) -> Option<String> {
     let named = |id: Id| subject.name.clone().unwrap_or_else(|| id.to_string());
     if let Some(held) = refusal.held {
         let kind = match held.kind {
-            ResourceKind::Practitioner => lang.word(Word::Practitioner),
-            ResourceKind::Room => lang.word(Word::Room),
-            ResourceKind::Patient => lang.word(Word::Patient),
+            ResourceKind::Practitioner => lang.word(Phrase("practitioner")),
+            ResourceKind::Room => lang.word(Phrase("room")),
+            ResourceKind::Patient => lang.word(Phrase("patient")),
             ResourceKind::Unspecified => "?",
         };
-        let holder = lang.say(&Say::HeldBy { holder: held.holder.to_string(), slot: subject.slot.clone() });
+        let holder = match &subject.slot {
+            Some(Slot { day, from, to }) => say!(lang, "cli-held-on", day, from, to, holder = held.holder),
+            None => say!(lang, "cli-held-by", holder = held.holder),
+        };
         let name = named(held.id);
         // A room is mostly called a room.
         let kind = if name.to_lowercase().starts_with(kind) { String::new() } else { format!("{kind} ") };
         return Some(format!("{kind}{name}: {holder}"));
     }
     if let Some(version) = refusal.current_version {
-        return Some(format!("{}: {version}", lang.word(Word::Version)));
+        return Some(format!("{}: {version}", lang.word(Phrase("version"))));
     }
-    refusal.existing_patient.map(|id| format!("{}: {}", lang.word(Word::Patient), named(id)))
+    refusal.existing_patient.map(|id| format!("{}: {}", lang.word(Phrase("patient")), named(id)))
 }

@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use plantao_client::time::find_zone;
 use plantao_proto::public::v1::UnitZone;
-use plantao_text::{Lang, Slot};
+use plantao_text::Lang;
 use std::collections::BTreeMap;
 
 pub(crate) use plantao_client::time::ZONE_DEFAULT;
@@ -19,6 +19,14 @@ const YEAR_MIN: i16 = 1900;
 pub(crate) struct Zone {
     own: TimeZone,
     units: BTreeMap<Vec<u8>, TimeZone>,
+}
+
+/// When a booking is, as the reader writes times.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Slot {
+    pub(crate) day: String,
+    pub(crate) from: String,
+    pub(crate) to: String,
 }
 
 impl Zone {

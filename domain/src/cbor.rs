@@ -2,6 +2,7 @@
 //! [`DecodeError`], never a panic and never an allocation larger than the input. Which values there are is not known here.
 
 use minicbor::{Decode, Encode};
+use plantao_message::text;
 
 /// A row's value is at most this long: one sealed content of an entry, and structure around it.
 pub const ROW_BYTES_MAX: usize = 128 * 1024;
@@ -19,7 +20,7 @@ pub enum DecodeError {
     #[error("the bytes end too early")]
     Truncated,
     /// Written by another version of this format.
-    #[error("format version {0} is not known")]
+    #[error("{}", text!("rule-decode-version", value = _0))]
     Version(u8),
     /// Longer than its bound.
     #[error("{bytes} bytes are more than the bound allows")]

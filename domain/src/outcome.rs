@@ -9,6 +9,7 @@ use crate::id::*;
 use crate::terms::{AppointmentState, Tag};
 use crate::time::ClusterTime;
 use minicbor::{Decode, Encode};
+use plantao_message::{Phrase, text};
 
 /// A thing that an appointment occupies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
@@ -90,23 +91,23 @@ impl From<PartOutcome> for Outcome {
 pub enum Rejection {
     /// The role has no such right in that unit.
     #[n(0)]
-    #[error("the caller's role does not allow this")]
+    #[error("{}", Phrase("code-DENIED"))]
     Denied,
     /// Applied after `not_after`.
     #[n(1)]
-    #[error("the request arrived after its deadline")]
+    #[error("{}", Phrase("code-REQUEST_EXPIRED"))]
     Expired,
     /// The request id was used for another content.
     #[n(2)]
-    #[error("the request id was already used for a different request")]
+    #[error("{}", Phrase("code-REQUEST_ID_REUSED"))]
     RequestIdReused,
     /// `not_after` lies more than ten minutes ahead.
     #[n(3)]
-    #[error("the request's deadline is more than ten minutes away")]
+    #[error("{}", Phrase("code-LIFETIME_TOO_LONG"))]
     LifetimeTooLong,
     /// No such object.
     #[n(4)]
-    #[error("{what} is not known")]
+    #[error("{}", text!("code-UNKNOWN_OBJECT.unknown", what))]
     Unknown {
         /// Which kind of object.
         #[n(0)]
@@ -114,7 +115,7 @@ pub enum Rejection {
     },
     /// The id is taken by another content.
     #[n(5)]
-    #[error("{what} already exists, with different content")]
+    #[error("{}", text!("code-ALREADY_EXISTS.detail", what))]
     Exists {
         /// Which kind of object.
         #[n(0)]
@@ -122,7 +123,7 @@ pub enum Rejection {
     },
     /// The object changed since the caller saw it.
     #[n(6)]
-    #[error("the object changed meanwhile: it is at version {current}")]
+    #[error("{}", text!("code-STALE_VERSION.detail", current))]
     StaleVersion {
         /// Its version now.
         #[n(0)]
@@ -130,7 +131,7 @@ pub enum Rejection {
     },
     /// The slot is taken.
     #[n(7)]
-    #[error("the slot is taken")]
+    #[error("{}", Phrase("code-SLOT_TAKEN"))]
     SlotTaken {
         /// What is occupied.
         #[n(0)]
@@ -141,23 +142,23 @@ pub enum Rejection {
     },
     /// `end <= start`.
     #[n(8)]
-    #[error("the appointment ends before it begins")]
+    #[error("{}", Phrase("code-EMPTY_INTERVAL"))]
     EmptyInterval,
     /// Longer than [`crate::agenda::LENGTH_MS_MAX`].
     #[n(9)]
-    #[error("the appointment is longer than 24 hours")]
+    #[error("{}", Phrase("code-INTERVAL_TOO_LONG"))]
     IntervalTooLong,
     /// Outside the years 1900 to 9999.
     #[n(10)]
-    #[error("the time lies outside the years 1900 to 9999")]
+    #[error("{}", Phrase("code-TIME_OUT_OF_RANGE"))]
     TimeOutOfRange,
     /// An encaixe or an amendment without a reason.
     #[n(11)]
-    #[error("a reason is needed")]
+    #[error("{}", Phrase("code-REASON_MISSING"))]
     ReasonMissing,
     /// Not a step of the life cycle.
     #[n(12)]
-    #[error("an appointment that is {from:?} cannot become {to:?}")]
+    #[error("{}", text!("code-WRONG_BOOKING_STATE.detail", from = format!("{from:?}"), to = format!("{to:?}")))]
     NotAStep {
         /// As it is.
         #[n(0)]
@@ -168,11 +169,11 @@ pub enum Rejection {
     },
     /// A revoked consent cannot be changed.
     #[n(13)]
-    #[error("the consent was revoked")]
+    #[error("{}", Phrase("code-CONSENT_REVOKED"))]
     Revoked,
     /// A value outside its bounds.
     #[n(14)]
-    #[error("{field} is out of range")]
+    #[error("{}", text!("code-INVALID_VALUE.invalid", field))]
     Invalid {
         /// Which.
         #[n(0)]
@@ -180,19 +181,19 @@ pub enum Rejection {
     },
     /// The cluster exists already, or does not exist yet.
     #[n(15)]
-    #[error("the cluster's current state does not allow this")]
+    #[error("{}", Phrase("code-WRONG_CLUSTER_STATE"))]
     WrongClusterState,
     /// The join token is unknown, spent or too old.
     #[n(16)]
-    #[error("the join token is unknown, already used or expired")]
+    #[error("{}", Phrase("code-TOKEN_REFUSED"))]
     TokenRefused,
     /// A registered unit, room or professional belongs to another unit.
     #[n(17)]
-    #[error("the room belongs to another unit")]
+    #[error("{}", Phrase("code-WRONG_UNIT"))]
     WrongUnit,
     /// A patient with the same CPF is registered.
     #[n(18)]
-    #[error("a patient with this CPF or telephone exists")]
+    #[error("{}", Phrase("code-DUPLICATE_PATIENT"))]
     Duplicate {
         /// Who.
         #[n(0)]
@@ -203,19 +204,19 @@ pub enum Rejection {
     },
     /// The consent is another patient's, has another purpose, or is not valid now.
     #[n(19)]
-    #[error("the consent does not cover clinical images of this patient now")]
+    #[error("{}", Phrase("code-NO_IMAGE_CONSENT"))]
     NotCovered,
     /// Abandoned, expired or committed.
     #[n(20)]
-    #[error("the upload is not open any more")]
+    #[error("{}", Phrase("code-UPLOAD_CLOSED"))]
     UploadClosed,
     /// Nothing renewed the intent in time.
     #[n(21)]
-    #[error("the upload has expired")]
+    #[error("{}", Phrase("code-LEASE_OVER"))]
     LeaseOver,
     /// A part of the manifest is missing.
     #[n(22)]
-    #[error("part {part} of the manifest is missing")]
+    #[error("{}", text!("code-MANIFEST_INCOMPLETE.detail", part))]
     ManifestIncomplete {
         /// Which; the first one.
         #[n(0)]
@@ -223,7 +224,7 @@ pub enum Rejection {
     },
     /// A part is not yet durable on two sites.
     #[n(23)]
-    #[error("part {part} is stored at {sites} sites: two are needed")]
+    #[error("{}", text!("code-TOO_FEW_SITES.detail", part, sites))]
     TooFewSites {
         /// Which; the first one.
         #[n(0)]
@@ -234,39 +235,39 @@ pub enum Rejection {
     },
     /// A placement on fewer than two sites.
     #[n(24)]
-    #[error("the nodes chosen for the image are at fewer than two sites")]
+    #[error("{}", Phrase("code-NO_SECOND_SITE"))]
     NoSecondSite,
     /// The chunk store is not the registered one.
     #[n(25)]
-    #[error("this chunk directory is not the one registered for its node")]
+    #[error("{}", Phrase("code-STORE_REFUSED"))]
     StoreRefused,
     /// A receipt for other chunks than the part's, or from before a deletion.
     #[n(26)]
-    #[error("the node's storage receipt is for other chunks, or is outdated")]
+    #[error("{}", Phrase("code-RECEIPT_REFUSED"))]
     ReceiptRefused,
     /// Too many uploads are open.
     #[n(27)]
-    #[error("too many uploads are open in the cluster")]
+    #[error("{}", Phrase("code-TOO_MANY_UPLOADS.detail"))]
     TooManyUploads,
     /// What is to be forgotten belongs to an image, or may belong to one that is on its way.
     #[n(28)]
-    #[error("this is still in use")]
+    #[error("{}", Phrase("code-STILL_IN_USE"))]
     StillInUse,
     /// A withdrawn image or document is neither read nor stored again.
     #[n(60)]
-    #[error("this file was withdrawn or removed")]
+    #[error("{}", Phrase("code-FILE_WITHDRAWN"))]
     FileWithdrawn,
     /// Only a unit's documents can be removed.
     #[n(61)]
-    #[error("a patient's file is part of the chart and cannot be removed")]
+    #[error("{}", Phrase("code-PART_OF_CHART"))]
     PartOfChart,
     /// The time for restoring a unit's document is over.
     #[n(62)]
-    #[error("the document was removed more than 30 days ago")]
+    #[error("{}", Phrase("code-REMOVED_FOR_GOOD"))]
     RemovedForGood,
     /// The node was drained: it is not to lead.
     #[n(40)]
-    #[error("node {node} is drained")]
+    #[error("{}", text!("code-NODE_DRAINED.detail", node))]
     Drained {
         /// Which.
         #[n(0)]
@@ -274,15 +275,15 @@ pub enum Rejection {
     },
     /// A time that is over, or further ahead than such a thing may be.
     #[n(41)]
-    #[error("the time is in the past, or too far ahead")]
+    #[error("{}", Phrase("code-TOO_FAR_AHEAD"))]
     TooFarAhead,
     /// Another switchover waits for its time.
     #[n(42)]
-    #[error("a switchover is scheduled already")]
+    #[error("{}", Phrase("code-ALREADY_SCHEDULED"))]
     AlreadyScheduled,
     /// A node without the root key leads last, so it is never preferred.
     #[n(43)]
-    #[error("node {node} holds no root key")]
+    #[error("{}", text!("code-NODE_WITHOUT_ROOT_KEY.detail", node))]
     Keyless {
         /// Which.
         #[n(0)]
@@ -290,7 +291,7 @@ pub enum Rejection {
     },
     /// A change of members that would leave too few of them to vote.
     #[n(34)]
-    #[error("{voters} voters would be left")]
+    #[error("{}", text!("code-TOO_FEW_VOTERS.detail", voters))]
     TooFewVoters {
         /// How many.
         #[n(0)]
@@ -298,19 +299,19 @@ pub enum Rejection {
     },
     /// The node was removed, and never comes back.
     #[n(35)]
-    #[error("the node was removed from the cluster")]
+    #[error("{}", Phrase("code-NODE_REMOVED.detail"))]
     NodeRemoved,
     /// There is nothing to apply.
     #[n(36)]
-    #[error("no membership change is staged")]
+    #[error("{}", Phrase("code-NOTHING_STAGED"))]
     NothingStaged,
     /// Another node is on its way to the same place.
     #[n(37)]
-    #[error("another node is taking the place of this one already")]
+    #[error("{}", Phrase("code-REPLACEMENT_UNDER_WAY"))]
     ReplacementUnderWay,
     /// The network writes an older format, so that older programs can read it.
     #[n(44)]
-    #[error("this needs format level {needs}, and the cluster is at level {level}")]
+    #[error("{}", text!("code-LEVEL_TOO_LOW.detail", needs, level))]
     LevelTooLow {
         /// What it needs.
         #[n(0)]
@@ -321,7 +322,7 @@ pub enum Rejection {
     },
     /// A node's program does not read the level that was asked for, or nobody found out what it reads.
     #[n(45)]
-    #[error("node {node} has not confirmed that it can read that format level")]
+    #[error("{}", text!("code-MEMBER_TOO_OLD.detail", node))]
     MemberTooOld {
         /// Which; the first one.
         #[n(0)]
@@ -332,7 +333,7 @@ pub enum Rejection {
     },
     /// The program of a node that joins does not read what the network writes.
     #[n(46)]
-    #[error("the cluster is at format level {needs}, and the node's program does not read it")]
+    #[error("{}", text!("code-PROGRAM_TOO_OLD.detail", needs))]
     ProgramTooOld {
         /// What it has to read.
         #[n(0)]
@@ -340,31 +341,31 @@ pub enum Rejection {
     },
     /// The network runs one drill at a time.
     #[n(47)]
-    #[error("another drill is running")]
+    #[error("{}", Phrase("code-DRILL_UNDER_WAY"))]
     DrillUnderWay,
     /// The list of disks and buckets is full.
     #[n(48)]
-    #[error("the cluster already tracks the maximum of 100 backup copies")]
+    #[error("{}", Phrase("code-TOO_MANY_COPIES"))]
     TooManyCopies,
     /// A revoked certificate never works again, nor does that of a node whose lease ended.
     #[n(49)]
-    #[error("this certificate is permanently invalid")]
+    #[error("{}", Phrase("code-CERTIFICATE_ENDED"))]
     CertificateEnded,
     /// The table of certificates is full.
     #[n(50)]
-    #[error("the cluster already tracks the maximum of 10,000 certificates")]
+    #[error("{}", Phrase("code-TOO_MANY_CERTIFICATES"))]
     TooManyCertificates,
     /// A merge would mix two people's charts.
     #[n(51)]
-    #[error("cannot merge: the CPFs differ, the registrations exceed eight, or the duplicate is already merged")]
+    #[error("{}", Phrase("code-NOT_ONE_PERSON"))]
     NotOnePerson,
     /// One answer for every cause, so that it tells a stranger nothing.
     #[n(52)]
-    #[error("the sign-in was refused")]
+    #[error("{}", Phrase("code-SIGN_IN_REFUSED"))]
     SignInRefused,
     /// The unit, professional or room takes no bookings any more.
     #[n(90)]
-    #[error("{what} is retired")]
+    #[error("{}", text!("code-RETIRED.detail", what))]
     Retired {
         /// Which of the three.
         #[n(0)]
@@ -372,7 +373,7 @@ pub enum Rejection {
     },
     /// A retirement would leave patients with a booking that nobody keeps.
     #[n(91)]
-    #[error("there are still future bookings")]
+    #[error("{}", Phrase("code-STILL_BOOKED"))]
     StillBooked {
         /// The earliest of them.
         #[n(0)]
@@ -380,43 +381,43 @@ pub enum Rejection {
     },
     /// The second person answered another proposal than the one that waits.
     #[n(92)]
-    #[error("this change of roles or units is no longer awaiting confirmation")]
+    #[error("{}", Phrase("code-OTHER_PROPOSAL"))]
     OtherProposal,
     /// Nobody approves their own request or access.
     #[n(53)]
-    #[error("a second person must confirm this")]
+    #[error("{}", Phrase("code-NEEDS_SECOND_PERSON"))]
     NeedsSecondPerson,
     /// A provisional change whose author was dismissed, or whose certificate was revoked, before its delivery.
     #[n(100)]
-    #[error("the author of this provisional request lost their access before it was delivered")]
+    #[error("{}", Phrase("code-NEEDS_APPROVAL"))]
     NeedsApproval,
     /// A provisional request has its result already.
     #[n(101)]
-    #[error("this provisional request was already delivered")]
+    #[error("{}", Phrase("code-ALREADY_DELIVERED"))]
     Delivered,
     /// Somebody else has resolved the item, or another request has joined it.
     #[n(102)]
-    #[error("the pending item is closed, or has changed")]
+    #[error("{}", Phrase("code-PENDING_CHANGED"))]
     PendingChanged,
     /// The undo of an import took the registration out of use.
     #[n(110)]
-    #[error("the patient was withdrawn when their import was undone")]
+    #[error("{}", Phrase("code-PATIENT_WITHDRAWN"))]
     PatientWithdrawn,
     /// An import takes writes from its announcement until its undo begins.
     #[n(111)]
-    #[error("the import was not announced, or is being undone")]
+    #[error("{}", Phrase("code-IMPORT_CLOSED"))]
     ImportClosed,
     /// The object was retracted or undone, and imports write to its successor.
     #[n(112)]
-    #[error("this id was retracted, or its import was undone")]
+    #[error("{}", Phrase("code-ID_RETRACTED"))]
     Superseded,
     /// Only a stub of the patient is left. A node also answers so for a hidden patient.
     #[n(120)]
-    #[error("the patient was erased or is hidden")]
+    #[error("{}", Phrase("code-PATIENT_ERASED"))]
     PatientErased,
     /// The term of retention is not over.
     #[n(121)]
-    #[error("the retention period of this patient's data has not ended")]
+    #[error("{}", Phrase("code-STILL_KEPT"))]
     StillKept {
         /// The patient as the command named them.
         #[n(0)]
@@ -427,7 +428,7 @@ pub enum Rejection {
     },
     /// A legal hold blocks the erasure.
     #[n(122)]
-    #[error("this patient is under a legal hold")]
+    #[error("{}", Phrase("code-LEGAL_HOLD"))]
     OnHold {
         /// The patient as the command named them.
         #[n(0)]
@@ -435,7 +436,7 @@ pub enum Rejection {
     },
     /// A registration is in one undecided erasure at most.
     #[n(123)]
-    #[error("this patient is already part of another erasure")]
+    #[error("{}", Phrase("code-ALREADY_REQUESTED"))]
     AlreadyRequested {
         /// The patient as the command named them.
         #[n(0)]
@@ -443,7 +444,7 @@ pub enum Rejection {
     },
     /// The item may hold a chart entry.
     #[n(124)]
-    #[error("a pending item concerns this patient")]
+    #[error("{}", Phrase("code-HAS_PENDING_ITEM"))]
     HasPendingItem {
         /// The patient as the command named them.
         #[n(0)]
@@ -451,82 +452,82 @@ pub enum Rejection {
     },
     /// The list of open erasures is full.
     #[n(125)]
-    #[error("50 erasures are open already")]
+    #[error("{}", Phrase("code-TOO_MANY_ERASURES"))]
     TooManyErasures,
     /// One human can hold several certificates.
     #[n(126)]
-    #[error("this needs a signed-in person, not a certificate")]
+    #[error("{}", Phrase("code-NEEDS_OWN_SESSION"))]
     NeedsOwnSession,
     /// An erasure, a rotation or a hold has changed meanwhile.
     #[n(127)]
-    #[error("this is not the next step, or it has been taken already")]
+    #[error("{}", Phrase("code-NOT_THIS_STEP"))]
     NotThisStep,
     /// The announced days are not over, or a unit may hold provisional work.
     #[n(128)]
-    #[error("the waiting period is not over")]
+    #[error("{}", Phrase("code-STILL_WAITING"))]
     StillWaiting,
     /// The network runs one rotation at a time.
     #[n(129)]
-    #[error("another key rotation is under way")]
+    #[error("{}", Phrase("code-ROTATION_UNDER_WAY"))]
     RotationUnderWay,
     /// Every member unit can fetch the new root key.
     #[n(130)]
-    #[error("the units of the cluster are not those that were approved")]
+    #[error("{}", Phrase("code-OTHER_UNITS"))]
     OtherUnits,
     /// Only what is out of use can be declared destroyed.
     #[n(131)]
-    #[error("this node or copy is still in use")]
+    #[error("{}", Phrase("code-STILL_A_MEMBER"))]
     StillAMember,
     /// Only a lock can be deleted outside an allowed hour, and the config never changes.
     #[n(140)]
-    #[error("this account can only add files")]
+    #[error("{}", Phrase("code-APPEND_ONLY"))]
     AppendOnly,
     /// Deleted files count until their 30 days are over.
     #[n(141)]
-    #[error("the quota of this computer is full")]
+    #[error("{}", Phrase("code-QUOTA_FULL"))]
     QuotaFull,
     /// A repository has at most 16 keys and 256 locks.
     #[n(142)]
-    #[error("the repository has too many keys or locks")]
+    #[error("{}", Phrase("code-TOO_MANY_KEYS_OR_LOCKS"))]
     TooManyKeysOrLocks,
     /// An account works in one key epoch.
     #[n(143)]
-    #[error("a key rotation has invalidated this computer's backup account")]
+    #[error("{}", Phrase("code-ACCOUNT_EXPIRED"))]
     AccountExpired,
     /// Its name stays taken until its repository is deleted.
     #[n(144)]
-    #[error("this computer was removed")]
+    #[error("{}", Phrase("code-COMPUTER_REMOVED"))]
     ComputerRemoved,
     /// The list of computers is full.
     #[n(145)]
-    #[error("the cluster already backs up the maximum of 500 computers")]
+    #[error("{}", Phrase("code-TOO_MANY_COMPUTERS"))]
     TooManyComputers,
     /// It was not asked for by this operator, or was declined, collected or left for a day.
     #[n(146)]
-    #[error("no manager has approved the release of these backup passwords")]
+    #[error("{}", Phrase("code-HANDOVER_UNCONFIRMED"))]
     HandoverUnconfirmed,
     /// The batch is all or nothing, or this write builds on the other one.
     #[n(160)]
-    #[error("this write depends on another write of its batch, which failed")]
+    #[error("{}", Phrase("code-BATCH_BROKEN"))]
     BatchBroken,
     /// Closing needs a scope and settled notices, and a closed file takes only notes.
     #[n(170)]
-    #[error("the record of this incident is incomplete, or closed")]
+    #[error("{}", Phrase("code-INCIDENT_INCOMPLETE"))]
     IncidentIncomplete,
     /// LGPD art. 33 allows a transfer only on a ground.
     #[n(171)]
-    #[error("no legal basis is recorded for data in this country")]
+    #[error("{}", Phrase("code-NO_LEGAL_BASIS"))]
     NoBasis,
     /// Only a clinician may read a chart.
     #[n(172)]
-    #[error("this person or certificate is not an active clinician")]
+    #[error("{}", Phrase("code-NO_CLINICIAN"))]
     NoClinician,
     /// That person holds the link of an invitation, or knows the passphrase of a rotation.
     #[n(173)]
-    #[error("the person who asked for this has left, or has lost the role")]
+    #[error("{}", Phrase("code-FIRST_PERSON_LEFT"))]
     FirstPersonLeft,
     /// The login is a manager's, or was brought back by a restore.
     #[n(174)]
-    #[error("only a manager or the recovery key can confirm this")]
+    #[error("{}", Phrase("code-NEEDS_MANAGER"))]
     NeedsManager,
 }

@@ -216,7 +216,7 @@ pub struct AuditEntry {
     pub request_id: Option<RequestId>,
     /// 0: done. Else the code of the refusal ([`crate::Rejection::code`]).
     #[n(12)]
-    pub refusal: u16,
+    pub refusal: u32,
     /// BLAKE3 of the entry before; zeros for the first.
     #[n(13)]
     #[cbor(with = "minicbor::bytes")]

@@ -1,6 +1,13 @@
 //! What a status carries besides its text: the keys of its metadata. Which numbers there are, and what they mean, is
 //! said where they are given and in `docs/reference/errors.md`.
 
+use crate::public::v1;
+use plantao_message::Text;
+use prost::Message as _;
+use std::fmt::Display;
+use tonic::metadata::MetadataValue;
+use tonic::{Code, Status};
+
 /// Metadata key with the number of `PLT-nnnn`, in decimal, on a status that has one.
 pub const CODE_KEY: &str = "plantao-code";
 /// Metadata key with the sentence that says what to do; binary, because it is UTF-8.
@@ -10,3 +17,75 @@ pub const HELP_KEY: &str = "plantao-help-bin";
 pub const OUTCOME_KEY: &str = "plantao-outcome";
 /// The one value of [`OUTCOME_KEY`].
 pub const NOT_DONE: &str = "not-done";
+/// Metadata key with the status's message as a `plantao.public.v1.Text`, for a reader of another language.
+pub const TEXT_KEY: &str = "plantao-text-bin";
+/// As [`TEXT_KEY`], for the sentence that says what to do.
+pub const HELP_TEXT_KEY: &str = "plantao-help-text-bin";
+
+/// A status whose message is English, and whose metadata lets a reader of another language word it.
+pub fn worded_status(grpc: Code, text: impl Display) -> Status {
+    let text = Text::of(&text);
+    let mut status = Status::new(grpc, text.english());
+    insert_text(&mut status, TEXT_KEY, &text);
+    status
+}
+
+/// The status of a failed call, with its code and advice. `is_not_done` tells the client that the request certainly had no effect.
+pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Display, is_not_done: bool) -> Status {
+    let (mut status, help) = (worded_status(grpc, text), Text::of(&help));
+    insert_text(&mut status, HELP_TEXT_KEY, &help);
+    let metadata = status.metadata_mut();
+    metadata.insert(CODE_KEY, MetadataValue::from(code));
+    metadata.insert_bin(HELP_KEY, MetadataValue::from_bytes(help.english().as_bytes()));
+    if is_not_done {
+        metadata.insert(OUTCOME_KEY, MetadataValue::from_static(NOT_DONE));
+    }
+    status
+}
+
+/// Headers have little room, so a long text travels in English only.
+fn insert_text(status: &mut Status, key: &'static str, text: &Text) {
+    const BYTES_MAX: usize = 1_024;
+    let bytes = v1::Text::from(text).encode_to_vec();
+    if bytes.len() <= BYTES_MAX && !matches!(text, Text::Literal(_)) {
+        status.metadata_mut().insert_bin(key, MetadataValue::from_bytes(&bytes));
+    }
+}
+
+/// The text under a key of a status's metadata.
+pub fn text_in(status: &Status, key: &str) -> Option<v1::Text> {
+    v1::Text::decode(status.metadata().get_bin(key)?.to_bytes().ok()?).ok()
+}
+
+/// The text that another program has sent beside its English. A program of version 0.4.0 sends only the English.
+pub fn received(text: Option<&v1::Text>, english: impl Into<String>) -> Text {
+    match text {
+        Some(text) => Text::Received { text: Box::new(text.into()), english: english.into() },
+        None => Text::Literal(english.into()),
+    }
+}
+
+impl From<&Text> for v1::Text {
+    fn from(text: &Text) -> Self {
+        match text {
+            Text::Literal(literal) => Self { literal: literal.clone(), ..Self::default() },
+            Text::Message { id, values } => {
+                let values = values.iter().map(|(name, value)| (name.to_string(), value.into())).collect();
+                Self { id: id.to_string(), values, ..Self::default() }
+            }
+            Text::Joined(parts) => Self { parts: parts.iter().map(Self::from).collect(), ..Self::default() },
+            Text::Received { text, .. } => Self::from(&**text),
+        }
+    }
+}
+
+impl From<&v1::Text> for Text {
+    fn from(text: &v1::Text) -> Self {
+        if text.id.is_empty() {
+            let literal = Self::Literal(text.literal.clone());
+            return Self::Joined([literal].into_iter().chain(text.parts.iter().map(Self::from)).collect());
+        }
+        let values = text.values.iter().map(|(name, value)| (name.clone().into(), value.into())).collect();
+        Self::Message { id: text.id.clone().into(), values }
+    }
+}

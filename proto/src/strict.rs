@@ -10,12 +10,12 @@
 //! The walk looks at field numbers, wire types and lengths, never into texts and documents, so its time is that of some
 //! ten comparisons for each field; it allocates nothing. What prost would refuse anyway is left to prost.
 
-use crate::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
+use crate::refusal::error_status;
 use bytes::{Buf as _, Bytes};
+use plantao_message::{Phrase, code, text};
 use prost::Message;
 use std::marker::PhantomData;
 use tonic::codec::{Codec, DecodeBuf, Decoder};
-use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 use tonic_prost::ProstEncoder;
 
@@ -58,7 +58,7 @@ include!(concat!(env!("OUT_DIR"), "/forms.rs"));
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// It says something that would be dropped.
-    #[error("field {number} of {message} is not known to this node, which refuses to ignore it")]
+    #[error("{}", text!("code-UNKNOWN_FIELD.unknown-field", number, message))]
     UnknownField {
         /// The message that has the field, without its package.
         message: &'static str,
@@ -66,7 +66,7 @@ pub enum Fault {
         number: u32,
     },
     /// An enumeration has a value that could only be guessed.
-    #[error("field {number} of {message} has a value that is not known to this node")]
+    #[error("{}", text!("code-UNKNOWN_FIELD.unknown-value", number, message))]
     UnknownValue {
         /// The message that has the field, without its package.
         message: &'static str,
@@ -74,7 +74,7 @@ pub enum Fault {
         number: u32,
     },
     /// The bytes are cut short, or no protobuf at all.
-    #[error("{message} cannot be read: {why}")]
+    #[error("{}", text!("code-MALFORMED_REQUEST.malformed", message, why))]
     Malformed {
         /// The message in which reading ended, without its package.
         message: &'static str,
@@ -82,43 +82,31 @@ pub enum Fault {
         why: &'static str,
     },
     /// A field is not of its type, or a text is not UTF-8. The source names message and field.
-    #[error("the request cannot be read")]
+    #[error("{}", Phrase("code-MALFORMED_REQUEST"))]
     Decode(#[source] prost::DecodeError),
 }
 
 impl Fault {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
-            Self::UnknownField { .. } | Self::UnknownValue { .. } => 1402,
-            Self::Malformed { .. } | Self::Decode(_) => 1403,
+            Self::UnknownField { .. } | Self::UnknownValue { .. } => code::UNKNOWN_FIELD,
+            Self::Malformed { .. } | Self::Decode(_) => code::MALFORMED_REQUEST,
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::UnknownField { .. } | Self::UnknownValue { .. } => {
-                "use a program of the node's version, or upgrade the node first"
-            }
-            Self::Malformed { .. } | Self::Decode(_) => {
-                "send protobuf that follows the .proto files of the node's version; gRPC reflection lists them"
-            }
+            Self::Malformed { .. } | Self::Decode(_) => Phrase("code-MALFORMED_REQUEST.advice"),
+            _ => code::fix(self.code()),
         }
     }
 }
 
 impl From<Fault> for Status {
     fn from(fault: Fault) -> Self {
-        let mut metadata = MetadataMap::new();
-        metadata.insert(CODE_KEY, MetadataValue::from(fault.code()));
-        metadata.insert_bin(HELP_KEY, MetadataValue::from_bytes(fault.help().as_bytes()));
-        metadata.insert(OUTCOME_KEY, MetadataValue::from_static(NOT_DONE));
-        let text = match &fault {
-            Fault::Decode(source) => format!("{fault}: {source}"),
-            _ => fault.to_string(),
-        };
-        Self::with_details_and_metadata(Code::InvalidArgument, text, Bytes::new(), metadata)
+        error_status(Code::InvalidArgument, plantao_message::chain(&fault), fault.code(), fault.help(), true)
     }
 }
 

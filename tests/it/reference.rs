@@ -166,7 +166,7 @@ The sign … stands for a name or a measured value.
 fn the_page_of_checks_is_current() {
     let (values, languages) = (vec!["…".to_owned(); 9], [Lang::En, Lang::PtBr]);
     let mut checks = BTreeMap::<String, String>::new();
-    let mut add = |id: &str, case: &str, texts: [(String, &'static str); 2]| {
+    let mut add = |id: &str, case: &str, texts: [(String, &str); 2]| {
         let [en, pt] = texts.map(|(seen, fix)| if fix.is_empty() { seen } else { format!("{seen} → {fix}") });
         checks.entry(id.to_owned()).or_default().push_str(&row(&[&format!("`{case}`"), &en, &pt]));
     };
@@ -179,11 +179,12 @@ fn the_page_of_checks_is_current() {
     for case in strings.iter().zip(&strings[1..]).filter_map(|(id, name)| doctor::of_tool(id, name)) {
         add(case.id, case.name, languages.map(|lang| case.told(lang, &values)));
     }
-    for name in BTreeSet::from_iter(strings_of(&read("text/src/door.rs"))) {
-        let texts = languages.map(|lang| door::lack(lang, &name)).map(|(seen, fix)| (seen.to_owned(), fix));
+    let messages = read("text/messages/en/gateway.ftl");
+    for name in BTreeSet::from_iter(messages.split(['[', ']']).skip(1).step_by(2)) {
+        let texts = languages.map(|lang| door::lack(lang, name));
         // An unknown name comes back as its own text.
         if texts[0].0 != name {
-            add("D38", &name, texts);
+            add("D38", name, texts.each_ref().map(|(seen, fix)| (seen.clone(), fix.as_str())));
         }
     }
     assert!(checks["D38"].contains("`ok`") && checks["D38"].contains("`one-unit`"));

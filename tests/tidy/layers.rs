@@ -28,6 +28,7 @@ fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
         ("proto", vec![]),
         ("domain", vec![]),
         ("text", vec![]),
+        ("text/message", vec![]),
         ("text/help", vec!["text"]),
         ("client/dicom", vec![]),
         ("client/core", vec!["client/dicom", "proto"]),
@@ -71,7 +72,8 @@ fn arrows_between_crates_are_those_of_the_architecture() {
             let names = manifest.get(table).and_then(toml::Value::as_table).into_iter().flat_map(toml::Table::keys);
             for used in names.filter_map(|name| members.get(name)) {
                 let is_for_tests = table == "dev-dependencies" && used.starts_with("tests/");
-                if !is_for_tests && !allowed.contains(&used.as_str()) {
+                // Every crate may name a message.
+                if !is_for_tests && used != "text/message" && !allowed.contains(&used.as_str()) {
                     found.push(format!("{folder} → {used}"));
                 }
             }
@@ -101,6 +103,7 @@ fn testing_one_crate_compiles_no_dependency_again() {
         "plantao-client-words",
         "plantao-domain",
         "plantao-manual",
+        "plantao-message",
         "plantao-proto",
         "plantao-text",
         "plantao-tidy",

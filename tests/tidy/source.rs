@@ -99,7 +99,10 @@ fn only_convert_files_name_both_the_wire_and_the_rules() {
         .into_iter()
         .filter(|(path, _)| path.starts_with("node/") || path.starts_with("client/") || path.starts_with("cli/"))
         .filter(|(path, _)| !path.contains("convert") && !path.ends_with("peer_wire.rs") && !path.contains("/tests"))
-        .filter(|(_, code)| names_crate(code, "plantao_proto") && names_crate(code, "plantao_domain"))
+        .filter(|(_, code)| {
+            names_crate(&code.replace("plantao_proto::refusal", ""), "plantao_proto")
+                && names_crate(code, "plantao_domain")
+        })
         .map(|(path, _)| path)
         .collect();
     let allowed: BTreeSet<String> = NAME_BOTH.iter().map(ToString::to_string).collect();
@@ -316,74 +319,14 @@ fn paths_that_the_documents_name_exist() {
     assert_none("a path in a document that does not exist", &found);
 }
 
-/// Every `PLT-nnnn` in `text`.
-fn codes_in(text: &str) -> BTreeSet<u32> {
-    text.match_indices("PLT-")
-        .filter_map(|(at, _)| {
-            let digits = text.get(at + 4..at + 8)?;
-            let longer = text[at + 8..].starts_with(|c: char| c.is_ascii_digit());
-            (!longer).then(|| digits.parse().ok()).flatten()
-        })
-        .collect()
-}
-
-/// Every decimal number of four digits in `code`.
-fn numbers_in(code: &str) -> BTreeSet<u32> {
-    code.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '_' | '.')))
-        .filter(|word| word.len() == 4)
-        .filter_map(|word| word.parse().ok())
-        .collect()
-}
-
-/// The files that give codes their numbers, and what stands before one; nowhere else is one made.
-const CODE_FILES: &[(&str, &str)] = &[
-    ("domain/src/outcome/codes.rs", "=>"),
-    ("node/data/src/images/repositories/error.rs", "=>"),
-    ("node/data/src/requests/pipeline/error.rs", "=>"),
-    ("node/data/src/images/error.rs", "=>"),
-    ("node/services/src/lead/error.rs", "=>"),
-    ("node/store/src/storage/recovery.rs", "=>"),
-    ("node/src/cmd/quorum/error.rs", "=>"),
-    ("node/services/src/members/judge.rs", "=>"),
-    ("proto/src/strict.rs", "=>"),
-    ("node/services/src/admin/door/mod.rs", "("),
-    ("node/raft/src/transport/install.rs", "=>"),
-    ("text/src/warnings/table.rs", ") ="),
-    ("node/services/src/join/convert.rs", "u16 ="),
-    ("node/store/src/storage/level.rs", "=>"),
-    ("node/services/src/survivor.rs", "=>"),
-    ("node/services/src/upgrade.rs", "=>"),
-    ("client/intake/src/fault.rs", "=> ("),
-    ("client/src/import/ledger.rs", "Some("),
-    ("cli/src/failure.rs", "=>"),
-    ("cli/src/cmd/import/failures.rs", "=>"),
-    ("cli/src/cmd/bench.rs", "code:"),
-    ("cli/src/cmd/restore/mod.rs", "u32 ="),
-    ("node/services/src/monitoring/health/events.rs", "u32 ="),
-    ("node/services/src/monitoring/health/sensitive.rs", "u32 ="),
-    ("cli/src/exit.rs", "u32 ="),
-    ("node/services/src/admin/notices/mod.rs", "u16 ="),
-    ("node/raft/src/transport/plane.rs", "to_owned(),"),
-];
-
 #[test]
-fn every_code_is_explained_and_every_explained_code_exists() {
-    assert_eq!(codes_in("PLT-1204, PLT-12040 and PLT-9001."), BTreeSet::from([1204, 9001]));
-    assert_eq!(numbers_in("Self::A => 1204, x.1205 warn(2301, b) 12_34"), BTreeSet::from([1204, 2301]));
-    let page = std::fs::read_to_string(root().join("docs/reference/errors.md")).unwrap();
-    let entries = page.lines().filter(|line| line.starts_with("### PLT-") || line.starts_with("| PLT-"));
-    let explained: BTreeSet<u32> = entries.filter_map(|line| codes_in(&line[..12]).into_iter().next()).collect();
-    let sources = sources();
-    let mut made = BTreeSet::new();
-    for (file, before) in CODE_FILES {
-        let code = sources.get(*file).unwrap_or_else(|| panic!("{file} is not there"));
-        let after = code.split(before).skip(1).map(|rest| rest.trim_start().chars().take(5).collect::<String>());
-        let numbers: BTreeSet<u32> = after.flat_map(|number| numbers_in(&number)).collect();
-        assert!(!numbers.is_empty(), "no code is made in {file} any more");
-        made.extend(numbers);
-    }
-    let missing: Vec<String> = made.difference(&explained).map(|code| format!("PLT-{code:04}")).collect();
-    assert_none("codes without an entry in docs/reference/errors.md", &missing);
-    let stale: Vec<String> = explained.difference(&made).map(|code| format!("PLT-{code:04}")).collect();
-    assert_none("entries of docs/reference/errors.md for codes that nothing gives", &stale);
+fn every_declared_code_is_given_somewhere() {
+    let mut sources = sources();
+    let declared = sources.remove("text/message/src/code.rs").unwrap();
+    let code = String::from_iter(sources.into_iter().filter(|(path, _)| !path.contains("test")).map(|(_, code)| code));
+    let words = BTreeSet::from_iter(code.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_'));
+    let names = Vec::from_iter(declared.lines().filter_map(|line| line.trim().split_once(" = ")).map(|(name, _)| name));
+    assert!(names.len() > 400, "{}", names.len());
+    let is_unused = |name: &&str| name.starts_with(char::is_uppercase) && !words.contains(name);
+    assert_none("codes that nothing gives", &Vec::from_iter(names.into_iter().filter(is_unused).map(str::to_owned)));
 }

@@ -3,7 +3,8 @@
 use plantao_tidy::{assert_none, outside_fences, strings_of, texts};
 
 const PRODUCT: [&str; 7] = ["cli/", "client/", "domain/", "node/", "proto/", "text/", "web/"];
-const FOR_OPERATORS: [&str; 3] = ["docs/operacao/", "docs/operations/", "text/src/help.txt"];
+const FOR_OPERATORS: [&str; 4] =
+    ["docs/operacao/", "docs/operations/", "text/messages/en/help", "text/messages/pt-BR/help"];
 /// They list the former words, which clinics have printed.
 const GLOSSARIES: [&str; 2] = ["docs/operations/glossary.md", "docs/operacao/glossario.md"];
 
@@ -17,9 +18,15 @@ fn passages(path: &str, text: &str) -> Vec<String> {
     match path.rsplit('.').next() {
         // Its tables pair the terms with the names in the code.
         _ if path == "docs/architecture.md" => lines_except(&outside_fences(text), "|"),
-        // Its English lines include what released nodes say.
-        _ if path == "text/src/reasons.txt" => {
-            text.lines().filter(|line| line.starts_with('=')).map(str::to_owned).collect()
+        // Ids, keys and selectors are names in the code.
+        Some("ftl") => {
+            let sentence =
+                |line: &str| without(line.split_once(" = ").map_or(line, |(_, sentence)| sentence), "[", "]");
+            lines_except(text, "#")
+                .iter()
+                .filter(|line| !line.ends_with(['=', '>']))
+                .map(|line| sentence(line))
+                .collect()
         }
         Some("md") if is_manual => outside_fences(text).lines().map(str::to_owned).collect(),
         Some("txt") if is_product => lines_except(text, "#"),

@@ -1,6 +1,7 @@
 //! Sentences that travel as a name and its values, so that each reader gets their own language.
 
-use crate::{Lang, reasons};
+use crate::Lang;
+use plantao_message::Text;
 use std::fmt::Display;
 use std::ops::Deref;
 
@@ -32,6 +33,11 @@ impl<T, const N: usize> Deref for Declared<T, N> {
     }
 }
 
+/// A text from the health tables, which have both languages themselves.
+pub fn in_both_languages(line: impl Fn(Lang) -> String) -> Text {
+    Text::Received { text: Box::new(Text::Literal(line(Lang::PtBr))), english: line(Lang::En) }
+}
+
 /// The first line says what is wrong, and the second gives the remedy.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wording(pub(crate) fn(Lang, &[String]) -> Option<String>);
@@ -39,11 +45,8 @@ pub(crate) struct Wording(pub(crate) fn(Lang, &[String]) -> Option<String>);
 impl Wording {
     /// `None` for the wrong number of values.
     pub(crate) fn lines(self, lang: Lang, values: &[String]) -> Option<(String, String)> {
-        // A value of several words is an error of the system or of a library, in English.
-        let value = |value: &String| match value.replace('\n', " ") {
-            words if lang == Lang::PtBr && words.contains(' ') => reasons::portuguese(&words),
-            word if lang == Lang::PtBr => reasons::moment(&word).unwrap_or(word),
-            english => english,
+        let value = |value: &String| {
+            crate::time(lang, value).filter(|_| lang == Lang::PtBr).unwrap_or_else(|| value.replace('\n', " "))
         };
         let text = self.0(lang, &Vec::from_iter(values.iter().map(value)))?;
         let (what, remedy) = text.split_once('\n').unwrap_or((&text, ""));

@@ -1,77 +1,6 @@
 //! The limits that end work by themselves. Each has three lines: what ends, what follows from that, and the remedy.
 
-use crate::Lang;
-
-crate::sentences::sentences! {
-    own_work(name, remedy) =
-        "o modo provisório de {name}\n\
-         Depois do prazo, {name} só consulta a agenda do dia e as alergias desses pacientes. O que já foi salvo continua salvo.\n\
-         Peça à TI para restabelecer a conexão. {remedy}",
-        "the provisional work of {name}\n\
-         After that, {name} reads only the day's agenda and those patients' allergies. What it has saved stays saved.\n\
-         Restore the link. {remedy}";
-    may_extend() =
-        "Um gestor pode prorrogar o prazo na página “Posso atender?” da unidade, também depois que ele vencer.",
-        "A manager can extend the time limit of provisional work on the unit's page “Posso atender?”, also \
-         after the deadline.";
-    silent_work(name) =
-        "o modo provisório de {name}\n\
-         Essa data supõe que o computador ficou ligado e que nenhum gestor prorrogou o prazo. Depois dela, \
-         {name} só consulta a agenda do dia \
-         e as alergias desses pacientes.\n\
-         Telefone para {name}: a página “Posso atender?” de lá mostra o prazo exato, e se um gestor pode prorrogá-lo.",
-        "the provisional work of {name}\n\
-         This deadline applies if the unit's server stayed on and no manager has extended it. After that, \
-         {name} reads only the \
-         day's agenda and those patients' allergies.\n\
-         Phone {name}: its page “Posso atender?” shows the exact deadline, and whether a manager can extend it.";
-    room(name) =
-        "o espaço para o trabalho provisório de {name}\n\
-         Essa é uma estimativa pelo ritmo até aqui. Sem espaço, {name} recusa fotos ou alterações novas.\n\
-         Peça à TI para restabelecer a conexão antes disso.",
-        "the storage space for the provisional work of {name}\n\
-         This is an estimate by the pace so far. Without space, {name} refuses new photographs or changes.\n\
-         Restore the link before that.";
-    no_room(name) =
-        "o espaço para o trabalho provisório de {name}\n\
-         O espaço acabou, e {name} já recusa fotos ou alterações novas. O que já foi salvo continua salvo.\n\
-         Anote em papel e peça à TI para restabelecer a conexão agora.",
-        "the storage space for the provisional work of {name}\n\
-         The space is used up, and {name} refuses new photographs or changes. What it has saved stays saved.\n\
-         Work on paper, and restore the link now.";
-    opening(name) =
-        "o prazo do desbloqueio automático de {name}\n\
-         Depois do prazo, esse computador pede o código de desbloqueio da unidade quando for ligado.\n\
-         Tenha o código de desbloqueio à mão, ou peça à TI para liberar o desbloqueio automático na hora de ligar: \
-         plantao lock allow {name}",
-        "the period of automatic unlocking for {name}\n\
-         After that, this server asks for the unit's unlock code when it starts.\n\
-         Keep the unlock code at hand, or allow automatic unlocking when the server starts: plantao lock allow {name}";
-    certificate(name) =
-        "a validade do certificado de {name}\nDepois do prazo, a rede o recusa.\n\
-         Se ele ainda é necessário, a TI vê como renová-lo em: plantao pki list --due",
-        "the certificate of {name}\n\
-         After that, the cluster refuses it.\n\
-         If it is still needed, see how to renew it: plantao pki list --due";
-    lease(name) =
-        "o tempo que o certificado de {name} pode ficar sem uso\nDepois do prazo, a rede o recusa.\n\
-         Se ele ainda é necessário, ligue esse computador ou programa. A TI confere em: plantao pki list --due",
-        "the time for which the certificate of {name} may stay unused\n\
-         After that, the cluster refuses it.\n\
-         If it is still needed, start that computer or program, and check: plantao pki list --due";
-    program() =
-        "o tempo que o segredo de um programa pode ficar sem uso\nDepois do prazo, esse programa não entra mais.\n\
-         Um gestor vê qual é em Pessoas, Programas. Se ele ainda é necessário, use-o ou gere outro segredo.",
-        "the time for which a program's secret may stay unused\n\
-         After that, this program cannot sign in.\n\
-         A manager sees which it is under Pessoas, Programas. If it is still needed, use it or make a new secret.";
-    door() =
-        "a validade do certificado do acesso de contingência\n\
-         Depois do prazo, navegadores e programas não passam por ele.\n\
-         A TI o renova com: plantao gateway open",
-        "the gateway's certificate\nAfter that, browsers and programs cannot use the gateway.\nRenew it: plantao gateway open";
-    ends(what, at) = "{what} termina em {at}", "{what} ends on {at}";
-}
+use crate::{Lang, say};
 
 /// For the first e-mail about the only unit.
 pub const NO_DEADLINE: &str = "O modo provisório da única unidade não tem prazo. Ela guarda até 20.000 alterações e 2 GiB de \
@@ -81,7 +10,7 @@ pub const NO_DEADLINE: &str = "O modo provisório da única unidade não tem pra
 #[must_use]
 pub fn dated<'a>(lang: Lang, text: &'a str, at: &str) -> (String, &'a str) {
     let (what, rest) = text.split_once('\n').unwrap_or((text, ""));
-    (ends(lang, what, at), rest)
+    (say!(lang, "deadline-ends", what, at), rest)
 }
 
 /// Subject and body.

@@ -2,7 +2,6 @@
 //! comes with them), and both languages of what only the tool can see. A test holds the list to that of the nodes.
 
 use super::Lang;
-use super::reasons::portuguese;
 
 /// Subject of each check: id, Portuguese, English.
 static SUBJECTS: &[(&str, &str, &str)] = &[
@@ -443,7 +442,7 @@ static OF_NODES: &[(&str, &str, &str, &str)] = &[
 /// A node's finding in Portuguese, with its values: what was seen, what to do. `None`: one of a newer node.
 pub fn of_node(id: &str, case: &str, values: &[String]) -> Option<(String, &'static str)> {
     let (.., seen, help) = OF_NODES.iter().find(|(of, name, ..)| *of == id && *name == case)?;
-    Some((filled(seen, &in_portuguese(values)), help))
+    Some((filled(seen, values), help))
 }
 
 /// What only the tool can see: a check, a case, and both languages of what was seen and what to do.
@@ -460,7 +459,7 @@ impl OwnCase {
     /// What was seen, and what to do.
     pub fn told(&self, lang: Lang, values: &[String]) -> (String, &'static str) {
         match lang {
-            Lang::PtBr => (filled(self.seen.0, &in_portuguese(values)), self.help.0),
+            Lang::PtBr => (filled(self.seen.0, values), self.help.0),
             Lang::En => (filled(self.seen.1, values), self.help.1),
         }
     }
@@ -637,10 +636,6 @@ pub fn of_tool(id: &str, case: &str) -> Option<&'static OwnCase> {
 }
 
 /// Some values are reasons.
-fn in_portuguese(values: &[String]) -> Vec<String> {
-    values.iter().map(|value| portuguese(value)).collect()
-}
-
 fn filled(text: &str, values: &[String]) -> String {
     let mut text = text.to_owned();
     for (at, value) in values.iter().enumerate() {

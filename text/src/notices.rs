@@ -2,7 +2,7 @@
 
 use crate::claims::Claim;
 use crate::protection::{Line, UNKNOWN, duration};
-use crate::{Lang, faults, warnings};
+use crate::{Lang, warnings};
 
 /// Something that a person should act on.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -197,7 +197,7 @@ impl Trouble {
     /// A warning of `plantao status`, in the node's English.
     #[must_use]
     pub fn warning(node: Option<&str>, code: u32, message: &str, help: &str) -> Self {
-        Self::worded(node, code, &(faults::what(Lang::PtBr, code, message), faults::help(Lang::PtBr, code, help)))
+        Self::worded(node, code, &warnings::lines(Lang::PtBr, code, ("", &[]), [message, help]))
     }
 
     /// A claim about the node `name` has stopped holding, for this cause and with this remedy.

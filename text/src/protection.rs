@@ -2,8 +2,8 @@
 
 #![expect(missing_docs, reason = "the names say it")]
 
+use crate::functions::count;
 use crate::links::Hub;
-use crate::pt_br::count;
 
 const DAY_MS: i64 = 86_400_000;
 /// Drills and backup disks are due monthly.

@@ -6,7 +6,7 @@ mod data;
 mod hub;
 mod pair;
 
-use super::pt_br::count;
+use crate::functions::count;
 
 /// What the pages about a fault have in common.
 const HEADINGS: &str = "quem age, como saber, o que fazer, como conferir e como voltar";

@@ -4,18 +4,11 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::{Html, IntoResponse, Response};
 use plantao_client::Error;
-use plantao_text::{Lang, codes, reasons};
+use plantao_message::code;
+use plantao_text::{Lang, codes};
 
-pub(crate) const NO_SESSION: u32 = 1803;
-/// A form was saved, and then sent again with other content.
-pub(crate) const ID_IN_USE: u32 = 1202;
-pub(crate) const STALE_VERSION: u32 = 1203;
-const DENIED: u32 = 1001;
 /// Of a read and of a write.
-const ERASED: [u32; 2] = [1212, 1241];
-const NEEDS_NETWORK: u32 = 2110;
-const OUTBOX_FULL: u32 = 2111;
-const CUT_OFF_TOO_LONG: u32 = 2112;
+const ERASED: [u32; 2] = [code::CONTENT_ERASED, code::PATIENT_ERASED];
 
 #[derive(Template, Clone)]
 #[template(path = "problem.html")]
@@ -45,7 +38,7 @@ impl Problem {
     }
 
     pub(crate) fn id_in_use() -> Self {
-        Self { code: Some(ID_IN_USE), ..Self::invalid("Este formulário já foi salvo, com outros dados.") }
+        Self { code: Some(code::ALREADY_EXISTS), ..Self::invalid("Este formulário já foi salvo, com outros dados.") }
     }
 
     /// The patient is erased, or a doubted erasure hides them.
@@ -91,20 +84,20 @@ impl From<Error> for Problem {
                 "Os dados deste paciente foram eliminados, ou estão ocultos até uma decisão.",
                 "Nada foi alterado. Se a pessoa voltou à clínica, ou se você tem dúvida, fale com o encarregado de dados.",
             ),
-            _ if error.code() == Some(NEEDS_NETWORK) => Self::needs_network(),
-            _ if error.code() == Some(OUTBOX_FULL) => Self::new(
+            _ if error.code() == Some(code::NEEDS_MAJORITY) => Self::needs_network(),
+            _ if error.code() == Some(code::OUTBOX_FULL) => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "O computador da unidade não conseguiu guardar mais isto.",
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel, não apague fotos do aparelho e avise a TI.",
             ),
-            _ if error.code() == Some(CUT_OFF_TOO_LONG) => Self::new(
+            _ if error.code() == Some(code::CUT_OFF_TOO_LONG) => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "A unidade está sem contato há tempo demais para continuar em modo provisório.",
                 "Nada foi alterado, e o que já estava salvo continua salvo. Anote em papel e ligue para a TI.",
             ),
-            (Error::Invalid(answer), _) => Self::invalid(&reasons::portuguese(&answer.message)),
+            (Error::Invalid(answer), _) => Self::invalid(&Lang::PtBr.say(&answer.text)),
             (Error::NotFound(_), _) => Self::not_found(),
-            (Error::Refused(_) | Error::Denied(_), Some(code)) if code.number != DENIED => {
+            (Error::Refused(_) | Error::Denied(_), Some(code)) if code.number != code::DENIED => {
                 let is_for_operators = ["plantao", "--"].iter().any(|word| code.fix(Lang::PtBr).contains(word));
                 let fix = if is_for_operators {
                     "Confira os dados. Se continuar, informe o código à TI."

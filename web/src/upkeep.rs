@@ -3,6 +3,7 @@
 use crate::options::Options;
 use crate::{App, monitor, saved_time, transport};
 use plantao_client::process::{program, recent_log};
+use plantao_message::{Text, text};
 use plantao_proto::public::v1::ReportProcessRequest;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -14,7 +15,7 @@ const DRAIN_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Returns when the page is to restart, and the installed program has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
-    let (mut delivered, mut obstacle) = (Vec::new(), String::new());
+    let (mut delivered, mut obstacle) = (Vec::new(), None::<Text>);
     loop {
         sleep(REPORT_EVERY).await;
         let (node, log) = (app.sight.borrow().own_node.clone(), recent_log::last(LINES_SENT_MAX));
@@ -23,26 +24,27 @@ pub(crate) async fn report_until_restart(app: &App) {
             run: program::run_id(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             outdated: tokio::task::spawn_blocking(program::is_outdated).await.unwrap_or(false),
-            obstacle: obstacle.clone(),
+            obstacle: obstacle.as_ref().map(Text::english).unwrap_or_default(),
+            obstacle_id: if let Some(Text::Message { id, .. }) = &obstacle { id.to_string() } else { String::new() },
             log: if log == delivered { Vec::new() } else { log.clone() },
         };
         // The monitor logs why a node does not answer.
         let Ok(answer) = node.report_process(report).await else { continue };
-        (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, String::new());
+        (delivered, obstacle) = (if answer.needs_log { Vec::new() } else { log }, None);
         if answer.restart {
             match prepare_restart(app).await {
                 Ok(()) => return,
-                Err(why) => obstacle = why,
+                Err(why) => obstacle = Some(why),
             }
         }
     }
 }
 
-async fn prepare_restart(app: &App) -> Result<(), String> {
-    program::rehearse().await?;
+async fn prepare_restart(app: &App) -> Result<(), Text> {
+    program::rehearse().await.map_err(Text::Literal)?;
     // One of these forms may start an import, so the check comes last.
     let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
-    if app.imports.is_working() { Err("the web app is working on an import".to_owned()) } else { Ok(()) }
+    if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }
 }
 
 /// `--check`: the steps of a start that need no port.

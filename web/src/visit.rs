@@ -8,7 +8,7 @@ use crate::call::{Answer, Call, Cookie};
 use crate::fields::id_text;
 use crate::handover_tasks;
 use crate::privacy_tasks;
-use crate::problem::{NO_SESSION, Problem};
+use crate::problem::Problem;
 use crate::standing::Standing;
 use crate::unit_links;
 use crate::when::Zone;
@@ -19,6 +19,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::identity::Kind::{self, Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_client::services::{Acting, roles_of};
 use plantao_client::{Cluster, Error, Written};
+use plantao_message::code;
 use plantao_proto::public::v1::{Person, SessionUnit};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -98,7 +99,7 @@ impl Visit {
         let Some(desk) = call.app.desks.get(call.cookie(Cookie::Desk)) else { return Ok(None) };
         let session = match call.session(&desk.token).await {
             Ok(session) if session.has_second_factor || !call.is_outside() => session,
-            Err(error) if error.code() != Some(NO_SESSION) => return Err(error),
+            Err(error) if error.code() != Some(code::NO_SESSION) => return Err(error),
             _ => return Ok(None),
         };
         let (person, mut units) = (session.person.unwrap_or_default(), session.units);

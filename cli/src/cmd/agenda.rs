@@ -16,11 +16,12 @@ use crate::session::{Change, Session};
 use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{
     Appointment, AppointmentState, AsOf, BookRequest, ChangeAppointmentStateRequest, MoveAppointmentRequest, Slot,
 };
-use plantao_text::{Lang, Word};
+use plantao_text::Lang;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -31,27 +32,27 @@ const DOCUMENT_BYTES_MAX: u64 = plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTE
 /// Appointments.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AgendaCommand {
-    /// List appointments of a unit, professional, room or patient
+    #[command(about = "help-agenda-list")]
     List(ListArgs),
-    /// Show an appointment
+    #[command(about = "help-agenda-get")]
     Get(GetArgs),
-    /// Show every version of an appointment
+    #[command(about = "help-agenda-history")]
     History(history::HistoryArgs),
-    /// Book an appointment
+    #[command(about = "help-agenda-book")]
     Book(BookArgs),
-    /// Move an appointment
+    #[command(about = "help-agenda-move")]
     Move(MoveArgs),
-    /// Correct the service, or note that the patient has confirmed
+    #[command(about = "help-agenda-amend")]
     Amend(amend::AmendArgs),
-    /// The patient has arrived
+    #[command(about = "help-agenda-arrive")]
     Arrive(StepArgs),
-    /// The appointment took place and is over
+    #[command(about = "help-agenda-close")]
     Close(StepArgs),
-    /// Cancel an appointment; its time is free again
+    #[command(about = "help-agenda-cancel")]
     Cancel(StepArgs),
-    /// The patient did not come; its time is free again
+    #[command(about = "help-agenda-no-show")]
     NoShow(StepArgs),
-    /// Undo a no-show, if the slot is still free
+    #[command(about = "help-agenda-reopen")]
     Reopen(StepArgs),
 }
 
@@ -60,14 +61,11 @@ pub(crate) enum AgendaCommand {
 pub(crate) struct ListArgs {
     #[command(flatten)]
     of: OfWhom,
-    /// This day, in the unit's zone (default: today)
-    #[arg(long, value_name = "DATE", conflicts_with_all = ["from", "to"])]
+    #[arg(long, value_name = "DATE", conflicts_with_all = ["from", "to"], help = "help-agenda-list-day")]
     day: Option<String>,
-    /// From this time on
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-agenda-list-from")]
     from: Option<String>,
-    /// Up to this time
-    #[arg(long, value_name = "TIME", requires = "from")]
+    #[arg(long, value_name = "TIME", requires = "from", help = "help-agenda-list-to")]
     to: Option<String>,
 }
 
@@ -81,7 +79,7 @@ impl ListArgs {
         let to = self.to.clone().unwrap_or_else(|| zone.day_of(from_ms));
         let to_ms = zone.day(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
         if to_ms <= from_ms {
-            return Err(Failure::BadValue { field: "--to", why: "it is not after --from".to_owned() });
+            return Err(Failure::BadValue { field: "--to", why: Phrase("cli-not-after").to_string() });
         }
         Ok((from_ms, to_ms))
     }
@@ -90,53 +88,41 @@ impl ListArgs {
 #[derive(Clone, Debug, Args)]
 #[group(required = true, multiple = false)]
 struct OfWhom {
-    /// Of this unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-agenda-of-whom-unit")]
     unit: Option<String>,
-    /// Of this professional
-    #[arg(long, value_name = "PRACTITIONER")]
+    #[arg(long, value_name = "PRACTITIONER", help = "help-agenda-of-whom-practitioner")]
     practitioner: Option<String>,
-    /// Of this room
-    #[arg(long, value_name = "ROOM")]
+    #[arg(long, value_name = "ROOM", help = "help-agenda-of-whom-room")]
     room: Option<String>,
-    /// Of this patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-agenda-of-whom-patient")]
     patient: Option<String>,
 }
 
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
-    /// The appointment: id or label
+    #[arg(help = "help-agenda-step-appointment")]
     appointment: String,
-    /// With its document; the read is audited
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-get-content")]
     content: bool,
-    /// Write only the document, byte by byte; implies --content
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-get-raw")]
     raw: bool,
 }
 
 /// Where and when.
 #[derive(Debug, Args)]
 struct SlotArgs {
-    /// Unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
     unit: String,
-    /// Professional
-    #[arg(long, value_name = "PRACTITIONER")]
+    #[arg(long, value_name = "PRACTITIONER", help = "help-agenda-slot-practitioner")]
     practitioner: String,
-    /// Room
-    #[arg(long, value_name = "ROOM")]
+    #[arg(long, value_name = "ROOM", help = "help-agenda-slot-room")]
     room: String,
-    /// Start: RFC 3339, or 2026-11-24 14:45 in the unit's zone
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-agenda-slot-start")]
     start: String,
-    /// End time (exclusive)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-agenda-slot-end")]
     end: String,
-    /// Overbook the slot on purpose (encaixe), for this reason
-    #[arg(long, value_name = "REASON")]
+    #[arg(long, value_name = "REASON", help = "help-agenda-slot-encaixe")]
     encaixe: Option<String>,
 }
 
@@ -160,16 +146,13 @@ impl SlotArgs {
 /// Whom, where and when.
 #[derive(Debug, Args)]
 pub(crate) struct BookArgs {
-    /// Patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
     patient: String,
     #[command(flatten)]
     slot: SlotArgs,
-    /// An id of your choice for the new object: UUID or label
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
-    /// Document to store unchanged, at most 16 KiB
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-agenda-book-document")]
     document: Option<PathBuf>,
     #[command(flatten)]
     write: Write,
@@ -178,10 +161,9 @@ pub(crate) struct BookArgs {
 /// Which, and where to.
 #[derive(Debug, Args)]
 pub(crate) struct MoveArgs {
-    /// The appointment: id or label
+    #[arg(help = "help-agenda-step-appointment")]
     appointment: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
     #[command(flatten)]
     slot: SlotArgs,
@@ -192,13 +174,11 @@ pub(crate) struct MoveArgs {
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct StepArgs {
-    /// The appointment: id or label
+    #[arg(help = "help-agenda-step-appointment")]
     appointment: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
-    /// The reason
-    #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(long, default_value = "", hide_default_value = true, help = "help-agenda-step-reason")]
     reason: String,
     #[command(flatten)]
     write: Write,
@@ -291,7 +271,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 fn appointment(text: &str) -> Result<Id, Failure> {
-    ids::direct(Word::Appointment, LabelKind::Appointment, text)
+    ids::direct(Phrase("appointment"), LabelKind::Appointment, text)
 }
 
 async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
@@ -303,7 +283,7 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
     let slot = args.slot.slot(&cluster, session).await?;
     let patient = ids::patient(&cluster, &args.patient).await?;
     let header = session.header(&args.write)?;
-    let object = header.new_object(Word::Appointment, LabelKind::Appointment, args.id.as_deref())?;
+    let object = header.new_object(Phrase("appointment"), LabelKind::Appointment, args.id.as_deref())?;
     let request = BookRequest {
         header: None,
         appointment_id: object.to_wire(),
@@ -363,17 +343,17 @@ impl People<'_> {
     pub(super) fn state(&self, appointment: &Appointment) -> Cell {
         let (word, tone) = match appointment.state() {
             AppointmentState::Unspecified => return "?".into(),
-            AppointmentState::Booked => (Word::Booked, Tone::Plain),
-            AppointmentState::Arrived => (Word::Arrived, Tone::Good),
-            AppointmentState::Closed => (Word::Closed, Tone::Plain),
-            AppointmentState::Cancelled => (Word::Cancelled, Tone::Plain),
-            AppointmentState::NoShow => (Word::NoShow, Tone::Warn),
+            AppointmentState::Booked => (Phrase("booked"), Tone::Plain),
+            AppointmentState::Arrived => (Phrase("arrived"), Tone::Good),
+            AppointmentState::Closed => (Phrase("closed"), Tone::Plain),
+            AppointmentState::Cancelled => (Phrase("cancelled"), Tone::Plain),
+            AppointmentState::NoShow => (Phrase("no-show"), Tone::Warn),
         };
         Cell { text: self.lang.word(word).to_owned(), tone }
     }
 
     fn yes_or_no(&self, yes: bool) -> Cell {
-        self.lang.word(if yes { Word::Yes } else { Word::No }).into()
+        self.lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
     }
 }
 
@@ -441,16 +421,16 @@ fn list_view(people: &People<'_>, at: Option<&AsOf>, appointments: &[Appointment
         items: Items::Many("appointments", appointments.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Start),
-                Column::of(Word::End),
-                Column::of(Word::Practitioner),
-                Column::of(Word::Room),
+                Column::of(Phrase("start")),
+                Column::of(Phrase("end")),
+                Column::of(Phrase("practitioner")),
+                Column::of(Phrase("room")),
                 // An id of 36 characters is for wide tables only.
-                Column { wide: !people.names.are_for_people(), ..Column::of(Word::Patient) },
-                Column::of(Word::State),
-                Column::of(Word::Encaixe).wide(),
-                Column::of(Word::Id),
-                Column::number(Word::Version),
+                Column { wide: !people.names.are_for_people(), ..Column::of(Phrase("patient")) },
+                Column::of(Phrase("state")),
+                Column::of(Phrase("encaixe")).wide(),
+                Column::of(Phrase("id")),
+                Column::number(Phrase("version")),
             ],
             rows.collect(),
         ),
@@ -460,25 +440,25 @@ fn list_view(people: &People<'_>, at: Option<&AsOf>, appointments: &[Appointment
 fn one_view(people: &People<'_>, at: Option<&AsOf>, one: &Appointment, content: bool) -> Report {
     let slot = one.slot.clone().unwrap_or_default();
     let mut item = value(one);
-    let mut fields: Vec<(Word, Cell)> = vec![
-        (Word::Id, ids::text(&one.id).into()),
-        (Word::Patient, people.names.of(&one.patient_id).into()),
-        (Word::Unit, people.names.of(&slot.unit_id).into()),
-        (Word::Practitioner, people.names.of(&slot.practitioner_id).into()),
-        (Word::Room, people.names.of(&slot.room_id).into()),
-        (Word::Start, people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang).into()),
-        (Word::End, people.zone.of_unit(&slot.unit_id).minute(slot.end_ms, people.lang).into()),
-        (Word::State, people.state(one)),
-        (Word::Encaixe, people.yes_or_no(one.encaixe)),
-        (Word::Confirmed, people.yes_or_no(one.confirmed)),
-        (Word::Version, Cell::version(one.version)),
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::text(&one.id).into()),
+        (Phrase("patient"), people.names.of(&one.patient_id).into()),
+        (Phrase("unit"), people.names.of(&slot.unit_id).into()),
+        (Phrase("practitioner"), people.names.of(&slot.practitioner_id).into()),
+        (Phrase("room"), people.names.of(&slot.room_id).into()),
+        (Phrase("start"), people.zone.of_unit(&slot.unit_id).minute(slot.start_ms, people.lang).into()),
+        (Phrase("end"), people.zone.of_unit(&slot.unit_id).minute(slot.end_ms, people.lang).into()),
+        (Phrase("state"), people.state(one)),
+        (Phrase("encaixe"), people.yes_or_no(one.encaixe)),
+        (Phrase("confirmed"), people.yes_or_no(one.confirmed)),
+        (Phrase("version"), Cell::version(one.version)),
     ];
     item["confirmed"] = one.confirmed.into();
     if content {
         let document = String::from_utf8_lossy(&one.document);
-        fields.push((Word::Service, one.service.as_str().into()));
+        fields.push((Phrase("service"), one.service.as_str().into()));
         item["service"] = one.service.as_str().into();
-        fields.push((Word::Document, document.as_ref().into()));
+        fields.push((Phrase("document"), document.as_ref().into()));
         item["document"] = document.into();
     }
     Report {

@@ -12,9 +12,9 @@ use crate::session::Session;
 use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::Id;
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1::{AsOf, AuditEntry, ListEntriesRequest, Module, VerifyTrailResponse};
-use plantao_text::outbox::OutboxWord;
-use plantao_text::{Lang, Say, Word, audit as keys};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
 /// Entries of one answer, as large as the cluster gives.
@@ -23,11 +23,11 @@ const PAGE: u32 = 500;
 /// The audit trail.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
-    /// List entries, oldest first
+    #[command(about = "help-audit-list")]
     List(ListArgs),
-    /// Verify the hash chain of the audit trail on a node
+    #[command(about = "help-audit-verify")]
     Verify,
-    /// Who saw or changed a patient's data, by name
+    #[command(about = "help-audit-who")]
     Who(who::WhoArgs),
 }
 
@@ -99,23 +99,23 @@ pub(crate) fn module_name(module: Module) -> &'static str {
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// From this entry on
-    #[arg(long, value_name = "SEQUENCE", default_value_t = 0, hide_default_value = true)]
+    #[arg(
+        long,
+        value_name = "SEQUENCE",
+        default_value_t = 0,
+        hide_default_value = true,
+        help = "help-audit-list-from"
+    )]
     from: u64,
-    /// Show at most this many
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000), help = "help-audit-list-limit")]
     limit: u32,
-    /// About this patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-audit-list-patient")]
     patient: Option<String>,
-    /// Of this module
-    #[arg(long, value_enum, value_name = "MODULE")]
+    #[arg(long, value_enum, value_name = "MODULE", help = "help-audit-list-module")]
     module: Option<ModuleArg>,
-    /// Of this unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-agenda-of-whom-unit")]
     unit: Option<String>,
-    /// By this actor (the id of the identity)
-    #[arg(long, value_name = "UUID")]
+    #[arg(long, value_name = "UUID", help = "help-audit-list-actor")]
     actor: Option<Id>,
 }
 
@@ -162,7 +162,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             let answer = cluster.verify_trail().await?;
             session.out.report(&verify_view(session.out.lang, &answer))?;
             if answer.whole {
-                session.out.note(&Say::TrailWhole { entries: answer.entries });
+                session.out.note(&text!("cli-trail-whole", entries = answer.entries));
                 Ok(Exit::Done)
             } else {
                 Err(Failure::TrailBroken { sequence: answer.broken_at })
@@ -214,11 +214,11 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
         vec![
             entry.sequence.to_string().into(),
             zone.minute(entry.at_ms, lang).into(),
-            keys::told(lang, module_name(entry.module())).into(),
-            keys::deed(lang, module_name(entry.module()), &entry.action).into(),
-            keys::told(lang, &entry.object_kind).into(),
+            say!(lang, "audit-key", key = module_name(entry.module())).into(),
+            say!(lang, "audit-action", module = module_name(entry.module()), key = entry.action).into(),
+            say!(lang, "audit-key", key = entry.object_kind).into(),
             object(entry, names).into(),
-            keys::told(lang, &entry.role).into(),
+            say!(lang, "audit-key", key = entry.role).into(),
             refusal,
             ids::text(&entry.actor_id).into(),
             entry.via_node_id.to_string().into(),
@@ -233,19 +233,19 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
         items: Items::Many("entries", entries.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::number(Word::Sequence),
-                Column::of(Word::At),
-                Column::of(Word::Module),
-                Column::of(Word::Action),
-                Column::of(Word::Kind),
-                Column::of(Word::Object),
-                Column::of(Word::AccessRole),
-                Column::of(Word::Refusal),
-                Column::of(Word::Actor).wide(),
-                Column::number(Word::Node).wide(),
-                Column::of(Word::Patient).wide(),
-                Column::of(Word::Request).wide(),
-                Column { wide: entries.iter().all(|entry| entry.made_ms == 0), ..Column::of(OutboxWord::Made.into()) },
+                Column::number(Phrase("sequence")),
+                Column::of(Phrase("at")),
+                Column::of(Phrase("module")),
+                Column::of(Phrase("action")),
+                Column::of(Phrase("kind")),
+                Column::of(Phrase("object")),
+                Column::of(Phrase("access-role")),
+                Column::of(Phrase("refusal")),
+                Column::of(Phrase("actor")).wide(),
+                Column::number(Phrase("node")).wide(),
+                Column::of(Phrase("patient")).wide(),
+                Column::of(Phrase("request")).wide(),
+                Column { wide: entries.iter().all(|entry| entry.made_ms == 0), ..Column::of(Phrase("outbox-made")) },
             ],
             rows.collect(),
         ),
@@ -253,7 +253,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
 }
 
 fn verify_view(lang: Lang, answer: &VerifyTrailResponse) -> Report {
-    let (word, tone) = if answer.whole { (Word::Yes, Tone::Good) } else { (Word::No, Tone::Bad) };
+    let (word, tone) = if answer.whole { (Phrase("yes"), Tone::Good) } else { (Phrase("no"), Tone::Bad) };
     let node = answer.as_of.as_ref().map_or_else(|| "?".to_owned(), |at| at.node_id.to_string());
     Report {
         kind: "audit_verify",
@@ -270,10 +270,10 @@ fn verify_view(lang: Lang, answer: &VerifyTrailResponse) -> Report {
         table: Table::pairs(
             lang,
             vec![
-                (Word::Whole, Cell { text: lang.word(word).to_owned(), tone }),
-                (Word::Count, answer.entries.to_string().into()),
-                (Word::Head, ids::hex(&answer.head).into()),
-                (Word::Node, node.into()),
+                (Phrase("whole"), Cell { text: lang.word(word).to_owned(), tone }),
+                (Phrase("count"), answer.entries.to_string().into()),
+                (Phrase("head"), ids::hex(&answer.head).into()),
+                (Phrase("node"), node.into()),
             ],
         ),
     }

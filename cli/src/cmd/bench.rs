@@ -8,8 +8,9 @@ use crate::session::Session;
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::bench::{self, BenchKind, BenchOptions, BenchReport};
+use plantao_message::{Phrase, code};
 use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse};
-use plantao_text::{Lang, Word, decimal, reasons};
+use plantao_text::{Lang, decimal};
 use serde_json::{Map, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -48,24 +49,18 @@ impl From<KindArg> for BenchKind {
 /// What, and how much of it.
 #[derive(Debug, Args)]
 pub(crate) struct BenchArgs {
-    /// The workload to measure
-    #[arg(value_enum)]
+    #[arg(value_enum, help = "help-bench-kind")]
     kind: KindArg,
-    /// Number of concurrent clients
-    #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096))]
+    #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-bench-clients")]
     clients: u32,
-    /// Duration of the measurement, in seconds
-    #[arg(long, value_name = "SEC", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    #[arg(long, value_name = "SEC", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600), help = "help-bench-seconds")]
     seconds: u64,
-    /// Warm-up before the measurement, in seconds
-    #[arg(long, value_name = "SEC", default_value_t = 1, value_parser = clap::value_parser!(u64).range(0..=600))]
+    #[arg(long, value_name = "SEC", default_value_t = 1, value_parser = clap::value_parser!(u64).range(0..=600), help = "help-bench-warmup")]
     warmup: u64,
-    /// Size of a record's document, in bytes
-    #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=49_152))]
+    #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = clap::value_parser!(u32).range(1..=49_152), help = "help-bench-value-bytes")]
     value_bytes: u32,
-    /// Size of each image, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 4_000_000,
-        value_parser = clap::value_parser!(u32).range(140..=2_147_483_648))]
+        value_parser = clap::value_parser!(u32).range(140..=2_147_483_648), help = "help-bench-bytes")]
     bytes: u32,
 }
 
@@ -114,11 +109,8 @@ async fn check_trial(session: &Session) -> Result<(), Failure> {
     if others.is_empty() {
         return Ok(());
     }
-    let why = match session.out.lang {
-        Lang::PtBr => "nós sem chunks.simulated_media, ou que não responderam",
-        Lang::En => "nodes without chunks.simulated_media, or that did not answer",
-    };
-    Err(Failure::Guard { code: 9037, why: format!("{why}: {}", others.join(", ")), help: None })
+    let why = session.out.lang.word(Phrase("cli-nodes-not-for-benchmarks"));
+    Err(Failure::Guard { code: code::BENCHMARK_REFUSED, why: format!("{why}: {}", others.join(", ")), help: None })
 }
 
 /// Names of the members that did not say that their media are simulated.
@@ -141,22 +133,21 @@ fn view(lang: Lang, report: &BenchReport) -> Report {
     let ms = |time: f64| Cell::from(format!("{} ms", decimal(lang, time, 2)));
     let bad = |number: u64| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { Tone::Warn } };
     let mut fields = vec![
-        (Word::Operations, report.ops.to_string().into()),
-        (Word::OpsPerSecond, format!("{:.0}", report.ops_per_second).into()),
-        (Word::P50, ms(report.p50)),
-        (Word::P99, ms(report.p99)),
-        (Word::P999, ms(report.p999)),
-        (Word::Max, ms(report.max)),
-        (Word::Seconds, number(report.seconds, 1)),
-        (Word::Errors, bad(report.errors)),
-        (Word::UnknownOutcomes, bad(report.unknown)),
+        (Phrase("operations"), report.ops.to_string().into()),
+        (Phrase("ops-per-second"), format!("{:.0}", report.ops_per_second).into()),
+        (Phrase("p50"), ms(report.p50)),
+        (Phrase("p99"), ms(report.p99)),
+        (Phrase("p999"), ms(report.p999)),
+        (Phrase("max"), ms(report.max)),
+        (Phrase("seconds"), number(report.seconds, 1)),
+        (Phrase("errors"), bad(report.errors)),
+        (Phrase("unknown-outcomes"), bad(report.unknown)),
     ];
     if let Some(rate) = report.mb_per_second {
-        fields.insert(2, (Word::MegabytesPerSecond, number(rate, 1)));
+        fields.insert(2, (Phrase("megabytes-per-second"), number(rate, 1)));
     }
     if let Some(error) = &report.first_error {
-        let told = if lang == Lang::PtBr { reasons::portuguese(error) } else { error.clone() };
-        fields.push((Word::Reason, told.into()));
+        fields.push((Phrase("reason"), error.clone().into()));
     }
     Report {
         kind: "bench",

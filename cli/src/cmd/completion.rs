@@ -17,8 +17,7 @@ pub(crate) enum Shell {
 /// For which shell.
 #[derive(Debug, Args)]
 pub(crate) struct CompletionArgs {
-    /// The shell
-    #[arg(value_enum)]
+    #[arg(value_enum, help = "help-completion-shell")]
     shell: Shell,
 }
 

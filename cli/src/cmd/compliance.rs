@@ -13,11 +13,12 @@ use crate::when;
 use clap::{Args, Subcommand};
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::pki::ReportKey;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{
     ArchiveCopy, FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest,
     Verdict,
 };
-use plantao_text::{Finding, Lang, ProvedKind, Say, Word, disks, remarks, size, span};
+use plantao_text::{Lang, say, size, span};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 
@@ -26,25 +27,20 @@ const DAY_MS: u64 = 24 * 3_600 * 1_000;
 /// Proofs of copies.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
-    /// Prove that three verified copies on two media exist, one of them off-site
-    #[command(name = "321")]
+    #[command(name = "321", about = "help-compliance-three-two-one")]
     ThreeTwoOne(ProofArgs),
 }
 
 /// How thoroughly, and what becomes of it.
 #[derive(Debug, Args)]
 pub(crate) struct ProofArgs {
-    /// Number of random chunks that each node must prove to hold (460 detect a loss of 1 % in 99 of 100 runs)
-    #[arg(long, value_name = "N", default_value_t = 460, value_parser = clap::value_parser!(u32).range(1..=4_096))]
+    #[arg(long, value_name = "N", default_value_t = 460, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-compliance-proof-challenge")]
     challenge: u32,
-    /// A copy counts only if it was verified within this many days
-    #[arg(long, value_name = "DAYS", default_value_t = 45, value_parser = clap::value_parser!(u64).range(1..=3_660))]
+    #[arg(long, value_name = "DAYS", default_value_t = 45, value_parser = clap::value_parser!(u64).range(1..=3_660), help = "help-compliance-proof-check-age")]
     check_age: u64,
-    /// Write the report as JSON to this file
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-compliance-proof-report")]
     report: Option<PathBuf>,
-    /// Sign the report with this key (see pki report-key); the signature goes into a .sig file beside the report
-    #[arg(long, value_name = "KEY", requires = "report")]
+    #[arg(long, value_name = "KEY", requires = "report", help = "help-compliance-proof-sign")]
     sign: Option<PathBuf>,
 }
 
@@ -71,7 +67,7 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     }
     session.out.report(&report)?;
     if let Some(path) = &args.report {
-        session.out.note(&Say::ReportWritten { file: path.display().to_string(), signed: key.is_some() });
+        session.out.note(&text!("cli-report-written", file = path.display().to_string(), signed = key.is_some()));
     }
     Ok(match proof.verdict() {
         Verdict::Holds | Verdict::HoldsSimulated => Exit::Done,
@@ -106,9 +102,9 @@ async fn prove(args: &ProofArgs, session: &Session) -> Result<Proof, Failure> {
 
 fn told(bar: &ProgressBar, progress: &ProofProgress, lang: Lang) {
     let word = match progress.step() {
-        ProofStep::Held => Word::Nodes,
-        ProofStep::Challenge => Word::Proved,
-        ProofStep::Expected | ProofStep::Unspecified => Word::Chunks,
+        ProofStep::Held => Phrase("nodes"),
+        ProofStep::Challenge => Phrase("proved"),
+        ProofStep::Expected | ProofStep::Unspecified => Phrase("chunks"),
     };
     bar.set_message(lang.word(word));
     bar.set_length(progress.total.max(progress.done));
@@ -124,11 +120,11 @@ pub(crate) fn verdict_key(verdict: Verdict) -> &'static str {
     }
 }
 
-pub(crate) fn verdict_word(verdict: Verdict) -> (Word, Tone) {
+pub(crate) fn verdict_word(verdict: Verdict) -> (Phrase, Tone) {
     match verdict {
-        Verdict::Holds => (Word::Holds, Tone::Good),
-        Verdict::HoldsSimulated => (Word::HoldsSimulated, Tone::Good),
-        Verdict::DoesNotHold | Verdict::Unspecified => (Word::DoesNotHold, Tone::Bad),
+        Verdict::Holds => (Phrase("holds"), Tone::Good),
+        Verdict::HoldsSimulated => (Phrase("holds-simulated"), Tone::Good),
+        Verdict::DoesNotHold | Verdict::Unspecified => (Phrase("does-not-hold"), Tone::Bad),
     }
 }
 
@@ -143,10 +139,10 @@ pub(crate) fn answer_key(answer: HolderAnswer) -> &'static str {
 
 pub(crate) fn answer_cell(answer: HolderAnswer, lang: Lang) -> Cell {
     let (word, tone) = match answer {
-        HolderAnswer::Answered => (Word::StateActive, Tone::Plain),
-        HolderAnswer::Silent | HolderAnswer::Unspecified => (Word::StateSilent, Tone::Bad),
-        HolderAnswer::NoStore => (Word::NoStore, Tone::Bad),
-        HolderAnswer::Refuted => (Word::Refuted, Tone::Bad),
+        HolderAnswer::Answered => (Phrase("state-active"), Tone::Plain),
+        HolderAnswer::Silent | HolderAnswer::Unspecified => (Phrase("state-silent"), Tone::Bad),
+        HolderAnswer::NoStore => (Phrase("no-store"), Tone::Bad),
+        HolderAnswer::Refuted => (Phrase("refuted"), Tone::Bad),
     };
     Cell { text: lang.word(word).to_owned(), tone }
 }
@@ -170,18 +166,6 @@ fn finding_key(kind: FindingKind) -> &'static str {
         FindingKind::Silent => "silent",
         FindingKind::NoStore => "no_store",
         FindingKind::State | FindingKind::Unspecified => "state",
-    }
-}
-
-const fn finding_of(kind: FindingKind) -> Finding {
-    match kind {
-        FindingKind::Lost => Finding::Lost,
-        FindingKind::Awaited => Finding::Awaited,
-        FindingKind::Refuted => Finding::Refuted,
-        FindingKind::Overdue => Finding::Overdue,
-        FindingKind::Silent => Finding::Silent,
-        FindingKind::NoStore => Finding::NoStore,
-        FindingKind::State | FindingKind::Unspecified => Finding::State,
     }
 }
 
@@ -235,13 +219,13 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Reader<'_>) -> Report {
             text: format!("{}/{}", holder.proved, holder.challenged),
             tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
         };
-        let state = if holder.state_agrees { Word::Yes } else { Word::No };
+        let state = if holder.state_agrees { Phrase("yes") } else { Phrase("no") };
         vec![
             holder.name.as_str().into(),
             holder.site.as_str().into(),
             holder.country.as_str().into(),
             holder.medium.as_str().into(),
-            lang.word(if holder.off_site { Word::Yes } else { Word::No }).into(),
+            lang.word(if holder.off_site { Phrase("yes") } else { Phrase("no") }).into(),
             answer_cell(holder.answer(), lang),
             holder.held_chunks.to_string().into(),
             size(lang, holder.held_bytes).into(),
@@ -278,18 +262,19 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Reader<'_>) -> Report {
         .objects
         .iter()
         .map(|of| {
-            lang.say(&Say::ProofObjects {
-                kind: match of.kind.as_str() {
-                    "images" => ProvedKind::Images,
-                    "backups" => ProvedKind::Backups,
-                    _ => ProvedKind::State,
-                },
-                objects: of.objects,
-                copies: of.copies_least,
-                media: of.media_least,
-                off_site: of.off_site_least,
-                short: of.without_three.max(of.without_two).max(of.without_one),
-            })
+            if of.kind == "images" && of.objects == 0 {
+                return say!(lang, "cli-proof-without-images");
+            }
+            say!(
+                lang,
+                "cli-proof-objects",
+                kind = of.kind,
+                objects = of.objects,
+                copies = of.copies_least,
+                media = of.media_least,
+                off_site = of.off_site_least,
+                short = of.without_three.max(of.without_two).max(of.without_one)
+            )
         })
         .collect();
     let named = |id: u64| {
@@ -300,27 +285,23 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Reader<'_>) -> Report {
     let told: u64 = alike.iter().take(SHOWN_MAX).map(|(_, count)| count).sum();
     for (finding, count) in alike.into_iter().take(SHOWN_MAX) {
         let image = Some(ids::text(&finding.image_id)).filter(|id| !id.is_empty());
-        footer.push(lang.say(&Say::ProofFinding {
-            kind: finding_of(finding.kind()),
-            node: named(finding.node_id),
-            image,
-            count,
-        }));
+        let kind = finding.kind().as_str_name().trim_start_matches("FINDING_KIND_").to_lowercase();
+        footer.push(say!(lang, "cli-proof-finding", kind, node = named(finding.node_id), image, count));
     }
     if proof.findings_total > told {
-        footer.push(lang.say(&Say::MoreFindings { count: proof.findings_total - told }));
+        footer.push(say!(lang, "cli-more-findings", count = proof.findings_total - told));
     }
     if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
         let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
-        footer.push(if has_nodes { remarks::too_few_copies(lang) } else { remarks::too_few_nodes(lang) });
+        footer.push(if has_nodes { say!(lang, "cli-too-few-copies") } else { say!(lang, "cli-too-few-nodes") });
     }
     let until_ms = |copy: &ArchiveCopy| copy.period.unwrap_or_default().to_ms;
     let offline = backups.iter().filter(|copy| copy.offline && copy.restorable).max_by_key(|copy| until_ms(copy));
     let loss_ms = |copy| u64::try_from(proof.made_ms - until_ms(copy)).unwrap_or(0);
     footer.extend(backups.iter().map(|copy| reader.evidence(copy)));
     footer.push(match offline {
-        Some(copy) => disks::total_loss(lang, span(loss_ms(copy)), reader.time(until_ms(copy))),
-        None => disks::total_loss_of_all(lang),
+        Some(copy) => say!(lang, "backup-total-loss", age = span(loss_ms(copy)), until = reader.time(until_ms(copy))),
+        None => say!(lang, "backup-total-loss-of-all"),
     });
     footer.push(format!("3-2-1: {}", lang.word(word)));
     Report {
@@ -349,19 +330,19 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Reader<'_>) -> Report {
             footer,
             ..Table::new(
                 vec![
-                    Column::of(Word::Node),
-                    Column::of(Word::Site),
-                    Column::of(Word::Country),
-                    Column::of(Word::Medium),
-                    Column::of(Word::OffSite),
-                    Column::of(Word::State),
-                    Column::number(Word::Chunks),
-                    Column::number(Word::Size),
-                    Column::number(Word::Missing),
-                    Column::number(Word::Proved),
-                    Column::number(Word::Checked),
-                    Column::of(Word::SameState),
-                    Column::of(Word::Disk).wide(),
+                    Column::of(Phrase("node")),
+                    Column::of(Phrase("site")),
+                    Column::of(Phrase("country")),
+                    Column::of(Phrase("medium")),
+                    Column::of(Phrase("off-site")),
+                    Column::of(Phrase("state")),
+                    Column::number(Phrase("chunks")),
+                    Column::number(Phrase("size")),
+                    Column::number(Phrase("missing")),
+                    Column::number(Phrase("proved")),
+                    Column::number(Phrase("checked")),
+                    Column::of(Phrase("same-state")),
+                    Column::of(Phrase("disk")).wide(),
                 ],
                 rows.collect(),
             )

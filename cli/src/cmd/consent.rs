@@ -15,31 +15,30 @@ use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::images::{KIND_OF_TERM, NewDocument, PutOptions};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{AsOf, Consent, GrantConsentRequest, Purpose, RevokeConsentRequest};
-use plantao_text::{Lang, Word, images};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// Consents.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConsentCommand {
-    /// List a patient's consents
+    #[command(about = "help-consent-list")]
     List {
-        /// Patient
-        #[arg(long, value_name = "PATIENT")]
+        #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
         patient: String,
     },
-    /// Show a consent; the read is audited
+    #[command(about = "help-consent-get")]
     Get {
-        /// The consent: id or label
+        #[arg(help = "help-consent-revoke-consent")]
         consent: String,
-        /// Write only the document, byte by byte
-        #[arg(long)]
+        #[arg(long, help = "help-consent-get-raw")]
         raw: bool,
     },
-    /// Register a consent that was given
+    #[command(about = "help-consent-grant")]
     Grant(GrantArgs),
-    /// Revoke a consent; it is kept, and cannot be granted again
+    #[command(about = "help-consent-revoke")]
     Revoke(RevokeArgs),
 }
 
@@ -72,29 +71,21 @@ impl From<PurposeArg> for Purpose {
 /// Of whom, for what, until when.
 #[derive(Debug, Args)]
 pub(crate) struct GrantArgs {
-    /// Patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
     patient: String,
-    /// Unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
     unit: String,
-    /// Purpose; may be repeated
-    #[arg(long, value_enum, required = true, value_delimiter = ',')]
+    #[arg(long, value_enum, required = true, value_delimiter = ',', help = "help-consent-grant-purpose")]
     purpose: Vec<PurposeArg>,
-    /// Valid from
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-consent-grant-from")]
     from: String,
-    /// Valid until (default: without end)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-consent-grant-until")]
     until: Option<String>,
-    /// Signed document to store unchanged; a file above 48 KiB is stored as with --term; - is the standard input
-    #[arg(long, value_name = "FILE", required_unless_present = "term")]
+    #[arg(long, value_name = "FILE", required_unless_present = "term", help = "help-consent-grant-document")]
     document: Option<PathBuf>,
-    /// Signed consent form of any size, such as a scanned PDF; it becomes a document in the chart
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-consent-grant-term")]
     term: Option<PathBuf>,
-    /// An id of your choice for the new object: UUID or label
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
     #[command(flatten)]
     write: Write,
@@ -103,13 +94,11 @@ pub(crate) struct GrantArgs {
 /// Which, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArgs {
-    /// The consent: id or label
+    #[arg(help = "help-consent-revoke-consent")]
     consent: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
-    /// The reason
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-step-reason")]
     reason: String,
     #[command(flatten)]
     write: Write,
@@ -146,7 +135,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             let unit = ids::unit(&cluster, &args.unit).await?;
             let patient = ids::patient(&cluster, &args.patient).await?;
             let header = session.header(&args.write)?;
-            let object = header.new_object(Word::Consent, LabelKind::Consent, args.id.as_deref())?;
+            let object = header.new_object(Phrase("consent"), LabelKind::Consent, args.id.as_deref())?;
             let request = GrantConsentRequest {
                 header: None,
                 consent_id: object.to_wire(),
@@ -167,7 +156,12 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                 if let Some(request_id) = waiting_request(&stored) {
                     exit = session.provisional(request_id);
                 } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {
-                    session.advise(&images::scan_kept_as_term(session.out.lang, path.display(), ids::text(&file.id)));
+                    session.advise(&say!(
+                        session.out.lang,
+                        "image-scan-kept-as-term",
+                        path = path.display(),
+                        document = ids::text(&file.id)
+                    ));
                 }
             }
             Ok(exit)
@@ -193,19 +187,19 @@ fn is_large(path: &Path) -> bool {
 }
 
 fn consent_id(text: &str) -> Result<Id, Failure> {
-    ids::direct(Word::Consent, LabelKind::Consent, text)
+    ids::direct(Phrase("consent"), LabelKind::Consent, text)
 }
 
-fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Word>)> {
+fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Phrase>)> {
     consent.purposes().map(|purpose| match purpose {
         Purpose::Unspecified => ("unknown", None),
-        Purpose::Treatment => ("treatment", Some(Word::Treatment)),
-        Purpose::ClinicalImages => ("clinical_images", Some(Word::ClinicalImages)),
-        Purpose::Sharing => ("sharing", Some(Word::Sharing)),
-        Purpose::Research => ("research", Some(Word::Research)),
-        Purpose::Marketing => ("marketing", Some(Word::Marketing)),
-        Purpose::Publication => ("publication", Some(Word::Publication)),
-        Purpose::Privacy => ("privacy", Some(Word::PersonalData)),
+        Purpose::Treatment => ("treatment", Some(Phrase("treatment"))),
+        Purpose::ClinicalImages => ("clinical_images", Some(Phrase("clinical-images"))),
+        Purpose::Sharing => ("sharing", Some(Phrase("sharing"))),
+        Purpose::Research => ("research", Some(Phrase("research"))),
+        Purpose::Marketing => ("marketing", Some(Phrase("marketing"))),
+        Purpose::Publication => ("publication", Some(Phrase("publication"))),
+        Purpose::Privacy => ("privacy", Some(Phrase("personal-data"))),
     })
 }
 
@@ -232,7 +226,7 @@ fn until(lang: Lang, zone: &Zone, consent: &Consent) -> String {
 }
 
 fn revoked(lang: Lang, consent: &Consent) -> Cell {
-    let (word, tone) = if consent.revoked { (Word::Yes, Tone::Warn) } else { (Word::No, Tone::Plain) };
+    let (word, tone) = if consent.revoked { (Phrase("yes"), Tone::Warn) } else { (Phrase("no"), Tone::Plain) };
     Cell { text: lang.word(word).to_owned(), tone }
 }
 
@@ -253,12 +247,12 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -
         items: Items::Many("consents", consents.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Purposes),
-                Column::of(Word::ValidFrom),
-                Column::of(Word::Until),
-                Column::of(Word::Revoked),
-                Column::number(Word::Version),
-                Column::of(Word::Id),
+                Column::of(Phrase("purposes")),
+                Column::of(Phrase("valid-from")),
+                Column::of(Phrase("until")),
+                Column::of(Phrase("revoked")),
+                Column::number(Phrase("version")),
+                Column::of(Phrase("id")),
             ],
             rows.collect(),
         ),
@@ -270,16 +264,16 @@ fn one_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, names
     let mut item = value(consent);
     item["document_bytes"] = consent.document.len().into();
     item["document"] = document.as_ref().into();
-    let fields: Vec<(Word, Cell)> = vec![
-        (Word::Id, ids::text(&consent.id).into()),
-        (Word::Patient, names.of(&consent.patient_id).into()),
-        (Word::Unit, names.of(&consent.unit_id).into()),
-        (Word::Purposes, purposes_text(lang, consent).into()),
-        (Word::ValidFrom, zone.minute(consent.valid_from_ms, lang).into()),
-        (Word::Until, until(lang, zone, consent).into()),
-        (Word::Revoked, revoked(lang, consent)),
-        (Word::Version, Cell::version(consent.version)),
-        (Word::Document, document.as_ref().into()),
+    let fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::text(&consent.id).into()),
+        (Phrase("patient"), names.of(&consent.patient_id).into()),
+        (Phrase("unit"), names.of(&consent.unit_id).into()),
+        (Phrase("purposes"), purposes_text(lang, consent).into()),
+        (Phrase("valid-from"), zone.minute(consent.valid_from_ms, lang).into()),
+        (Phrase("until"), until(lang, zone, consent).into()),
+        (Phrase("revoked"), revoked(lang, consent)),
+        (Phrase("version"), Cell::version(consent.version)),
+        (Phrase("document"), document.as_ref().into()),
     ];
     Report {
         kind: "consent",

@@ -16,8 +16,8 @@ use plantao_client::config::{Context, Contexts};
 use plantao_client::identity::Slug;
 use plantao_client::pki::{AccessError, Authority, OperatorAccess, SubjectName};
 use plantao_client::transport::CredentialsPaths;
-use plantao_text::install;
-use plantao_text::{Lang, Say, Word};
+use plantao_message::{Phrase, text};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::path::PathBuf;
@@ -31,39 +31,36 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// Saved connections to clusters.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContextCommand {
-    /// List contexts
+    #[command(about = "help-context-list")]
     List,
-    /// Make a context the current one
+    #[command(about = "help-context-use")]
     Use {
-        /// The context
+        #[arg(help = "help-context-add-name")]
         name: String,
     },
-    /// Add a context from --cluster, --endpoint, --ca, --cert and --key
+    #[command(about = "help-context-add")]
     Add(AddArgs),
-    /// Give this computer operator access, using the CA drive and one node's address
+    #[command(about = "help-context-setup")]
     Setup(SetupArgs),
-    /// Remove a context; certificates and keys stay
+    #[command(about = "help-context-rm")]
     Rm {
-        /// The context
+        #[arg(help = "help-context-add-name")]
         name: String,
     },
-    /// Show a context (default: the current one)
+    #[command(about = "help-context-show")]
     Show {
-        /// The context
+        #[arg(help = "help-context-add-name")]
         name: Option<String>,
     },
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct SetupArgs {
-    /// Name or IP address of any node
-    #[arg(value_name = "HOST")]
+    #[arg(value_name = "HOST", help = "help-context-setup-host")]
     host: SubjectName,
-    /// The node's TCP port for programs
-    #[arg(long, value_name = "N", default_value_t = Ports::FIRST)]
+    #[arg(long, value_name = "N", default_value_t = Ports::FIRST, help = "help-context-setup-port")]
     port: u16,
-    /// Name of this computer in the certificate (default: its host name)
-    #[arg(long)]
+    #[arg(long, help = "help-context-setup-name")]
     name: Option<Slug>,
     #[command(flatten)]
     authority: AuthorityArgs,
@@ -72,19 +69,15 @@ pub(crate) struct SetupArgs {
 /// What the global flags do not say.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
-    /// The context
+    #[arg(help = "help-context-add-name")]
     name: String,
-    /// The label of this cluster in confirmation prompts, such as PRODUÇÃO
-    #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(long, default_value = "", hide_default_value = true, help = "help-context-add-label")]
     label: String,
-    /// Certificate for the admin API (default: --cert)
-    #[arg(long, value_name = "FILE", requires = "admin_key")]
+    #[arg(long, value_name = "FILE", requires = "admin_key", help = "help-context-add-admin-cert")]
     admin_cert: Option<PathBuf>,
-    /// Key for the admin API (default: --key)
-    #[arg(long, value_name = "FILE", requires = "admin_cert")]
+    #[arg(long, value_name = "FILE", requires = "admin_cert", help = "help-context-add-admin-key")]
     admin_key: Option<PathBuf>,
-    /// Replace a context of the same name
-    #[arg(long)]
+    #[arg(long, help = "help-context-add-replace")]
     replace: bool,
 }
 
@@ -106,11 +99,11 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
                 return Err(unknown(&name));
             }
             contexts.current = Some(name.clone());
-            Say::ContextUsed { name }
+            text!("cli-context-used", name)
         }
         ContextCommand::Add(args) => {
             if contexts.contexts.contains_key(&args.name) && !args.replace {
-                let why = "a context of this name exists; add --replace".to_owned();
+                let why = Phrase("cli-context-of-name-exists").to_string();
                 return Err(Failure::BadValue { field: "NAME", why });
             }
             let name = args.name.clone();
@@ -118,12 +111,12 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
             contexts.contexts.insert(name.clone(), context);
             // The first one is meant, or nothing would work without a second command.
             contexts.current.get_or_insert_with(|| name.clone());
-            Say::ContextAdded { name }
+            text!("cli-context-added", name)
         }
         ContextCommand::Rm { name } => {
             contexts.contexts.remove(&name).ok_or_else(|| unknown(&name))?;
             contexts.current = contexts.current.filter(|current| *current != name);
-            Say::ContextRemoved { name }
+            text!("cli-context-removed", name)
         }
     };
     contexts.save(&path).map_err(|error| file_failure(&error))?;
@@ -149,7 +142,7 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
             }
         })?;
     }
-    session.out.remark(&install::access_ready(lang, authority.cluster()));
+    session.out.remark(&say!(lang, "install-access-ready", network = authority.cluster()));
     let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
     if session.out.format.is_json() { session.list(&list_view(&saved)) } else { Ok(Exit::Done) }
 }
@@ -170,8 +163,11 @@ async fn reach(node: &Ports, network: &Slug, contexts: &Path, session: &Session)
         if only_relays && follow_moved_hub(node, network.as_str(), contexts, &session.options()).await.is_some() {
             return Ok(Reached::StandIn);
         }
-        let obstacle =
-            if only_relays { install::only_relay(lang, &node.host) } else { install::port_silent(lang, node.admin()) };
+        let obstacle = if only_relays {
+            say!(lang, "install-only-relay", host = node.host)
+        } else {
+            say!(lang, "install-port-silent", address = node.admin())
+        };
         if obstacle != told {
             session.out.remark(&obstacle);
             told = obstacle;
@@ -190,12 +186,12 @@ async fn grant(access: &OperatorAccess<'_>, authority: &Authority, session: &Ses
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
             session.admin()?.0.certificates().await.map_err(|_| error)?;
-            session.out.remark(&install::access_for_a_month(lang));
+            session.out.remark(&say!(lang, "install-access-for-a-month"));
         }
         Err(error) => return Err(Failure::Authority { why: chain(&error) }),
     }
     follow_members(&session.global).await;
-    session.out.remark(&install::access_named(lang, &access.name));
+    session.out.remark(&say!(lang, "install-access-named", name = access.name));
     Ok(())
 }
 
@@ -252,11 +248,11 @@ fn list_view(contexts: &Contexts) -> Report {
         items: Items::Many("contexts", contexts.contexts.iter().map(|(name, context)| value(name, context)).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Context),
-                Column::of(Word::Label),
-                Column::of(Word::Cluster),
-                Column::of(Word::Endpoints),
-                Column::of(Word::AdminEndpoints).wide(),
+                Column::of(Phrase("context")),
+                Column::of(Phrase("label")),
+                Column::of(Phrase("cluster")),
+                Column::of(Phrase("endpoints")),
+                Column::of(Phrase("admin-endpoints")).wide(),
             ],
             rows.collect(),
         ),
@@ -264,19 +260,19 @@ fn list_view(contexts: &Contexts) -> Report {
 }
 
 fn one_view(lang: Lang, name: &str, context: &Context) -> Report {
-    let mut fields: Vec<(Word, Cell)> = vec![
-        (Word::Context, name.into()),
-        (Word::Label, context.label.as_str().into()),
-        (Word::Cluster, context.cluster.as_str().into()),
-        (Word::Endpoints, context.endpoints.join(", ").into()),
-        (Word::AdminEndpoints, context.admin_endpoints.join(", ").into()),
-        (Word::Roots, context.ca.display().to_string().into()),
-        (Word::Certificate, context.cert.display().to_string().into()),
-        (Word::Key, context.key.display().to_string().into()),
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("context"), name.into()),
+        (Phrase("label"), context.label.as_str().into()),
+        (Phrase("cluster"), context.cluster.as_str().into()),
+        (Phrase("endpoints"), context.endpoints.join(", ").into()),
+        (Phrase("admin-endpoints"), context.admin_endpoints.join(", ").into()),
+        (Phrase("roots"), context.ca.display().to_string().into()),
+        (Phrase("certificate"), context.cert.display().to_string().into()),
+        (Phrase("key"), context.key.display().to_string().into()),
     ];
     if let (Some(cert), Some(key)) = (&context.admin_cert, &context.admin_key) {
-        fields.push((Word::AdminCertificate, cert.display().to_string().into()));
-        fields.push((Word::AdminKey, key.display().to_string().into()));
+        fields.push((Phrase("admin-certificate"), cert.display().to_string().into()));
+        fields.push((Phrase("admin-key"), key.display().to_string().into()));
     }
     Report {
         kind: "context",

@@ -9,9 +9,10 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use clap::{Args, ValueEnum};
 use plantao_client::id::{Id, LabelKind};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::list_copies_request::Of;
 use plantao_proto::admin::v1::{ListCopiesRequest, ListCopiesResponse, ObjectCopies, Verdict};
-use plantao_text::{Lang, Word};
+use plantao_text::Lang;
 use serde_json::{Map, Value, json};
 
 /// Objects that one command lists at most.
@@ -22,14 +23,11 @@ const PAGE: u32 = 100;
 #[derive(Debug, Args)]
 #[group(id = "whose", required = true, multiple = false, args = ["patient", "image", "module"])]
 pub(crate) struct CopiesArgs {
-    /// Of this patient's images
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-copies-patient")]
     patient: Option<String>,
-    /// Of this image
-    #[arg(long, value_name = "IMAGE")]
+    #[arg(long, value_name = "IMAGE", help = "help-copies-image")]
     image: Option<Id>,
-    /// Show the copies of all data of this kind
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, help = "help-copies-module")]
     module: Option<CopiesModule>,
 }
 
@@ -45,7 +43,7 @@ enum CopiesModule {
 /// What a label means only the public plane says, and to nobody who may not read patients: then it is taken for one of
 /// those whose id is the hash of their label.
 async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
-    let public = ids::direct(Word::Patient, LabelKind::Patient, text)?;
+    let public = ids::direct(Phrase("patient"), LabelKind::Patient, text)?;
     if text.parse::<Id>().is_ok() {
         return Ok(public);
     }
@@ -139,7 +137,7 @@ fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
                 copy.site.as_str().into(),
                 copy.country.as_str().into(),
                 copy.medium.as_str().into(),
-                lang.word(if copy.off_site { Word::Yes } else { Word::No }).into(),
+                lang.word(if copy.off_site { Phrase("yes") } else { Phrase("no") }).into(),
                 answer_cell(copy.answer(), lang),
                 held.into(),
                 age(copy.check_age_ms).into(),
@@ -153,16 +151,16 @@ fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
         items: Items::Many("objects", found.objects.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Object),
-                Column::of(Word::Node),
-                Column::of(Word::Site),
-                Column::of(Word::Country).wide(),
-                Column::of(Word::Medium),
-                Column::of(Word::OffSite),
-                Column::of(Word::State),
-                Column::number(Word::Chunks),
-                Column::number(Word::Checked),
-                Column::of(Word::ThreeTwoOne),
+                Column::of(Phrase("object")),
+                Column::of(Phrase("node")),
+                Column::of(Phrase("site")),
+                Column::of(Phrase("country")).wide(),
+                Column::of(Phrase("medium")),
+                Column::of(Phrase("off-site")),
+                Column::of(Phrase("state")),
+                Column::number(Phrase("chunks")),
+                Column::number(Phrase("checked")),
+                Column::of(Phrase("three-two-one")),
             ],
             rows.collect(),
         ),

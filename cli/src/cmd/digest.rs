@@ -9,8 +9,8 @@ use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::GetDigestResponse;
-use plantao_text::{Say, Word};
 use serde_json::{Map, json};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -21,8 +21,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// For how long.
 #[derive(Debug, Args)]
 pub(crate) struct DigestArgs {
-    /// How long to wait for the nodes to reach the same log index, in seconds
-    #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = clap::value_parser!(u64).range(0..=3_600))]
+    #[arg(long, value_name = "SEC", default_value_t = 15, value_parser = clap::value_parser!(u64).range(0..=3_600), help = "help-digest-wait")]
     wait: u64,
 }
 
@@ -75,10 +74,10 @@ impl Comparison {
             .map_or(Verdict::NotYet, |(index, nodes)| Verdict::Equal { index: *index, nodes: nodes.len() })
     }
 
-    fn silent(&self) -> impl Iterator<Item = Say> {
+    fn silent(&self) -> impl Iterator<Item = Text> {
         self.last.iter().filter_map(|(address, answer)| {
             let why = answer.as_ref().err()?.clone();
-            Some(Say::DigestMissing { node: address.clone(), why })
+            Some(text!("cli-digest-missing", node = address, why))
         })
     }
 
@@ -128,12 +127,12 @@ impl Comparison {
             items: Items::Many("nodes", values.collect()),
             table: Table::new(
                 vec![
-                    Column::of(Word::Node),
-                    Column::number(Word::Index),
-                    Column::number(Word::Rows),
-                    Column::of(Word::Content),
-                    Column::of(Word::Chain),
-                    Column::of(Word::Engine),
+                    Column::of(Phrase("node")),
+                    Column::number(Phrase("index")),
+                    Column::number(Phrase("rows")),
+                    Column::of(Phrase("content")),
+                    Column::of(Phrase("chain")),
+                    Column::of(Phrase("engine")),
                 ],
                 rows.collect(),
             ),
@@ -179,11 +178,11 @@ pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Fai
     match verdict {
         Verdict::Differ(index) => Err(Failure::DigestsDiffer { index }),
         Verdict::Equal { index, nodes } => {
-            session.out.note(&Say::DigestsEqual { nodes, index });
+            session.out.note(&text!("cli-digests-equal", nodes, index));
             Ok(if missing { Exit::Partial } else { Exit::Done })
         }
         Verdict::NotYet => {
-            session.out.note(&Say::DigestsNotCompared { nodes: answering });
+            session.out.note(&text!("cli-digests-not-compared", nodes = answering));
             Ok(Exit::GoalNotMet)
         }
     }

@@ -12,56 +12,56 @@ use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
 use crate::when::{self, ZONE_DEFAULT, Zone};
 use clap::{Args, Subcommand};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{AsOf, EntryKind, FormerName, Practitioner, Room, Unit};
-use plantao_text::{Lang, Word, remarks};
+use plantao_text::{Lang, say};
 use serde_json::json;
 
 /// Units.
 #[derive(Debug, Subcommand)]
 pub(crate) enum UnitCommand {
-    /// List units
+    #[command(about = "help-directory-list-3")]
     List,
-    /// Add a unit
+    #[command(about = "help-directory-add-3")]
     Add(add::UnitArgs),
-    /// Give a unit another name
+    #[command(about = "help-directory-rename-3")]
     Rename(change::RenameArgs),
-    /// Deactivate a unit; its past data is kept
+    #[command(about = "help-directory-retire-3")]
     Retire(change::RetireArgs),
-    /// Set the time zone of a unit's agenda
+    #[command(about = "help-directory-zone")]
     Zone(add::ZoneArgs),
 }
 
 /// Professionals.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PractitionerCommand {
-    /// List professionals
+    #[command(about = "help-directory-list-2")]
     List(OfUnit),
-    /// Add a professional
+    #[command(about = "help-directory-add-2")]
     Add(add::InUnitArgs),
-    /// Give a professional another name
+    #[command(about = "help-directory-rename-2")]
     Rename(change::RenameArgs),
-    /// Deactivate a professional; their past data is kept
+    #[command(about = "help-directory-retire-2")]
     Retire(change::RetireArgs),
 }
 
 /// Rooms.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RoomCommand {
-    /// List rooms
+    #[command(about = "help-directory-list")]
     List(OfUnit),
-    /// Add a room
+    #[command(about = "help-directory-add")]
     Add(add::InUnitArgs),
-    /// Give a room another name
+    #[command(about = "help-directory-rename")]
     Rename(change::RenameArgs),
-    /// Deactivate a room; its past data is kept
+    #[command(about = "help-directory-retire")]
     Retire(change::RetireArgs),
 }
 
 /// Of which unit.
 #[derive(Debug, Args)]
 pub(crate) struct OfUnit {
-    /// Only of this unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-directory-of-unit")]
     unit: Option<String>,
 }
 
@@ -141,7 +141,7 @@ fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Repo
         table: Table {
             footer,
             ..Table::new(
-                vec![Column::of(Word::Slug), Column::of(Word::Name), Column::of(Word::Id).wide()],
+                vec![Column::of(Phrase("slug")), Column::of(Phrase("name")), Column::of(Phrase("id")).wide()],
                 rows.collect(),
             )
         },
@@ -158,7 +158,7 @@ pub(super) fn former_names(names: &[FormerName]) -> Vec<&str> {
 
 /// A mark in the name and no column, because scripts read the columns as TSV.
 fn shown(name: &str, retired_ms: i64, lang: Lang) -> String {
-    if retired_ms == 0 { name.to_owned() } else { remarks::retired(lang, name) }
+    if retired_ms == 0 { name.to_owned() } else { say!(lang, "cli-retired", name) }
 }
 
 /// A key that sorts as people do: `sala-2` before `sala-10`, whatever the case.
@@ -244,7 +244,12 @@ fn labelled_view(
         head: list_head(at),
         items: Items::Many(key, values.collect()),
         table: Table::new(
-            vec![Column::of(Word::Label), Column::of(Word::Name), Column::of(Word::Id), Column::of(Word::Unit).wide()],
+            vec![
+                Column::of(Phrase("label")),
+                Column::of(Phrase("name")),
+                Column::of(Phrase("id")),
+                Column::of(Phrase("unit")).wide(),
+            ],
             cells.collect(),
         ),
     }

@@ -26,10 +26,10 @@ use own::{Credential, Gathered, NodeAnswer};
 use plantao_client::config::{Context, KnownNode};
 use plantao_client::transport::{Credentials, CredentialsPaths};
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{Check, CheckVerdict};
 use plantao_text::doctor as text;
-use plantao_text::see::{See, SeeWord};
-use plantao_text::{Lang, Say, Word, todo};
+use plantao_text::{Lang, say, todo};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -43,8 +43,7 @@ const PAIRS_SHOWN_MAX: usize = 10;
 /// How much.
 #[derive(Debug, Args)]
 pub(crate) struct DoctorArgs {
-    /// Also show the checks that passed
-    #[arg(long)]
+    #[arg(long, help = "help-doctor-all")]
     all: bool,
 }
 
@@ -53,7 +52,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
     let (cluster, _) = session.admin()?;
     let context = context::resolve(&session.global)?.context;
     if session.out.style.framed && !session.out.format.is_json() {
-        session.out.note(&Say::See(See::Asking { nodes: context.admin_endpoints.len() }));
+        session.out.note(&text!("health-asking", nodes = context.admin_endpoints.len()));
     }
     let gathered =
         Gathered { unboxed_keys: access::unboxed_keys(session, &context), ..gather(&cluster, &context).await };
@@ -68,7 +67,11 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         findings(&gathered).into_iter().partition(|it| !args.all && is_accepted(it));
     let mut report = report(&gathered, &findings, args.all, session.out.lang);
     report.table.footer.extend((!accepted.is_empty()).then(|| {
-        todo::accepted_count(session.out.lang, BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len())
+        say!(
+            session.out.lang,
+            "todo-accepted-count",
+            count = BTreeSet::from_iter(accepted.iter().map(|it| (&it.id, &it.case))).len()
+        )
     }));
     session.out.report(&report)?;
     let has_alarm = status(&gathered).is_some_and(|status| status.alarms().next().is_some());
@@ -227,7 +230,7 @@ fn verdict_key(verdict: CheckVerdict) -> &'static str {
 }
 
 /// What to do, the worst first: one advice for all nodes that need it.
-fn advice(findings: &[Finding], lang: Lang) -> Vec<See> {
+fn advice(findings: &[Finding], lang: Lang) -> Vec<Text> {
     let mut advice: Vec<(&str, Vec<&str>, String)> = Vec::new();
     for finding in findings.iter().filter(|finding| !finding.fine()) {
         let (_, help) = finding.told(lang);
@@ -238,7 +241,7 @@ fn advice(findings: &[Finding], lang: Lang) -> Vec<See> {
             None => advice.push((&finding.id, vec![&finding.about], help)),
         }
     }
-    let told = advice.into_iter().map(|(id, about, help)| See::Now { id: id.to_owned(), node: about.join(", "), help });
+    let told = advice.into_iter().map(|(id, about, help)| text!("health-now", id, node = about.join(", "), help));
     told.collect()
 }
 
@@ -249,7 +252,7 @@ fn report(gathered: &Gathered, findings: &[Finding], all: bool, lang: Lang) -> R
     report.head.insert("claims".to_owned(), status.as_ref().map_or(json!([]), Status::claims_json));
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
-        report.table.footer.extend(status.alarms().map(|claim| lang.say(&alarm_line(claim))));
+        report.table.footer.extend(status.alarms().map(|claim| lang.say(alarm_line(claim))));
     }
     if let Some(door) = own::door(gathered).filter(|door| !door.open) {
         report.table.footer.extend(super::door::staff_lines(door, lang));
@@ -272,7 +275,7 @@ fn add_pairs(report: &mut Report, pairs: &[Pair], all: bool, lang: Lang) {
     let lines: Vec<(String, String)> = shown.map(|pair| (pair.ends.join(" ⇄ "), pair.told(lang))).collect();
     let Some(width) = lines.iter().map(|(ends, _)| ends.chars().count()).max() else { return };
     let lines = lines.iter().map(|(ends, way)| format!("  {ends:<width$}  {way}"));
-    report.table.footer.splice(0..0, std::iter::once(plantao_text::links::heading(lang)).chain(lines));
+    report.table.footer.splice(0..0, std::iter::once(say!(lang, "link-heading")).chain(lines));
 }
 
 fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
@@ -295,28 +298,28 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
     let shown = findings.iter().filter(|finding| all || !finding.fine());
     let rows = shown.clone().map(|finding| {
         let (mark, word, tone) = match finding.verdict {
-            CheckVerdict::Ok => ('●', SeeWord::Works, Tone::Good),
-            CheckVerdict::Attention => ('▲', SeeWord::Look, Tone::Warn),
-            CheckVerdict::Bad => ('■', SeeWord::Bad, Tone::Bad),
-            CheckVerdict::Unknown | CheckVerdict::Unspecified => ('?', SeeWord::Unknown, Tone::Plain),
+            CheckVerdict::Ok => ('●', Phrase("health-works"), Tone::Good),
+            CheckVerdict::Attention => ('▲', Phrase("health-look"), Tone::Warn),
+            CheckVerdict::Bad => ('■', Phrase("health-bad"), Tone::Bad),
+            CheckVerdict::Unknown | CheckVerdict::Unspecified => ('?', Phrase("unknown"), Tone::Plain),
         };
         vec![
             Cell { text: format!("{mark} {}", finding.id), tone },
             text::subject(lang, &finding.id).into(),
             if finding.about.is_empty() { "–".into() } else { finding.about.as_str().into() },
-            lang.word(Word::See(word)).into(),
+            lang.word(word).into(),
             finding.told(lang).0.into(),
         ]
     });
-    let mut footer = vec![lang.say(&Say::See(See::Looked { fine, attention, bad, unknown }))];
-    footer.extend(advice(findings, lang).into_iter().map(|now| lang.say(&Say::See(now))));
+    let mut footer = vec![say!(lang, "health-looked", fine, attention, bad, unknown)];
+    footer.extend(advice(findings, lang).into_iter().map(|now| lang.say(&now)));
     let head: [(&str, Value); 4] =
         [("ok", fine.into()), ("attention", attention.into()), ("bad", bad.into()), ("unknown", unknown.into())];
-    let columns = [SeeWord::Check, SeeWord::Subject].map(|word| Column::of(Word::See(word))).into_iter();
+    let columns = [Phrase("health-check"), Phrase("health-subject")].map(Column::of).into_iter();
     let columns = columns.chain([
-        Column::of(Word::Node),
-        Column::of(Word::See(SeeWord::Result)),
-        Column::of(Word::See(SeeWord::Seen)),
+        Column::of(Phrase("node")),
+        Column::of(Phrase("health-result")),
+        Column::of(Phrase("health-seen")),
     ]);
     Report {
         kind: "doctor",

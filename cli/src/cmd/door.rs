@@ -9,8 +9,9 @@ use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{Door, DoorUnit, GetStatusResponse, NodeRole, OpenDoorRequest};
-use plantao_text::{Lang, door as say};
+use plantao_text::{Lang, door as say, say};
 use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 
@@ -20,55 +21,42 @@ const FILE_BYTES_MAX: u64 = 16 << 10;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DoorCommand {
-    /// Open the gateway on the off-site node, or check and change it; accepts the ACME provider's terms of service
+    #[command(about = "help-door-open")]
     Open(OpenArgs),
-    /// Close the gateway's TCP ports and forget all enrolled browsers
+    #[command(about = "help-door-close")]
     Close {
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
-    /// Show whether each unit's staff could keep working without its server
+    #[command(about = "help-door-show")]
     Show,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct OpenArgs {
-    /// A DNS name only for the gateway, pointing to the off-site node; settings that you omit stay as they are
-    #[arg(value_name = "NAME")]
+    #[arg(value_name = "NAME", help = "help-door-open-name")]
     name: Option<String>,
-    /// Also let API clients use the gateway
-    #[arg(long)]
+    #[arg(long, help = "help-door-open-programs")]
     programs: bool,
-    /// Close the gateway to API clients
-    #[arg(long, conflicts_with = "programs")]
+    #[arg(long, conflicts_with = "programs", help = "help-door-open-no-programs")]
     no_programs: bool,
-    /// Do not require the CAA record. A person who controls the off-site node could then read passwords
-    #[arg(long, conflicts_with = "certificate")]
+    #[arg(long, conflicts_with = "certificate", help = "help-door-open-without-caa")]
     without_caa: bool,
-    /// Require the CAA record again
-    #[arg(long, conflicts_with_all = ["certificate", "without_caa"])]
+    #[arg(long, conflicts_with_all = ["certificate", "without_caa"], help = "help-door-open-with-caa")]
     with_caa: bool,
-    /// The port for browsers; default: 443
-    #[arg(long, value_name = "PORT")]
+    #[arg(long, value_name = "PORT", help = "help-door-open-port")]
     port: Option<u16>,
-    /// The port for programs; default: 7404
-    #[arg(long, value_name = "PORT", requires = "programs")]
+    #[arg(long, value_name = "PORT", requires = "programs", help = "help-door-open-programs-port")]
     programs_port: Option<u16>,
-    /// The port at which the certificate authority checks the name; public ones use only 80
-    #[arg(long, value_name = "PORT", conflicts_with = "certificate")]
+    #[arg(long, value_name = "PORT", conflicts_with = "certificate", help = "help-door-open-challenge-port")]
     challenge_port: Option<u16>,
-    /// The ACME directory of another certificate authority than Let's Encrypt
-    #[arg(long, value_name = "URL", conflicts_with = "certificate")]
+    #[arg(long, value_name = "URL", conflicts_with = "certificate", help = "help-door-open-acme")]
     acme: Option<String>,
-    /// Root certificate of an ACME server that the system does not trust
-    #[arg(long, value_name = "FILE", requires = "acme")]
+    #[arg(long, value_name = "FILE", requires = "acme", help = "help-door-open-acme-ca")]
     acme_ca: Option<PathBuf>,
-    /// A certificate chain that you renew yourself, instead of ACME
-    #[arg(long, value_name = "FILE", requires = "certificate_key")]
+    #[arg(long, value_name = "FILE", requires = "certificate_key", help = "help-door-open-certificate")]
     certificate: Option<PathBuf>,
-    /// The key of that certificate
-    #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(long, value_name = "FILE", requires = "certificate", help = "help-door-open-certificate-key")]
     certificate_key: Option<PathBuf>,
 }
 
@@ -83,8 +71,8 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
             let relying: Vec<&str> =
                 units.filter(|unit| unit.lack == "no-page" && unit.browsers > 0).map(|unit| &*unit.node_name).collect();
             if !relying.is_empty() {
-                session.out.remark(&say::in_use(lang, relying.join(", ")));
-                session.confirm_text(yes, &say::close_anyway(lang))?;
+                session.out.remark(&say!(lang, "gateway-in-use", units = relying.join(", ")));
+                session.confirm_text(yes, &say!(lang, "gateway-close-anyway"))?;
             }
             node.close_door().await.map_err(Failure::of_order)?.door
         }
@@ -93,11 +81,11 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
             // The settings of a door that never opened are those of a failed attempt.
             let former = status.door.filter(|door| door.open || door.certificate_not_after_ms != 0);
             let request = request(args, former.unwrap_or_default())?;
-            session.out.remark(&say::opening(lang, status.node_name));
+            session.out.remark(&say!(lang, "gateway-opening", node = status.node_name));
             let opened = node.open_door(request).await.map_err(Failure::of_lead)?;
-            remarks.push(say::opened(lang));
+            remarks.push(say!(lang, "gateway-opened"));
             if !opened.not_revoked.is_empty() {
-                remarks.push(say::not_revoked(lang, opened.not_revoked));
+                remarks.push(say!(lang, "gateway-not-revoked", why = opened.not_revoked));
                 exit = Exit::Partial;
             }
             opened.door
@@ -123,7 +111,7 @@ fn request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, Failure> {
     let is_supplied = args.certificate.is_some();
     let certificate_pem = read(args.certificate)?;
     if is_supplied && certificate_pem.is_empty() {
-        return Err(Failure::Invalid { why: "the file holds no certificate in PEM".to_owned() });
+        return Err(Failure::Invalid { why: Phrase("cli-file-holds-no-certificate").to_string() });
     }
     let port = |given: Option<u16>, former, usual| given.map_or(if former == 0 { usual } else { former }, u32::from);
     let has_programs = args.programs || (former.programs_port != 0 && !args.no_programs);
@@ -145,11 +133,19 @@ fn request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, Failure> {
 fn view(door: &Door, session: &Session) -> Report {
     let (lang, at) = (session.out.lang, |port| format!("{}:{port}", door.name));
     let mut footer = vec![match door.open {
-        true => say::open(lang, at(door.port), session.zone.minute(door.certificate_not_after_ms, lang)),
-        false => say::closed(lang),
+        true => say!(
+            lang,
+            "gateway-open",
+            address = at(door.port),
+            until = session.zone.minute(door.certificate_not_after_ms, lang)
+        ),
+        false => say!(lang, "gateway-closed"),
     }];
-    footer.extend((door.open && door.programs_port != 0).then(|| say::programs(lang, at(door.programs_port))));
-    footer.extend((!door.caa_record.is_empty()).then(|| say::caa_record(lang, &door.caa_record)));
+    footer.extend(
+        (door.open && door.programs_port != 0)
+            .then(|| say!(lang, "gateway-programs", address = at(door.programs_port))),
+    );
+    footer.extend((!door.caa_record.is_empty()).then(|| say!(lang, "gateway-caa-record", record = door.caa_record)));
     footer.extend(staff_lines(door, lang));
     let table = Table { footer, ..Table::new(Vec::new(), Vec::new()) };
     Report { kind: "door", head: Map::new(), items: Items::One("door", json(door)), table }

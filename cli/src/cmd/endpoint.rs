@@ -12,20 +12,18 @@ use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GetHealthResponse, NodeRole};
 use plantao_proto::public::v1::{ListUnitsRequest, Page};
-use plantao_text::Word;
 use serde_json::{Map, json};
 use std::time::Duration;
 
 /// Of whom, and which.
 #[derive(Debug, Args)]
 pub(crate) struct EndpointArgs {
-    /// Which node: the leader, or one for reads
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, help = "help-endpoint-role")]
     role: EndpointRole,
-    /// Which address: that of the public API or of the admin API
-    #[arg(long, value_enum, default_value = "public")]
+    #[arg(long, value_enum, default_value = "public", help = "help-endpoint-plane")]
     plane: EndpointPlane,
 }
 
@@ -62,7 +60,7 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
     if wanted.is_empty() {
         return Err(match args.role {
             EndpointRole::Leader => Failure::NoLeader,
-            EndpointRole::Reader => Failure::Unavailable { why: "no node that answers is healthy".to_owned() },
+            EndpointRole::Reader => Failure::Unavailable { why: Phrase("cli-no-node-answers-healthy").to_string() },
         });
     }
     let found = match args.plane {
@@ -78,7 +76,7 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
             kind: "endpoint",
             head: Map::new(),
             items: Items::One("endpoint", json!({ "address": address })),
-            table: Table::pairs(session.out.lang, vec![(Word::Address, address.into())]),
+            table: Table::pairs(session.out.lang, vec![(Phrase("address"), address.into())]),
         })?;
     } else {
         session.out.raw(format!("{}\n", crate::escape::shown(&address)).as_bytes())?;
@@ -127,9 +125,7 @@ async fn public_of(cluster: &Cluster, wanted: &[u64]) -> Result<String, Failure>
     match (found, last) {
         (Some((_, address)), _) => Ok(address.clone()),
         (None, Some(error)) => Err(Failure::from(error)),
-        (None, None) => {
-            Err(Failure::Unavailable { why: "no public address of the context leads to that node".to_owned() })
-        }
+        (None, None) => Err(Failure::Unavailable { why: Phrase("cli-no-public-address-of-context").to_string() }),
     }
 }
 

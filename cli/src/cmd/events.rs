@@ -8,9 +8,9 @@ use crate::session::Session;
 use crate::when::{self, Zone};
 use clap::Args;
 use plantao_client::services::{EventFollower, Followed};
+use plantao_message::{Text, text};
 use plantao_proto::admin::v1::{Event, EventKind, NodeRole};
-use plantao_text::see::{Happened, See};
-use plantao_text::{Lang, Say};
+use plantao_text::Lang;
 use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -21,11 +21,9 @@ const WAITING_MAX: usize = 256;
 /// How long.
 #[derive(Debug, Args)]
 pub(crate) struct EventsArgs {
-    /// Keep running and print new events
-    #[arg(long, short = 'f')]
+    #[arg(long, short = 'f', help = "help-events-follow")]
     follow: bool,
-    /// Exit after this many events
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-events-count")]
     count: Option<u64>,
 }
 
@@ -57,7 +55,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
             return Err(Failure::Connect { why: silent.into_iter().map(|(_, why)| why).next().unwrap_or_default() });
         }
         for (address, why) in silent {
-            session.out.note(&Say::See(See::Lost { address, why }));
+            session.out.note(&text!("health-lost", address, why));
         }
         all.sort_by_key(order);
         for told in all.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
@@ -65,7 +63,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
         }
         return Ok(Exit::Done);
     }
-    session.out.note(&Say::See(See::Following { nodes: nodes.len() }));
+    session.out.note(&text!("health-following", nodes = nodes.len()));
     let (sender, mut receiver) = mpsc::channel(WAITING_MAX);
     let mut following = JoinSet::new();
     for node in nodes {
@@ -78,7 +76,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
                 print(session, &told)?;
                 left -= 1;
             }
-            Some(Err((address, why))) => session.out.note(&Say::See(See::Lost { address, why })),
+            Some(Err((address, why))) => session.out.note(&text!("health-lost", address, why)),
             None => break,
         }
     }
@@ -127,29 +125,29 @@ fn print(session: &Session, told: &Told) -> Result<(), Failure> {
 }
 
 /// What happened; `None`: something of a newer node.
-fn happened(event: &Event) -> Option<Happened> {
+fn happened(event: &Event) -> Option<Text> {
     let (node, other) = (event.node_name.clone(), event.other_node_name.clone());
     let before = (!other.is_empty()).then(|| other.clone());
     let votes = event.role() != NodeRole::Learner;
-    let (code, message) = (event.code, event.message.clone());
+    let (code, message) = (event.code, plantao_proto::refusal::received(event.text.as_ref(), &event.message));
     Some(match event.kind() {
         EventKind::Unspecified => return None,
-        EventKind::Started => Happened::Started { node },
-        EventKind::LeaderChanged => Happened::LeaderChanged { node, before, term: event.term },
-        EventKind::LeaderLost => Happened::LeaderLost { before },
-        EventKind::MemberJoined => Happened::MemberJoined { node, votes },
-        EventKind::MemberLeft => Happened::MemberLeft { node },
-        EventKind::MemberRole => Happened::MemberRole { node, votes },
-        EventKind::NodeSilent => Happened::NodeSilent { node },
-        EventKind::NodeBack => Happened::NodeBack { node },
-        EventKind::LinkCut => Happened::LinkCut { from: node, to: other },
-        EventKind::LinkMended => Happened::LinkMended { from: node, to: other },
-        EventKind::WarningRaised => Happened::WarningRaised { code, message },
-        EventKind::WarningCleared => Happened::WarningCleared { code, message },
-        EventKind::CertificateReloaded => Happened::CertificateReloaded { node },
-        EventKind::Sealed => Happened::Sealed { node },
-        EventKind::Unsealed => Happened::Unsealed { node },
-        EventKind::CopiesBad => Happened::CopiesBad { node, count: event.count },
+        EventKind::Started => text!("event-started", node),
+        EventKind::LeaderChanged => text!("event-leader-changed", node, before, term = event.term),
+        EventKind::LeaderLost => text!("event-leader-lost", before),
+        EventKind::MemberJoined => text!("event-member-joined", node, votes),
+        EventKind::MemberLeft => text!("event-member-left", node),
+        EventKind::MemberRole => text!("event-member-role", node, votes),
+        EventKind::NodeSilent => text!("event-node-silent", node),
+        EventKind::NodeBack => text!("event-node-back", node),
+        EventKind::LinkCut => text!("event-link-cut", from = node, to = other),
+        EventKind::LinkMended => text!("event-link-mended", from = node, to = other),
+        EventKind::WarningRaised => text!("event-warning-raised", code, message),
+        EventKind::WarningCleared => text!("event-warning-cleared", code, message),
+        EventKind::CertificateReloaded => text!("event-certificate-reloaded", node),
+        EventKind::Sealed => text!("event-sealed", node),
+        EventKind::Unsealed => text!("event-unsealed", node),
+        EventKind::CopiesBad => text!("event-copies-bad", node, count = event.count),
     })
 }
 
@@ -207,7 +205,7 @@ fn line(format: Format, lang: Lang, zone: &Zone, told: &Told) -> String {
         return crate::escape::json(&document.to_string()) + "\n";
     }
     let said = happened(event)
-        .map(|it| it.told(lang))
+        .map(|it| lang.say(it))
         .unwrap_or_else(|| format!("{} {}", event_key(event.kind()), event.node_name));
     let fields = [zone.second(event.at_ms, lang), told.by.clone(), said];
     let separator = if format == Format::Tsv { "\t" } else { "  " };
@@ -233,6 +231,7 @@ pub(crate) mod samples {
                 let warning = matches!(kind, EventKind::WarningRaised | EventKind::WarningCleared);
                 let member = matches!(kind, EventKind::MemberJoined | EventKind::MemberRole);
                 let event = Event {
+                    text: warning.then(|| (&Text::Literal("cofre\u{1b}[2J não responde".into())).into()),
                     sequence,
                     at_ms: MOMENT + 1_000 * i64::try_from(sequence).unwrap_or(0),
                     kind: kind.into(),

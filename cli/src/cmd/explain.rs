@@ -6,15 +6,16 @@ use crate::failure::Failure;
 use crate::output::{Format, Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
+use plantao_message::Phrase;
+use plantao_text::Lang;
 use plantao_text::alerts::{self, Alert};
 use plantao_text::codes::{self, Code};
-use plantao_text::{Lang, Word};
 use serde_json::{Map, json};
 
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArgs {
-    /// A code, such as PLT-1204 or 1204, or an alert, such as PlantaoNoLeader
+    #[arg(help = "help-explain-code")]
     code: String,
 }
 
@@ -33,7 +34,7 @@ pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure
     Ok(Exit::Done)
 }
 
-fn parse(text: &str) -> Option<&'static Code> {
+fn parse(text: &str) -> Option<Code> {
     let upper = text.to_ascii_uppercase();
     let digits = upper.strip_prefix("PLT-").unwrap_or(&upper);
     let number = (digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit()))
@@ -42,15 +43,15 @@ fn parse(text: &str) -> Option<&'static Code> {
     codes::find(number)
 }
 
-fn view(lang: Lang, code: &Code) -> Report {
+fn view(lang: Lang, code: Code) -> Report {
     let name = format!("PLT-{:04}", code.number);
     let exit = (!codes::EVENTS.contains(&code.number)).then(|| Exit::of_code(code.number));
-    let why = code.why(lang).map(|why| (Word::Reason, why.into()));
-    let fields = [(Word::Code, name.as_str().into()), (Word::What, code.what(lang).into())];
-    let exits = exit.map(|exit| (Word::Exit, format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
+    let why = code.why(lang).map(|why| (Phrase("reason"), why.into()));
+    let fields = [(Phrase("code"), name.as_str().into()), (Phrase("what"), code.what(lang).into())];
+    let exits = exit.map(|exit| (Phrase("exit"), format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
     // The Portuguese texts have no such part.
     let footer = code.more().filter(|_| lang == Lang::En).map(str::to_owned).into_iter().collect();
-    let rest = std::iter::once((Word::Fix, code.fix(lang).into())).chain(exits);
+    let rest = std::iter::once((Phrase("fix"), code.fix(lang).into())).chain(exits);
     Report {
         kind: "explanation",
         head: Map::new(),
@@ -86,10 +87,10 @@ fn page(lang: Lang, alert: &Alert) -> Report {
         table: Table::pairs(
             lang,
             vec![
-                (Word::Code, alert.name.into()),
-                (Word::What, alert.meaning(lang).into()),
-                (Word::Fix, alert.remedy(lang).into()),
-                (Word::Call, alert.call(lang).into()),
+                (Phrase("code"), alert.name.into()),
+                (Phrase("what"), alert.meaning(lang).into()),
+                (Phrase("fix"), alert.remedy(lang).into()),
+                (Phrase("call"), alert.call(lang).into()),
             ],
         ),
     }

@@ -10,24 +10,22 @@ use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
+use plantao_message::{Phrase, code, text};
 use plantao_proto::admin::v1::{StandForElectionRequest, TransferLeadershipRequest};
-use plantao_text::{Lang, LeadSay, Say, Word};
+use plantao_text::Lang;
 use serde_json::{Map, json};
 
 /// The leader did not hand over in time, or its Raft has stopped: an election is what is left.
-const GAVE_UP: [u32; 2] = [2606, 2607];
+const GAVE_UP: [u32; 2] = [code::TIMED_OUT, code::REPLICATION_STOPPED];
 
 /// To whom, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FailoverArgs {
-    /// The new leader: name or number
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-failover-to")]
     to: String,
-    /// The reason, for the history of leaders; all operators see it, so name no person
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-failover-reason")]
     reason: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -49,12 +47,13 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
         why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
     })?;
     let member = before.find(&args.to);
-    let member = member.ok_or_else(|| Failure::NotFound { what: Word::Node, text: args.to.clone() })?;
+    let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: args.to.clone() })?;
     let (id, name) = (member.node_id, member.name.clone());
-    let node = admin_of(&cluster, &asked, id).ok_or_else(|| Failure::Connect { why: format!("{name}: no answer") })?;
+    let node = admin_of(&cluster, &asked, id)
+        .ok_or_else(|| Failure::Connect { why: text!("cli-no-answer", name).to_string() })?;
     let from = before.leader.as_ref().map(|leader| leader.name.clone());
-    session.out.note(&Say::Lead(LeadSay::FailoverPlan { from, to: name.clone() }));
-    session.confirm(args.yes, &Say::Ask { label })?;
+    session.out.note(&text!("lead-failover-plan", from, to = name));
+    session.confirm(args.yes, &text!("cli-ask", label))?;
     let leader = before.leader.as_ref().map(|leader| leader.id).filter(|leader| *leader != id);
     let handed = match leader {
         Some(expect_leader_id) => {
@@ -100,9 +99,9 @@ fn admin_of(cluster: &Cluster, asked: &[Asked], id: u64) -> Option<AdminNode> {
 
 fn view(lang: Lang, done: &Done) -> Report {
     let say = if done.changed {
-        LeadSay::Leads { node: done.name.clone(), term: done.term, elected: done.elected }
+        text!("lead-leads", node = done.name, term = done.term, elected = done.elected)
     } else {
-        LeadSay::LeadsAlready { node: done.name.clone() }
+        text!("lead-leads-already", node = done.name)
     };
     Report {
         kind: "failover",
@@ -118,7 +117,7 @@ fn view(lang: Lang, done: &Done) -> Report {
                 "leader_silent_ms": done.leader_silent_ms,
             }),
         ),
-        table: Table::pairs(lang, vec![(Word::Outcome, lang.say(&Say::Lead(say)).into())]),
+        table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
     }
 }
 

@@ -17,39 +17,36 @@ use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::Error;
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::images::{ReadError, Replace};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{self, list_files_request::Of};
-use plantao_text::Word;
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// Documents.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FileCommand {
-    /// Store a document of any kind, up to 2 GiB; waits until two sites have it
+    #[command(about = "help-file-put")]
     Put(put::PutArgs),
-    /// Download a document; the read is audited
+    #[command(about = "help-file-get")]
     Get(GetArgs),
-    /// List the documents of a patient or of a unit; audited
+    #[command(about = "help-file-list")]
     List(ListArgs),
-    /// Take a patient's document or image out of the chart; it is kept
+    #[command(about = "help-file-withdraw")]
     Withdraw(WithdrawArgs),
-    /// Remove a unit's document; it can be restored for 30 days
+    #[command(about = "help-file-remove")]
     Remove(OneFile),
-    /// Bring back a document or image that was withdrawn or removed
+    #[command(about = "help-file-restore")]
     Restore(OneFile),
 }
 
 /// Which, and where to.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
-    /// The document: id or label
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", help = "help-file-get-document")]
     document: String,
-    /// File to write; - is the standard output
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-file-get-out")]
     out: PathBuf,
-    /// Overwrite existing files
-    #[arg(long)]
+    #[arg(long, help = "help-file-get-force")]
     force: bool,
 }
 
@@ -57,28 +54,22 @@ pub(crate) struct GetArgs {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("owner").required(true)))]
 pub(crate) struct ListArgs {
-    /// Patient
-    #[arg(long, value_name = "PATIENT", group = "owner")]
+    #[arg(long, value_name = "PATIENT", group = "owner", help = "help-of-patient")]
     patient: Option<String>,
-    /// Unit
-    #[arg(long, value_name = "UNIT", group = "owner")]
+    #[arg(long, value_name = "UNIT", group = "owner", help = "help-agenda-slot-unit")]
     unit: Option<String>,
-    /// List a patient's withdrawn documents and images instead
-    #[arg(long)]
+    #[arg(long, help = "help-file-list-withdrawn")]
     withdrawn: bool,
-    /// List a unit's removed documents instead
-    #[arg(long)]
+    #[arg(long, help = "help-file-list-removed")]
     removed: bool,
-    /// Newest first
-    #[arg(long)]
+    #[arg(long, help = "help-of-patient-newest-first")]
     newest_first: bool,
 }
 
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct OneFile {
-    /// The document or image: id or label
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", help = "help-file-one-file")]
     file: String,
     #[command(flatten)]
     write: Write,
@@ -89,8 +80,7 @@ pub(crate) struct OneFile {
 pub(crate) struct WithdrawArgs {
     #[command(flatten)]
     one: OneFile,
-    /// The reason
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-step-reason")]
     reason: String,
 }
 
@@ -118,7 +108,7 @@ pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit,
 
 /// Images and documents share their ids and labels.
 fn file_id(text: &str) -> Result<Id, Failure> {
-    ids::direct(Word::Document, LabelKind::Image, text)
+    ids::direct(Phrase("document"), LabelKind::Image, text)
 }
 
 async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
@@ -153,7 +143,9 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
     let request = v1::ReadImageRequest { read: Some(calls.read()), image_id: id.to_wire(), ..Default::default() };
     let failure = |error| match error {
-        ReadError::Call(Error::NotFound(_)) => Failure::NotFound { what: Word::Document, text: args.document.clone() },
+        ReadError::Call(Error::NotFound(_)) => {
+            Failure::NotFound { what: Phrase("document"), text: args.document.clone() }
+        }
         error => get_failure(out, error),
     };
     if out == Path::new("-") {
@@ -167,7 +159,8 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
 
     // Refused before a download of gigabytes, and again at its end.
     let name = out.file_name().and_then(|name| name.to_str()).filter(|_| !out.is_dir());
-    let name = name.ok_or_else(|| Failure::BadValue { field: "--out", why: "it must name a file".to_owned() })?;
+    let name =
+        name.ok_or_else(|| Failure::BadValue { field: "--out", why: Phrase("cli-must-name-file").to_string() })?;
     if out.exists() && !args.force {
         return Err(Failure::WriteFile { path: out.to_owned(), source: io::ErrorKind::AlreadyExists.into() });
     }

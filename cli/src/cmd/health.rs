@@ -5,9 +5,9 @@ use crate::failure::{Failure, chain};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use plantao_client::Cluster;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::GetHealthResponse;
-use plantao_text::see::SeeWord;
-use plantao_text::{Lang, Word, decimal, faults, reasons};
+use plantao_text::{Lang, decimal};
 use serde_json::{Map, json};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
@@ -65,13 +65,17 @@ impl Probe {
     pub(crate) fn error(&self, lang: Lang) -> String {
         match &self.answer {
             Ok(answer) => {
-                let told = answer
-                    .faults
-                    .iter()
-                    .map(|fault| format!("{} (PLT-{:04})", faults::what(lang, fault.code, &fault.message), fault.code));
+                let told = answer.faults.iter().map(|fault| {
+                    let (what, _) = plantao_text::warnings::lines(
+                        lang,
+                        fault.code,
+                        (&fault.case, &fault.values),
+                        [&fault.message, &fault.help],
+                    );
+                    format!("{what} (PLT-{:04})", fault.code)
+                });
                 told.collect::<Vec<_>>().join("; ")
             }
-            Err(why) if lang == Lang::PtBr => reasons::portuguese(why),
             Err(why) => why.clone(),
         }
     }
@@ -105,9 +109,9 @@ fn view(probes: &[Probe], lang: Lang) -> Report {
     });
     let rows = probes.iter().map(|probe| {
         let (mark, word, tone) = match (probe.healthy(), &probe.answer) {
-            (true, _) => ('●', Word::Yes, Tone::Good),
-            (false, Ok(_)) => ('▲', Word::No, Tone::Warn),
-            (false, Err(_)) => ('■', Word::No, Tone::Bad),
+            (true, _) => ('●', Phrase("yes"), Tone::Good),
+            (false, Ok(_)) => ('▲', Phrase("no"), Tone::Warn),
+            (false, Err(_)) => ('■', Phrase("no"), Tone::Bad),
         };
         let name = probe.answer().map_or("–", |answer| answer.node_name.as_str());
         let error = probe.error(lang);
@@ -120,11 +124,11 @@ fn view(probes: &[Probe], lang: Lang) -> Report {
         ]
     });
     let columns = vec![
-        Column::of(Word::Address),
-        Column::of(Word::Node),
-        Column::of(Word::See(SeeWord::Healthy)),
-        Column::number(Word::See(SeeWord::Took)),
-        Column::of(Word::Errors),
+        Column::of(Phrase("address")),
+        Column::of(Phrase("node")),
+        Column::of(Phrase("health-healthy")),
+        Column::number(Phrase("health-took")),
+        Column::of(Phrase("errors")),
     ];
     Report {
         kind: "health",
@@ -160,7 +164,7 @@ pub(crate) mod samples {
         answer.healthy = false;
         answer.faults =
             vec![Warning { code: 2001, message: "this node is sealed\u{1b}[2J".into(), ..Default::default() }];
-        let silent = Probe { answer: Err("connection refused".into()), ..probe(3, "cofre") };
+        let silent = Probe { answer: Err(crate::golden::refused()), ..probe(3, "cofre") };
         vec![probe(1, "centro"), sealed, silent]
     }
 

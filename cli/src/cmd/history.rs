@@ -7,12 +7,12 @@ use crate::session::Session;
 use crate::when::{self, Zone};
 use clap::Args;
 use plantao_client::Cluster;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::Stoppage;
 use plantao_proto::admin::v1::{
     GetHistoryRequest, GetHistoryResponse, LeadCause, LeadKind, LeadershipChange, QuorumRecovery,
 };
-use plantao_text::remarks;
-use plantao_text::{Lang, LeadSay, LeadWord, Say, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 
 /// Planned changes whose median tells what the next one will take.
@@ -27,12 +27,10 @@ const ROW_DELAY_MS_MAX: i64 = 2_000;
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
-    /// Only changes of leader since this time, or within a period such as 3d
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-history-since")]
     since: Option<String>,
-    /// Show at most this many, newest first
     #[arg(short = 'n', long, value_name = "COUNT", default_value_t = 100,
-        value_parser = clap::value_parser!(u32).range(1..=1_000))]
+        value_parser = clap::value_parser!(u32).range(1..=1_000), help = "help-history-limit")]
     limit: u32,
 }
 
@@ -122,8 +120,8 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
         Entry::Outage(stoppage) => outage_value(stoppage),
         Entry::Recovery(recovery) => recovery_value(recovery),
     });
-    let lead = |word| Column::of(Word::Lead(word));
-    let number = |word| Column::number(Word::Lead(word));
+    let lead = |word| Column::of(word);
+    let number = |word| Column::number(word);
     Report {
         kind: "history",
         head: Map::from_iter([
@@ -134,14 +132,14 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
         items: Items::Many("changes", values.collect()),
         table: Table::new(
             vec![
-                Column::number(Word::Term),
-                Column::of(Word::At),
-                Column::of(Word::Kind),
-                lead(LeadWord::Path),
-                lead(LeadWord::Cause),
-                number(LeadWord::Detection),
-                number(LeadWord::WriteGap),
-                number(LeadWord::Loss),
+                Column::number(Phrase("term")),
+                Column::of(Phrase("at")),
+                Column::of(Phrase("kind")),
+                lead(Phrase("lead-path")),
+                lead(Phrase("lead-cause")),
+                number(Phrase("lead-detection")),
+                number(Phrase("lead-write-gap")),
+                number(Phrase("lead-loss")),
             ],
             rows.collect(),
         ),
@@ -149,29 +147,29 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
 }
 
 /// How a leader came to lead; `None`: in a way of a newer node.
-const fn kind_word(kind: LeadKind) -> Option<LeadWord> {
+const fn kind_word(kind: LeadKind) -> Option<Phrase> {
     Some(match kind {
         LeadKind::Unspecified => return None,
-        LeadKind::Planned => LeadWord::Planned,
-        LeadKind::Automatic => LeadWord::Automatic,
-        LeadKind::Drill => LeadWord::Drill,
-        LeadKind::Forced => LeadWord::Forced,
+        LeadKind::Planned => Phrase("lead-planned"),
+        LeadKind::Automatic => Phrase("lead-automatic"),
+        LeadKind::Drill => Phrase("lead-drill"),
+        LeadKind::Forced => Phrase("lead-forced"),
     })
 }
 
-const fn cause_word(cause: LeadCause) -> Option<LeadWord> {
+const fn cause_word(cause: LeadCause) -> Option<Phrase> {
     Some(match cause {
         LeadCause::Unspecified => return None,
-        LeadCause::Silence => LeadWord::Silence,
-        LeadCause::Start => LeadWord::Started,
-        LeadCause::HandedOver => LeadWord::HandedOver,
-        LeadCause::Switchover => LeadWord::Switchover,
-        LeadCause::Scheduled => LeadWord::Scheduled,
-        LeadCause::Failback => LeadWord::Failback,
-        LeadCause::Preferred => LeadWord::Preferred,
-        LeadCause::Drain => LeadWord::Drained,
-        LeadCause::Clock => LeadWord::Clock,
-        LeadCause::Failover => LeadWord::Failover,
+        LeadCause::Silence => Phrase("lead-silence"),
+        LeadCause::Start => Phrase("lead-started"),
+        LeadCause::HandedOver => Phrase("lead-handed-over"),
+        LeadCause::Switchover => Phrase("lead-switchover"),
+        LeadCause::Scheduled => Phrase("lead-scheduled"),
+        LeadCause::Failback => Phrase("lead-failback"),
+        LeadCause::Preferred => Phrase("lead-preferred"),
+        LeadCause::Drain => Phrase("lead-drained"),
+        LeadCause::Clock => Phrase("clock"),
+        LeadCause::Failover => Phrase("lead-failover"),
     })
 }
 
@@ -181,7 +179,7 @@ fn dash() -> String {
 
 fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
     let seconds = |ms: Option<u64>| ms.map_or_else(dash, |ms| decimal(ms, lang));
-    let word = |word: Option<LeadWord>| word.map_or_else(dash, |word| lang.word(Word::Lead(word)).to_owned());
+    let word = |word: Option<Phrase>| word.map_or_else(dash, |word| lang.word(word).to_owned());
     let cause = word(cause_word(change.cause()));
     let cause = if change.reason.is_empty() { cause } else { format!("{cause}: {}", change.reason) };
     let tone = if change.kind() == LeadKind::Planned { Tone::Plain } else { Tone::Warn };
@@ -205,16 +203,16 @@ fn length_ms(stoppage: &Stoppage) -> u64 {
 
 fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
     let place = if stoppage.node_id == 0 {
-        remarks::whole_network(lang)
+        say!(lang, "cli-whole-network")
     } else {
-        remarks::only_node(lang, &stoppage.node_name)
+        say!(lang, "cli-only-node", node = stoppage.node_name)
     };
     vec![
         dash().into(),
         zone.second(stoppage.end_ms, lang).into(),
-        Cell { text: remarks::outage(lang), tone: Tone::Warn },
+        Cell { text: say!(lang, "cli-outage"), tone: Tone::Warn },
         place.into(),
-        remarks::no_majority(lang).into(),
+        say!(lang, "cli-no-majority").into(),
         dash().into(),
         decimal(length_ms(stoppage), lang).into(),
         LOST.to_string().into(),
@@ -243,19 +241,20 @@ fn kept(recovery: &QuorumRecovery) -> Vec<String> {
 }
 
 fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell> {
-    let loss = LeadSay::LostAfter {
-        index: recovery.last_index,
-        at: recovery.last_write_ms.map(|at_ms| zone.second(at_ms, lang)),
-    };
+    let loss = text!(
+        "lead-lost-after",
+        index = recovery.last_index,
+        at = recovery.last_write_ms.map(|at_ms| zone.second(at_ms, lang))
+    );
     vec![
         recovery.last_term.to_string().into(),
         zone.second(recovery.at_ms, lang).into(),
-        Cell { text: lang.word(Word::Lead(LeadWord::Recovery)).to_owned(), tone: Tone::Bad },
+        Cell { text: lang.word(Phrase("recovery")).to_owned(), tone: Tone::Bad },
         format!("– → {}", kept(recovery).join(", ")).into(),
-        lang.word(Word::Lead(LeadWord::MajorityLost)).into(),
+        lang.word(Phrase("lead-majority-lost")).into(),
         dash().into(),
         dash().into(),
-        Cell { text: lang.say(&Say::Lead(loss)), tone: Tone::Bad },
+        Cell { text: lang.say(&loss), tone: Tone::Bad },
     ]
 }
 

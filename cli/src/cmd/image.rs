@@ -23,8 +23,9 @@ use plantao_client::id::{Id, LabelKind};
 use plantao_client::images::{
     self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, upload_id,
 };
+use plantao_message::{Phrase, Text, code, text};
 use plantao_proto::public::v1;
-use plantao_text::{Say, Word, images as say, outbox};
+use plantao_text::say;
 use series::{Dates, Placed, Series};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -39,25 +40,24 @@ pub(super) use view::{status_name, text_or_null, waiting_request};
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
 /// What a kind is when nobody says.
 const KIND: &str = "photo";
-const CODE_NO_THUMBNAIL: u32 = 1628;
 
 /// Clinical images.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ImageCommand {
-    /// Store images; waits until two sites have each
+    #[command(about = "help-image-put")]
     Put(PutArgs),
-    /// Download images into files named by their ids; the read is audited
+    #[command(about = "help-image-get")]
     Get(GetArgs),
-    /// List a patient's images
+    #[command(about = "help-image-list")]
     List(OfPatient),
-    /// Show what is known of an image, with name and remarks; audited
+    #[command(about = "help-image-show")]
     Show {
-        /// The image: id or label
+        #[arg(help = "help-image-show-image")]
         image: String,
     },
-    /// Read an image on a node and ask each node for proof of its copy; audited
+    #[command(about = "help-image-verify")]
     Verify {
-        /// The image: id or label
+        #[arg(help = "help-image-show-image")]
         image: String,
     },
 }
@@ -65,64 +65,46 @@ pub(crate) enum ImageCommand {
 /// What, and of whom.
 #[derive(Debug, Args)]
 pub(crate) struct PutArgs {
-    /// Files, and directories with all that is in them
-    #[arg(required = true, value_name = "FILE|DIR")]
+    #[arg(required = true, value_name = "FILE|DIR", help = "help-image-put-paths")]
     paths: Vec<PathBuf>,
-    /// Patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
     patient: String,
-    /// Consent that covers clinical images: id, label or beginning of an id
-    #[arg(long, value_name = "CONSENT")]
+    #[arg(long, value_name = "CONSENT", help = "help-image-put-consent")]
     consent: String,
-    /// Unit (default: that of the consent)
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-image-put-unit")]
     unit: Option<String>,
-    /// Kind, such as before, after or exam: letters and digits
-    #[arg(long, default_value = KIND)]
+    #[arg(long, default_value = KIND, help = "help-image-put-kind")]
     kind: String,
-    /// Appointment at which the image was taken
-    #[arg(long, value_name = "APPOINTMENT")]
+    #[arg(long, value_name = "APPOINTMENT", help = "help-image-put-visit")]
     visit: Option<String>,
-    /// When it was taken (default: the date of the camera or the device, else when the file was last changed)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-image-put-taken")]
     taken: Option<String>,
-    /// An id of your choice for the new object: UUID or label
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
-    /// Remarks, stored encrypted with the images; - is the standard input
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-image-put-remarks")]
     remarks: Option<String>,
-    /// Also store the file names, encrypted
-    #[arg(long)]
+    #[arg(long, help = "help-image-put-keep-names")]
     keep_names: bool,
-    /// Store DICOM files although their header names another person
-    #[arg(long)]
+    #[arg(long, help = "help-image-put-ignore-dicom-patient")]
     ignore_dicom_patient: bool,
-    /// Number of images to transfer in parallel
-    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=32))]
+    #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..=32), help = "help-image-put-at-once")]
     at_once: u8,
-    /// Timeout without progress, including the copy to a second site, in seconds
-    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400), help = "help-image-put-wait")]
     wait: u64,
 }
 
 /// Which, and where to.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
-    /// The images: ids or labels
-    #[arg(required = true, value_name = "IMAGE")]
+    #[arg(required = true, value_name = "IMAGE", help = "help-image-get-images")]
     images: Vec<String>,
-    /// Directory for the files; - writes the bytes of one image to the standard output
-    #[arg(long, value_name = "DIR", default_value = ".")]
+    #[arg(long, value_name = "DIR", default_value = ".", help = "help-image-get-out")]
     out: PathBuf,
-    /// The thumbnail instead of the original
-    #[arg(long)]
+    #[arg(long, help = "help-image-get-thumbnail")]
     thumbnail: bool,
-    /// Only these bytes, both ends included, from 0: 0-1023, or 1024- up to the end
-    #[arg(long, value_name = "FIRST-LAST", value_parser = range)]
+    #[arg(long, value_name = "FIRST-LAST", value_parser = range, help = "help-image-get-range")]
     range: Option<(u64, u64)>,
-    /// Overwrite existing files
-    #[arg(long)]
+    #[arg(long, help = "help-file-get-force")]
     force: bool,
 }
 
@@ -154,12 +136,12 @@ pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit
 }
 
 fn image_of(text: &str) -> Result<Id, Failure> {
-    ids::direct(Word::Image, LabelKind::Image, text)
+    ids::direct(Phrase("image"), LabelKind::Image, text)
 }
 
 /// `FIRST-LAST` or `FIRST-` as offset and length; a length of 0 is up to the end.
 fn range(text: &str) -> Result<(u64, u64), String> {
-    let bad = || "first and last byte, such as 0-1023 or 1024-".to_owned();
+    let bad = || Phrase("cli-first-and-last-byte").to_string();
     let (first, last) = text.split_once('-').ok_or_else(bad)?;
     let number = |text: &str| {
         let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -193,7 +175,7 @@ impl Bar {
                 self.bar.set_message("");
                 self.set(file, *bytes);
             }
-            Progress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Word::AwaitsSite)),
+            Progress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Phrase("awaits-site"))),
         }
     }
 
@@ -221,26 +203,26 @@ struct Common {
 
 async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     let taken = args.taken.as_deref().map(|text| session.zone.parse(text)).transpose()?;
-    let visit = args.visit.as_deref().map(|text| ids::direct(Word::Appointment, LabelKind::Appointment, text));
+    let visit = args.visit.as_deref().map(|text| ids::direct(Phrase("appointment"), LabelKind::Appointment, text));
     let visit = visit.transpose()?;
     let id = args.id.as_deref().map(image_of).transpose()?;
     let remarks = args.remarks.map(|text| if text == "-" { input::text(REMARKS_BYTES_MAX) } else { Ok(text) });
     let remarks = remarks.transpose()?.unwrap_or_default();
     let kind_fits = (1..=64).contains(&args.kind.len()) && args.kind.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !kind_fits {
-        return Err(Failure::BadValue { field: "--kind", why: "it has 1 to 64 letters and digits".to_owned() });
+        return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
     }
     let selection = find(&args.paths)?;
     headers::check_one_patient(&selection)?;
     let Selection { files, skipped, indexes } = selection;
     if id.is_some() && files.len() != 1 {
-        return Err(Failure::BadValue { field: "--id", why: "it works with a single file only".to_owned() });
+        return Err(Failure::BadValue { field: "--id", why: Phrase("cli-works-with-single-file").to_string() });
     }
     let calls = session.cluster()?;
     let patient = ids::patient(&calls, &args.patient).await?;
     let (_, consents) = calls.consents(patient).await?;
     let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
-    let consent = ids::pick(Word::Consent, LabelKind::Consent, &args.consent, &candidates.collect::<Vec<_>>())?;
+    let consent = ids::pick(Phrase("consent"), LabelKind::Consent, &args.consent, &candidates.collect::<Vec<_>>())?;
     let unit = match &args.unit {
         Some(unit) => ids::unit(&calls, unit).await?,
         // A consent that is not among them is for the cluster to refuse, with its reason; any unit will do until then.
@@ -248,13 +230,13 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
             .iter()
             .find(|one| one.id == consent.as_bytes().as_slice())
             .and_then(|one| Id::from_wire(&one.unit_id).ok())
-            .ok_or_else(|| Failure::NotFound { what: Word::Consent, text: args.consent.clone() })?,
+            .ok_or_else(|| Failure::NotFound { what: Phrase("consent"), text: args.consent.clone() })?,
     };
     if !args.ignore_dicom_patient {
         check_headers(&calls, patient, &files, session).await?;
     }
     for index in &indexes {
-        session.advise(&say::index_left_out(session.out.lang, index.display()));
+        session.advise(&say!(session.out.lang, "image-index-left-out", path = index.display()));
     }
     let patience = Duration::from_secs(args.wait);
     let options = PutOptions { patience, ..PutOptions::default() };
@@ -308,7 +290,7 @@ async fn check_headers(calls: &ClusterCalls, patient: Id, files: &[Found], sessi
     let (_, found) = calls.patient(patient, 0).await?;
     let person = found.combined.or(found.demographics).unwrap_or_default();
     if let Some(file) = headers::check_patient(files, &person)? {
-        session.advise(&say::unconfirmed_patient(session.out.lang, file.path.display()));
+        session.advise(&say!(session.out.lang, "image-unconfirmed-patient", path = file.path.display()));
     }
     Ok(())
 }
@@ -317,16 +299,21 @@ fn told(mut puts: Vec<Put>, skipped: &[PathBuf], elapsed: Duration, session: &Se
     let totals = PutTotals::of(&puts, skipped, elapsed);
     session.out.report(&view::put(session.out.lang, when::now_ms(), &puts, &totals))?;
     for path in skipped {
-        session.out.note(&Say::NoImage { path: path.display().to_string() });
+        session.out.note(&text!("cli-no-image", path = path.display().to_string()));
     }
     if totals.provisional > 0 {
-        session.advise(&outbox::files_saved_provisionally(session.out.lang, totals.provisional));
+        session.advise(&say!(session.out.lang, "outbox-files-saved-provisionally", count = totals.provisional));
     }
     if totals.failed == 0 && totals.provisional > 0 {
         return Ok(if skipped.is_empty() { Exit::Provisional } else { Exit::Partial });
     }
     if totals.failed == 0 {
-        session.out.note(&Say::ImagesPut { images: totals.put, unchanged: totals.unchanged, rate: totals.rate() });
+        session.out.note(&text!(
+            "cli-images-put",
+            images = totals.put,
+            unchanged = totals.unchanged,
+            rate = plantao_text::decimal(session.out.lang, totals.rate() as f64 / 1e6, 1)
+        ));
         return Ok(if skipped.is_empty() { Exit::Done } else { Exit::Partial });
     }
     if let [Put { result: Err(_), .. }] = puts.as_slice()
@@ -336,12 +323,8 @@ fn told(mut puts: Vec<Put>, skipped: &[PathBuf], elapsed: Duration, session: &Se
     }
     for put in &puts {
         if let Err(error) = &put.result {
-            session.out.note(&Say::Issue {
-                place: put.file.display().to_string(),
-                code: error.code(),
-                why: error.to_string(),
-                help: error.help().to_owned(),
-            });
+            let code = error.code().map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
+            session.out.note(&Text::of(&format_args!("▲ {}: {error}{code} → {}", put.file.display(), error.help())));
         }
     }
     Ok(Exit::Partial)
@@ -409,14 +392,14 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         let [id] = ids.as_slice() else {
             return Err(Failure::BadValue {
                 field: "--out",
-                why: "- (standard output) works with a single image only".to_owned(),
+                why: Phrase("cli-standard-output-works-with-single").to_string(),
             });
         };
         let written = cluster.read_image(request(*id), |piece| session.out.bytes(&piece)).await;
         return match written {
             Ok(header) => {
                 if header.image.as_ref().is_some_and(view::is_for_treatment_only) {
-                    session.advise(&say::treatment_only(session.out.lang));
+                    session.advise(&say!(session.out.lang, "image-treatment-only"));
                 }
                 // Flushes what is left.
                 session.out.raw(b"").map(|()| Exit::Done)
@@ -435,7 +418,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         }));
         match saved.await {
             Ok((path, header)) => got.push((id, path, header)),
-            Err(ReadError::Call(error)) if error.code() == Some(CODE_NO_THUMBNAIL) && ids.len() > 1 => {
+            Err(ReadError::Call(error)) if error.code() == Some(code::NO_THUMBNAIL) && ids.len() > 1 => {
                 without_thumbnail.push((id, error));
             }
             Err(error) => {
@@ -449,7 +432,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     bar.clear();
     session.out.report(&view::got(session.out.lang, &got))?;
     for (id, _) in &without_thumbnail {
-        session.advise(&say::no_thumbnail(session.out.lang, id));
+        session.advise(&say!(session.out.lang, "image-no-thumbnail", image = id));
     }
     // The exit code is the same as for a single image.
     without_thumbnail.pop().map_or(Ok(Exit::Done), |(_, error)| Err(error.into()))

@@ -9,16 +9,16 @@ use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_proto::admin::v1::{Nothing, ScheduledSwitchover, SetLeadPolicyRequest};
-use plantao_text::{Lang, LeadSay, Say, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 
 /// Whom, why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct OfNode {
-    /// Node: name or number
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
     node: String,
     #[command(flatten)]
     consent: Consent,
@@ -27,19 +27,16 @@ pub(crate) struct OfNode {
 /// Why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct Consent {
-    /// The reason; all operators see it, so name no person
-    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true, help = "help-lead-consent-reason")]
     reason: String,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
 /// Until when, why, and whether to ask.
 #[derive(Debug, Args)]
 pub(crate) struct Until {
-    /// When it ends automatically: a time, or a delay such as 2h; at most 24 hours ahead
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-lead-until")]
     until: String,
     #[command(flatten)]
     consent: Consent,
@@ -49,11 +46,9 @@ pub(crate) struct Until {
 #[derive(Debug, Args)]
 #[group(id = "home", required = true, multiple = false, args = ["node", "none"])]
 pub(crate) struct PreferArgs {
-    /// Node: name or number
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
     node: Option<String>,
-    /// Remove the preference: any node with the root key may lead
-    #[arg(long)]
+    #[arg(long, help = "help-lead-prefer-none")]
     none: bool,
     #[command(flatten)]
     consent: Consent,
@@ -62,20 +57,20 @@ pub(crate) struct PreferArgs {
 /// One node.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
-    /// Drain a node for maintenance: it does not lead, programs use other nodes, and its data stays
+    #[command(about = "help-lead-drain")]
     Drain(OfNode),
-    /// Let a drained node lead and serve again
+    #[command(about = "help-lead-undrain")]
     Undrain(OfNode),
-    /// Choose the preferred leader
+    #[command(about = "help-lead-prefer")]
     Prefer(PreferArgs),
 }
 
 /// Start or end a maintenance window.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MaintenanceCommand {
-    /// Start a maintenance window, which postpones automatic tasks that can wait
+    #[command(about = "help-lead-start")]
     Start(Until),
-    /// End the maintenance window
+    #[command(about = "help-lead-stop")]
     Stop(Consent),
 }
 
@@ -86,18 +81,18 @@ pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit
     let (change, say, consent) = match command {
         NodeCommand::Drain(args) => {
             let (id, node) = find(&network, &args.node)?;
-            (Change::DrainNodeId(id), LeadSay::Drained { node }, args.consent)
+            (Change::DrainNodeId(id), text!("lead-drained-line", node), args.consent)
         }
         NodeCommand::Undrain(args) => {
             let (id, node) = find(&network, &args.node)?;
-            (Change::UndrainNodeId(id), LeadSay::Undrained { node }, args.consent)
+            (Change::UndrainNodeId(id), text!("lead-undrained", node), args.consent)
         }
         NodeCommand::Prefer(args) => match &args.node {
             Some(text) => {
                 let (id, node) = find(&network, text)?;
-                (Change::PreferNodeId(id), LeadSay::Preferred { node: Some(node) }, args.consent)
+                (Change::PreferNodeId(id), text!("lead-preferred-line", node = Some(node)), args.consent)
             }
-            None => (Change::PreferNodeId(0), LeadSay::Preferred { node: None }, args.consent),
+            None => (Change::PreferNodeId(0), text!("lead-preferred-line", node = ""), args.consent),
         },
     };
     change_policy(&cluster, session, &label, Wanted { change, say, consent }).await
@@ -107,7 +102,7 @@ pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit
 pub(crate) async fn pause(args: Until, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let at = session.zone.ahead(&args.until)?;
-    let say = LeadSay::Paused { until: session.zone.minute(at, session.out.lang) };
+    let say = text!("lead-paused", until = session.zone.minute(at, session.out.lang));
     change_policy(&cluster, session, &label, Wanted { change: Change::PauseUntilMs(at), say, consent: args.consent })
         .await
 }
@@ -115,7 +110,7 @@ pub(crate) async fn pause(args: Until, session: &Session) -> Result<Exit, Failur
 /// Ends a pause.
 pub(crate) async fn resume(consent: Consent, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
-    let wanted = Wanted { change: Change::Resume(Nothing {}), say: LeadSay::Resumed, consent };
+    let wanted = Wanted { change: Change::Resume(Nothing {}), say: text!("lead-resumed"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
 
@@ -125,11 +120,11 @@ pub(crate) async fn maintenance(command: MaintenanceCommand, session: &Session) 
     let wanted = match command {
         MaintenanceCommand::Start(args) => {
             let at = session.zone.ahead(&args.until)?;
-            let say = LeadSay::Maintained { until: session.zone.minute(at, session.out.lang) };
+            let say = text!("lead-maintained", until = session.zone.minute(at, session.out.lang));
             Wanted { change: Change::MaintenanceUntilMs(at), say, consent: args.consent }
         }
         MaintenanceCommand::Stop(consent) => {
-            Wanted { change: Change::StopMaintenance(Nothing {}), say: LeadSay::MaintenanceOver, consent }
+            Wanted { change: Change::StopMaintenance(Nothing {}), say: text!("lead-maintenance-over"), consent }
         }
     };
     change_policy(&cluster, session, &label, wanted).await
@@ -147,9 +142,9 @@ pub(crate) async fn schedule(
     let at_ms = session.zone.ahead(at)?;
     let (to_node_id, to) = match to {
         Some(text) => find(&network(&cluster).await?, text)?,
-        None => (0, session.out.lang.say(&Say::AnyVoter)),
+        None => (0, say!(session.out.lang, "cli-any-voter")),
     };
-    let say = LeadSay::Scheduled { to, at: session.zone.minute(at_ms, session.out.lang) };
+    let say = text!("lead-scheduled-line", to, at = session.zone.minute(at_ms, session.out.lang));
     let change = Change::Schedule(ScheduledSwitchover { at_ms, to_node_id });
     change_policy(&cluster, session, &label, Wanted { change, say, consent: Consent { reason, yes } }).await
 }
@@ -157,13 +152,13 @@ pub(crate) async fn schedule(
 /// Cancels the switchover that waits.
 pub(crate) async fn cancel(consent: Consent, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
-    let wanted = Wanted { change: Change::CancelSchedule(Nothing {}), say: LeadSay::ScheduleCancelled, consent };
+    let wanted = Wanted { change: Change::CancelSchedule(Nothing {}), say: text!("lead-schedule-cancelled"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
 
 struct Wanted {
     change: Change,
-    say: LeadSay,
+    say: Text,
     consent: Consent,
 }
 
@@ -176,13 +171,13 @@ async fn network(cluster: &Cluster) -> Result<Status, Failure> {
 
 fn find(network: &Status, text: &str) -> Result<(u64, String), Failure> {
     let member = network.find(text);
-    let member = member.ok_or_else(|| Failure::NotFound { what: Word::Node, text: text.to_owned() })?;
+    let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })?;
     Ok((member.node_id, member.name.clone()))
 }
 
 async fn change_policy(cluster: &Cluster, session: &Session, label: &str, wanted: Wanted) -> Result<Exit, Failure> {
-    session.out.note(&Say::Planned(wanted.say.clone()));
-    session.confirm(wanted.consent.yes, &Say::Ask { label: label.to_owned() })?;
+    session.out.note(&text!("cli-planned", say = wanted.say));
+    session.confirm(wanted.consent.yes, &text!("cli-ask", label))?;
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let facts = Facts::of(&wanted.change);
     let request = SetLeadPolicyRequest { reason: wanted.consent.reason, change: Some(wanted.change) };
@@ -216,7 +211,7 @@ impl Facts {
     }
 
     fn view(&self, lang: Lang, changed: bool) -> Report {
-        let word = if changed { Word::Confirmed } else { Word::AlreadySo };
+        let word = if changed { Phrase("confirmed") } else { Phrase("already-so") };
         let value = json!({
             "action": self.action,
             "changed": changed,
@@ -227,7 +222,7 @@ impl Facts {
             kind: "lead_policy",
             head: Map::new(),
             items: Items::One("lead_policy", value),
-            table: Table::pairs(lang, vec![(Word::Outcome, lang.word(word).into())]),
+            table: Table::pairs(lang, vec![(Phrase("outcome"), lang.word(word).into())]),
         }
     }
 }

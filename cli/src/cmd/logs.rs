@@ -7,19 +7,16 @@ use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
-use plantao_text::processes as say;
+use plantao_text::say;
 use serde_json::{Map, Value};
 
 #[derive(Debug, Args)]
 pub(crate) struct LogsArgs {
-    /// The node's name or number
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-logs-node")]
     node: String,
-    /// Show the log of the node's web app instead
-    #[arg(long)]
+    #[arg(long, help = "help-logs-page")]
     page: bool,
-    /// Number of lines to show, from the end
-    #[arg(long, short = 'n', value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    #[arg(long, short = 'n', value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000), help = "help-logs-lines")]
     lines: u32,
 }
 
@@ -29,7 +26,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
     let mut processes = machine.processes(args.lines, lang).await?;
     processes.retain(|process| process.page.is_empty() != args.page);
     if processes.is_empty() {
-        return Err(Failure::NotThere { why: say::no_page(lang, &machine.member.name) });
+        return Err(Failure::NotThere { why: say!(lang, "process-no-page", node = machine.member.name) });
     }
     if session.out.format.is_json() {
         let items = Items::Many("logs", processes.iter().map(|process| machine.value(process)).collect());
@@ -40,7 +37,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
         session.out.remark(&if process.answers {
             format!("{label} · {}", process.version)
         } else {
-            say::last_report(lang, label)
+            say!(lang, "process-last-report", page = label)
         });
         session
             .out

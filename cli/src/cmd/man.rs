@@ -15,11 +15,9 @@ use std::path::PathBuf;
 /// Where to.
 #[derive(Debug, Args)]
 pub(crate) struct ManArgs {
-    /// Directory for the pages; created if it is missing
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-man-out")]
     out: PathBuf,
-    /// Overwrite existing pages
-    #[arg(long)]
+    #[arg(long, help = "help-man-force")]
     force: bool,
 }
 

@@ -10,29 +10,24 @@ use crate::failure::Failure;
 use crate::output::{Cell, Column, Format, Items, Out, Report, Table, Tone};
 use crate::session::Session;
 use clap::{Args, Parser};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{DrillScenario, ListDrillsRequest};
-use plantao_text::{Lang, Word, todo as say};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 
 #[derive(Debug, Args)]
 pub(crate) struct MonthlyArgs {
-    /// The backup disks or buckets
-    #[arg(value_name = "DIR", required = true)]
+    #[arg(value_name = "DIR", required = true, help = "help-monthly-places")]
     places: Vec<String>,
-    /// Also replay each copy as a restore would. Needs the recovery key, and plantaod on this computer
-    #[arg(long)]
+    #[arg(long, help = "help-monthly-ask-paper")]
     ask_paper: bool,
-    /// File with the recovery key: also replay the copy as a restore would. Needs plantaod on this computer
-    #[arg(long, value_name = "FILE", conflicts_with = "ask_paper")]
+    #[arg(long, value_name = "FILE", conflicts_with = "ask_paper", help = "help-monthly-recovery-file")]
     recovery_file: Option<String>,
-    /// Accept a plain folder on this computer's own disk where a disk is expected
-    #[arg(long)]
+    #[arg(long, help = "help-monthly-folder")]
     folder: bool,
-    /// Write the report as JSON to this file
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-compliance-proof-report")]
     report: Option<String>,
-    /// Sign the report with this key (see pki report-key); the signature goes into a .sig file beside the report
-    #[arg(long, value_name = "KEY", requires = "report")]
+    #[arg(long, value_name = "KEY", requires = "report", help = "help-compliance-proof-sign")]
     sign: Option<String>,
 }
 
@@ -58,7 +53,7 @@ struct Routine {
 
 pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(place) = args.places.iter().find(|place| !args.folder && archive::is_plain_folder(place)) {
-        return Err(Failure::NoDisk { why: say::only_a_folder(session.out.lang, place) });
+        return Err(Failure::NoDisk { why: say!(session.out.lang, "todo-only-a-folder", place) });
     }
     let mut routine = Routine::new(session);
     for place in &args.places {
@@ -143,10 +138,10 @@ async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
 
 fn summary(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
     let row = |(line, exit): &(String, Exit)| match exit {
-        Exit::Done => vec![line.as_str().into(), Cell { text: say::step_passed(lang), tone: Tone::Good }],
-        _ => vec![line.as_str().into(), Cell { text: say::step_failed(lang), tone: Tone::Bad }],
+        Exit::Done => vec![line.as_str().into(), Cell { text: say!(lang, "todo-step-passed"), tone: Tone::Good }],
+        _ => vec![line.as_str().into(), Cell { text: say!(lang, "todo-step-failed"), tone: Tone::Bad }],
     };
-    let footer = vec![if is_done { say::month_done(lang) } else { say::month_failed(lang) }];
+    let footer = vec![if is_done { say!(lang, "todo-month-done") } else { say!(lang, "todo-month-failed") }];
     Report {
         kind: "monthly",
         head: Map::from_iter([("done".to_owned(), json!(is_done))]),
@@ -156,7 +151,7 @@ fn summary(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
         ),
         table: Table {
             footer,
-            ..Table::new([Word::What, Word::Outcome].map(Column::of).into(), steps.iter().map(row).collect())
+            ..Table::new([Phrase("what"), Phrase("outcome")].map(Column::of).into(), steps.iter().map(row).collect())
         },
     }
 }

@@ -9,8 +9,9 @@ use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand};
 use futures_util::{StreamExt as _, stream};
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GetMailResponse, Mail, MailSecurity, NodeRole, SendTestRequest, SetMailRequest};
-use plantao_text::{Lang, Word, claims, remarks};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
 
@@ -20,23 +21,20 @@ const SENDERS_AT_ONCE: usize = 3;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum NoticeCommand {
-    /// Change the mail server, the recipients or the contact; the rest stays
+    #[command(about = "help-notice-set")]
     Set(SetArgs),
-    /// Show the e-mail settings and the unsent messages
+    #[command(about = "help-notice-show")]
     Show,
-    /// Send one message from each node now
+    #[command(about = "help-notice-test")]
     Test {
-        /// Send the monthly report instead
-        #[arg(long)]
+        #[arg(long, help = "help-notice-test-report")]
         report: bool,
-        /// Only this node sends; default: all, or the leader for --report
-        #[arg(long, value_name = "NODE")]
+        #[arg(long, value_name = "NODE", help = "help-notice-test-node")]
         node: Option<String>,
     },
-    /// Stop the warnings about a web app that was turned off on purpose
+    #[command(about = "help-notice-retire-page")]
     RetirePage {
-        /// The node that the web app used
-        #[arg(value_name = "NODE")]
+        #[arg(value_name = "NODE", help = "help-notice-retire-page-node")]
         node: String,
     },
 }
@@ -44,35 +42,25 @@ pub(crate) enum NoticeCommand {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("change").required(true).multiple(true).args(["smtp", "user", "password_file", "from", "to", "contact", "monitor", "off"])))]
 pub(crate) struct SetArgs {
-    /// Mail server, host:port; replaces its TLS and login too
-    #[arg(long, value_name = "ADDRESS", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "ADDRESS", value_parser = clap::builder::NonEmptyStringValueParser::new(), help = "help-notice-set-smtp")]
     smtp: Option<String>,
-    /// Default: tls on port 465, else starttls
-    #[arg(long, value_name = "TLS", value_parser = ["starttls", "tls", "none"], requires = "smtp")]
+    #[arg(long, value_name = "TLS", value_parser = ["starttls", "tls", "none"], requires = "smtp", help = "help-notice-set-security")]
     security: Option<String>,
-    /// Root certificate of a mail server that the system does not trust
-    #[arg(long, value_name = "FILE", requires = "smtp")]
+    #[arg(long, value_name = "FILE", requires = "smtp", help = "help-notice-set-smtp-ca")]
     smtp_ca: Option<PathBuf>,
-    /// Login at the mail server
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-notice-set-user")]
     user: Option<String>,
-    /// File with its password; default: ask for it
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-notice-set-password-file")]
     password_file: Option<PathBuf>,
-    /// Sender
-    #[arg(long, value_name = "EMAIL")]
+    #[arg(long, value_name = "EMAIL", help = "help-notice-set-from")]
     from: Option<String>,
-    /// Recipients
-    #[arg(long, value_name = "EMAIL", value_delimiter = ',')]
+    #[arg(long, value_name = "EMAIL", value_delimiter = ',', help = "help-notice-set-to")]
     to: Vec<String>,
-    /// Whom to call, in e-mails and on the status page
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-notice-set-contact")]
     contact: Option<String>,
-    /// URL of an external monitor, which the leader pings every two minutes; off removes it
-    #[arg(long, value_name = "URL", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "URL", value_parser = clap::builder::NonEmptyStringValueParser::new(), help = "help-notice-set-monitor")]
     monitor: Option<String>,
-    /// Stop sending e-mail, and forget the server and the recipients
-    #[arg(long, conflicts_with_all = ["smtp", "security", "smtp_ca", "user", "password_file", "from", "to"])]
+    #[arg(long, conflicts_with_all = ["smtp", "security", "smtp_ca", "user", "password_file", "from", "to"], help = "help-notice-set-off")]
     off: bool,
 }
 
@@ -82,18 +70,18 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
         NoticeCommand::Show => None,
         NoticeCommand::Set(args) => {
             network.change_mail(request(args, session)?).await.map_err(Failure::of_order)?;
-            Some(remarks::mail_set(lang))
+            Some(say!(lang, "cli-mail-set"))
         }
         NoticeCommand::Test { report: false, node: None } => return test_all(&network, session).await,
         NoticeCommand::Test { report, node } => {
             let (admin, name) = choose(&network, node).await?;
             admin.send_test(SendTestRequest { report }).await.map_err(|error| failure_at(&name, error))?;
-            Some(remarks::mail_accepted(lang, name))
+            Some(say!(lang, "cli-mail-accepted", node = name))
         }
         NoticeCommand::RetirePage { node } => {
             let (admin, name) = choose(&network, Some(node)).await?;
             let retired = admin.retire_pages().await.map_err(|error| failure_at(&name, error))?;
-            Some(remarks::page_retired(lang, name, retired.join(", ")))
+            Some(say!(lang, "cli-page-retired", node = name, address = retired.join(", ")))
         }
     };
     session.out.report(&view(lang, network.mail().await?))?;
@@ -122,13 +110,13 @@ async fn test_all(network: &Cluster, session: &Session) -> Result<Exit, Failure>
     let (mut results, mut outcome) = (stream::iter(tests).buffered(SENDERS_AT_ONCE), Ok(Exit::Done));
     while let Some((name, result)) = results.next().await {
         match result {
-            Some(Ok(())) => session.out.remark(&remarks::mail_accepted(lang, name)),
+            Some(Ok(())) => session.out.remark(&say!(lang, "cli-mail-accepted", node = name)),
             Some(Err(error)) => {
-                complain(claims::test_failed(lang, name));
+                complain(say!(lang, "claim-test-failed", node = name));
                 outcome = Err(failure_at(name, error));
             }
             None => {
-                complain(claims::untested(lang, name));
+                complain(say!(lang, "claim-untested", node = name));
                 outcome = outcome.and(Ok(Exit::Degraded));
             }
         }
@@ -177,7 +165,7 @@ fn mail(args: SetArgs, session: &Session) -> Result<Mail, Failure> {
     let password = match (&args.user, &args.password_file) {
         (_, Some(file)) => read(file)?,
         (None, None) => String::new(),
-        _ if session.may_ask() => input::secret(&remarks::ask_smtp_password(session.out.lang))?,
+        _ if session.may_ask() => input::secret(&say!(session.out.lang, "cli-ask-smtp-password"))?,
         _ => return Err(Failure::NeedsConfirmation { flag: "--password-file".into() }),
     };
     let security =
@@ -198,13 +186,16 @@ fn view(lang: Lang, GetMailResponse { mail, waiting, monitor }: GetMailResponse)
     let Mail { server, from, to, contact, .. } = mail.unwrap_or_default();
     let item =
         json!({"server": server, "from": from, "to": to, "contact": contact, "waiting": waiting, "monitor": monitor});
-    let mut footer: Vec<String> = waiting.iter().map(|subject| remarks::mail_waiting(lang, subject)).collect();
-    footer.extend((!monitor.is_empty()).then(|| claims::monitor(lang, monitor)));
-    let mut fields = vec![(Word::Contact, contact.into())];
+    let mut footer: Vec<String> = waiting.iter().map(|subject| say!(lang, "cli-mail-waiting", subject)).collect();
+    footer.extend((!monitor.is_empty()).then(|| say!(lang, "claim-monitor", address = monitor)));
+    let mut fields = vec![(Phrase("contact"), contact.into())];
     if server.is_empty() {
-        footer.push(remarks::mail_off(lang));
+        footer.push(say!(lang, "cli-mail-off"));
     } else {
-        fields.extend([(Word::Address, server.into()), (Word::Email, format!("{from} → {}", to.join(", ")).into())]);
+        fields.extend([
+            (Phrase("address"), server.into()),
+            (Phrase("email"), format!("{from} → {}", to.join(", ")).into()),
+        ]);
     }
     Report {
         kind: "mail",

@@ -14,8 +14,8 @@ use clap::{Args, Subcommand};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::{AdminNode, Id};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::GetOutboxResponse;
-use plantao_text::Word;
 
 /// Whose, and how much.
 #[derive(Debug, Args)]
@@ -23,23 +23,20 @@ use plantao_text::Word;
 pub(crate) struct OutboxArgs {
     #[command(subcommand)]
     command: Option<OutboxCommand>,
-    /// Only this node, by its name or number
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-outbox-node")]
     node: Option<String>,
-    /// List the waiting requests instead of the nodes
-    #[arg(long)]
+    #[arg(long, help = "help-outbox-entries")]
     entries: bool,
 }
 
 #[derive(Debug, Subcommand)]
 enum OutboxCommand {
-    /// Show what became of provisional requests
+    #[command(about = "help-outbox-result")]
     Result {
-        /// Request ids, as the provisional writes printed them
-        #[arg(required = true, value_name = "ID", num_args = 1..=500)]
+        #[arg(required = true, value_name = "ID", num_args = 1..=500, help = "help-outbox-result-requests")]
         requests: Vec<Id>,
     },
-    /// Deliver the outbox of a rescued disk through a running node; safe to repeat
+    #[command(about = "help-outbox-import")]
     Import(import::ImportArgs),
 }
 
@@ -92,7 +89,7 @@ pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, 
     if answers.is_empty() {
         return Err(match errors.into_iter().next() {
             Some((_, error)) => error.into(),
-            None => Failure::NotFound { what: Word::Node, text: only.unwrap_or_default().to_owned() },
+            None => Failure::NotFound { what: Phrase("node"), text: only.unwrap_or_default().to_owned() },
         });
     }
     answers.sort_by_key(|(_, outbox)| outbox.node_id);

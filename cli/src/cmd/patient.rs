@@ -18,14 +18,14 @@ use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::patients::{called, death, overlaps_another, shown};
 use plantao_client::words::fold;
+use plantao_message::{Phrase, text};
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::MergePatientsRequest;
 use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{
     AmendPatientRequest, AsOf, Demographics, Patient, PatientSummary, RegisterPatientRequest,
 };
-use plantao_text::remarks;
-use plantao_text::{Lang, Say, Word, size};
+use plantao_text::{Lang, say, size};
 use serde::Deserialize;
 use serde_json::Map;
 use serde_json::{Value, json};
@@ -39,23 +39,28 @@ const COMING_MS: i64 = 3_660 * 86_400_000;
 /// Patients.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PatientCommand {
-    /// List patients, without names
+    #[command(about = "help-patient-list")]
     List,
-    /// Show a patient; the read is audited
+    #[command(about = "help-patient-get")]
     Get {
-        /// The patient: id, label or beginning of the id
+        #[arg(help = "help-patient-amend-patient")]
         patient: String,
-        /// This version instead of the current one
-        #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+        #[arg(
+            long,
+            value_name = "N",
+            default_value_t = 0,
+            hide_default_value = true,
+            help = "help-patient-get-version"
+        )]
         version: u32,
     },
-    /// Find patients; the read is audited
+    #[command(about = "help-patient-find")]
     Find(FindArgs),
-    /// Register a patient
+    #[command(about = "help-patient-register")]
     Register(RegisterArgs),
-    /// Correct a patient's data, as a new version
+    #[command(about = "help-patient-amend")]
     Amend(AmendArgs),
-    /// Merge two registrations of the same patient
+    #[command(about = "help-patient-merge")]
     Merge(MergeArgs),
 }
 
@@ -63,28 +68,22 @@ pub(crate) enum PatientCommand {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct FindArgs {
-    /// Words of a name, a birth date, a CPF, an e-mail address, or the last digits of a phone number
-    #[arg(value_name = "TEXT")]
+    #[arg(value_name = "TEXT", help = "help-patient-find-text")]
     text: Option<String>,
-    /// By CPF; - reads it from the standard input
-    #[arg(long)]
+    #[arg(long, help = "help-patient-find-cpf")]
     cpf: Option<String>,
-    /// By telephone; - reads it from the standard input
-    #[arg(long)]
+    #[arg(long, help = "help-patient-find-phone")]
     phone: Option<String>,
-    /// By part of the name, at least 3 letters; - reads it from the standard input
-    #[arg(long)]
+    #[arg(long, help = "help-patient-find-name")]
     name: Option<String>,
 }
 
 /// Who.
 #[derive(Debug, Args)]
 pub(crate) struct RegisterArgs {
-    /// Unit that registers
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-patient-register-unit")]
     unit: String,
-    /// An id of your choice for the new object: UUID or label
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
     #[command(flatten)]
     who: Who,
@@ -95,10 +94,9 @@ pub(crate) struct RegisterArgs {
 /// Who, and the version that was seen.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArgs {
-    /// The patient: id, label or beginning of the id
+    #[arg(help = "help-patient-amend-patient")]
     patient: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
     #[command(flatten)]
     who: Who,
@@ -108,17 +106,13 @@ pub(crate) struct AmendArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct MergeArgs {
-    /// The registration that searches stop showing
-    #[arg(value_name = "PATIENT")]
+    #[arg(value_name = "PATIENT", help = "help-patient-merge-duplicate")]
     duplicate: String,
-    /// The registration that stays
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-patient-merge-into")]
     into: String,
-    /// Undo the merge
-    #[arg(long)]
+    #[arg(long, help = "help-patient-merge-undo")]
     undo: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
     #[command(flatten)]
     write: Write,
@@ -127,30 +121,22 @@ pub(crate) struct MergeArgs {
 /// Demographics, from a file or from flags.
 #[derive(Debug, Args)]
 pub(crate) struct Who {
-    /// JSON file with name, cpf, phones, email, birth_date; - is the standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "social_name", "cpf", "phone", "email", "birth_date"],
-        required_unless_present_any = ["name", "social_name", "cpf", "phone", "email", "birth_date"])]
+        required_unless_present_any = ["name", "social_name", "cpf", "phone", "email", "birth_date"], help = "help-patient-who-from")]
     from: Option<PathBuf>,
-    /// Full name
-    #[arg(long)]
+    #[arg(long, help = "help-patient-who-name")]
     name: Option<String>,
-    /// Social name, by which the patient is called; '' removes it
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-patient-who-social-name")]
     social_name: Option<String>,
-    /// CPF
-    #[arg(long)]
+    #[arg(long, help = "help-patient-who-cpf")]
     cpf: Option<String>,
-    /// Telephone; may be repeated
-    #[arg(long)]
+    #[arg(long, help = "help-patient-who-phone")]
     phone: Vec<String>,
-    /// E-mail
-    #[arg(long)]
+    #[arg(long, help = "help-patient-who-email")]
     email: Option<String>,
-    /// Date of birth, YYYY-MM-DD or DD/MM/YYYY
-    #[arg(long, value_name = "DATE")]
+    #[arg(long, value_name = "DATE", help = "help-patient-who-birth-date")]
     birth_date: Option<String>,
-    /// Document to store unchanged, at most 48 KiB
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-patient-who-document")]
     document: Option<PathBuf>,
 }
 
@@ -194,7 +180,7 @@ impl Who {
         let file: WhoFile = serde_json::from_slice(json).map_err(|error| Failure::BadValue {
             field: "--from",
             // The message of serde_json may quote a value; its place is enough.
-            why: format!("not a JSON object of name, cpf, phones, email, birth_date (line {})", error.line()),
+            why: text!("cli-not-json-object-of-name", line = error.line()).to_string(),
         })?;
         Ok(Demographics {
             name: file.name,
@@ -243,7 +229,11 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
             let (at, patient) = cluster.patient(id, version).await?;
             let names = Names::of_directory(session, &cluster).await;
             if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
-                session.out.remark(&remarks::merged_into(session.out.lang, ids::text(&patient.merged_into_id)));
+                session.out.remark(&say!(
+                    session.out.lang,
+                    "cli-merged-into",
+                    main = ids::text(&patient.merged_into_id)
+                ));
             }
             session.list(&patient_view(session.out.lang, at.as_ref(), &patient, &names))
         }
@@ -269,7 +259,7 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
     };
     let found = session.cluster()?.find_patients(by).await?;
     if found.more {
-        session.out.note(&Say::MorePatients);
+        session.out.note(&text!("cli-more-patients"));
     }
     session.list(&find_view(session.out.lang, found.as_of.as_ref(), &found.patients, found.more))
 }
@@ -280,7 +270,7 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
     let header = session.header(&args.write)?;
     let patient = match args.id.as_deref() {
         Some(text) => ids::patient_label(&cluster, text).await?,
-        None => header.new_object(Word::Patient, LabelKind::Patient, None)?,
+        None => header.new_object(Phrase("patient"), LabelKind::Patient, None)?,
     };
     let request = RegisterPatientRequest {
         header: None,
@@ -294,11 +284,12 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
     let written = cluster.register_patient(&header, request).await;
     like.retain(|known| written.is_ok() && known.id != patient.to_wire());
     for known in like.iter().filter(|_| !session.out.format.is_json()) {
-        session.out.remark(&remarks::probable_duplicate(
+        session.out.remark(&say!(
             session.out.lang,
-            described(known, session.out.lang),
-            patient,
-            ids::text(&known.id),
+            "cli-probable-duplicate",
+            name = described(known, session.out.lang),
+            new = patient,
+            known = ids::text(&known.id)
         ));
     }
     let head = (!like.is_empty())
@@ -316,7 +307,10 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
     let (duplicate, main) = (ids::patient(&cluster, &args.duplicate).await?, ids::patient(&cluster, &args.into).await?);
     if !args.yes && !args.undo {
         let (one, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
-        session.confirm_text(false, &remarks::merge(lang, described(&one, lang), described(&other, lang)))?;
+        session.confirm_text(
+            false,
+            &say!(lang, "cli-merge", duplicate = described(&one, lang), main = described(&other, lang)),
+        )?;
     }
     let header = session.header(&args.write)?;
     let request = MergePatientsRequest {
@@ -336,7 +330,7 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
 async fn overlapping(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
     let (lang, now) = (session.out.lang, when::now_ms());
     let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + COMING_MS).await else {
-        session.out.remark(&remarks::bookings_unchecked(lang, patient));
+        session.out.remark(&say!(lang, "cli-bookings-unchecked", patient));
         return Vec::new();
     };
     let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
@@ -345,7 +339,7 @@ async fn overlapping(session: &Session, cluster: &ClusterCalls, patient: Id) -> 
         let (id, slot) = (ids::text(&booking.id), booking.slot.clone().unwrap_or_default());
         if !session.out.format.is_json() {
             let start = zones.of_unit(&slot.unit_id).minute_named(slot.start_ms, lang);
-            session.out.remark(&remarks::booked_twice(lang, start, &id, booking.version));
+            session.out.remark(&say!(lang, "cli-booked-twice", start, id, version = booking.version));
         }
         found.push(id);
     }
@@ -391,10 +385,15 @@ fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> R
         head: list_head(at),
         items: Items::Many("patients", values.collect()),
         table: Table::new(
-            [Column::of(Word::Name), Column::of(Word::Id), Column::of(Word::Unit), Column::number(Word::Version)]
-                .into_iter()
-                .skip(skipped)
-                .collect(),
+            [
+                Column::of(Phrase("name")),
+                Column::of(Phrase("id")),
+                Column::of(Phrase("unit")),
+                Column::number(Phrase("version")),
+            ]
+            .into_iter()
+            .skip(skipped)
+            .collect(),
             rows.collect(),
         ),
     }
@@ -435,20 +434,20 @@ fn day_of_death(day: &str, lang: Lang) -> String {
 
 fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
     let who = shown(patient);
-    let mut fields: Vec<(Word, Cell)> = vec![
-        (Word::Id, ids::text(&patient.id).into()),
-        (Word::Unit, names.of(&patient.unit_id).into()),
-        (Word::Version, Cell::version(patient.version)),
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::text(&patient.id).into()),
+        (Phrase("unit"), names.of(&patient.unit_id).into()),
+        (Phrase("version"), Cell::version(patient.version)),
     ];
-    fields.extend(death(&who).map(|day| (Word::Death, day_of_death(&day, lang).into())));
-    fields.extend(who.social_name.map(|name| (Word::SocialName, name.into())));
+    fields.extend(death(&who).map(|day| (Phrase("death"), day_of_death(&day, lang).into())));
+    fields.extend(who.social_name.map(|name| (Phrase("social-name"), name.into())));
     fields.extend([
-        (Word::Name, who.name.into()),
-        (Word::Cpf, cpf(&who.cpf, lang).into()),
-        (Word::Phones, who.phones.join(", ").into()),
-        (Word::Email, who.email.into()),
-        (Word::BirthDate, when::birth_date_told(&who.birth_date, lang).into()),
-        (Word::Document, size(lang, who.document.len() as u64).into()),
+        (Phrase("name"), who.name.into()),
+        (Phrase("cpf"), cpf(&who.cpf, lang).into()),
+        (Phrase("phones"), who.phones.join(", ").into()),
+        (Phrase("email"), who.email.into()),
+        (Phrase("birth-date"), when::birth_date_told(&who.birth_date, lang).into()),
+        (Phrase("document"), size(lang, who.document.len() as u64).into()),
     ]);
     Report {
         kind: "patient",
@@ -465,7 +464,10 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
         let who = shown(one);
         vec![
             death(&who)
-                .map_or_else(|| called(&who).to_owned(), |_| format!("{} ({})", called(&who), lang.word(Word::Death)))
+                .map_or_else(
+                    || called(&who).to_owned(),
+                    |_| format!("{} ({})", called(&who), lang.word(Phrase("death"))),
+                )
                 .into(),
             cpf(&who.cpf, lang).into(),
             when::birth_date_told(&who.birth_date, lang).into(),
@@ -480,14 +482,14 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
         items: Items::Many("patients", patients.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Name),
-                Column::of(Word::Cpf),
-                Column::of(Word::BirthDate),
-                Column::of(Word::Phones).wide(),
-                Column::of(Word::Id),
+                Column::of(Phrase("name")),
+                Column::of(Phrase("cpf")),
+                Column::of(Phrase("birth-date")),
+                Column::of(Phrase("phones")).wide(),
+                Column::of(Phrase("id")),
                 Column {
                     wide: !patients.iter().any(|one| is_provisional(one.version)),
-                    ..Column::number(Word::Version)
+                    ..Column::number(Phrase("version"))
                 },
             ],
             rows.collect(),

@@ -19,10 +19,10 @@ use crate::session::{Change, Session};
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::identity::Kind;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{OutboxState, PendingSummary};
 use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot, Unit};
-use plantao_text::Word;
-use plantao_text::outbox::{self as say, OutboxWord};
+use plantao_text::say;
 
 /// Whose.
 #[derive(Debug, Args)]
@@ -30,38 +30,33 @@ use plantao_text::outbox::{self as say, OutboxWord};
 pub(crate) struct PendingArgs {
     #[command(subcommand)]
     command: Option<PendingCommand>,
-    /// Of this unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-agenda-of-whom-unit")]
     unit: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
 enum PendingCommand {
-    /// Show a pending item and the data that it conflicts with; the read is audited
+    #[command(about = "help-pending-show")]
     Show {
-        /// The item: id or beginning of the id
-        #[arg(value_name = "ID")]
+        #[arg(value_name = "ID", help = "help-pending-which-item")]
         item: String,
     },
-    /// Apply a pending item in your own name, as it is or at another time
+    #[command(about = "help-pending-apply")]
     Apply(ApplyArgs),
-    /// Close a pending item without applying it
+    #[command(about = "help-pending-discard")]
     Discard {
         #[command(flatten)]
         which: Which,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
 
 #[derive(Debug, Args)]
 struct Which {
-    /// The item: id or beginning of the id
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", help = "help-pending-which-item")]
     item: String,
-    /// Number of requests that you saw in the item; the command fails if there are more now
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-pending-which-seen-count")]
     seen_count: Option<u32>,
     #[command(flatten)]
     write: Write,
@@ -71,20 +66,15 @@ struct Which {
 struct ApplyArgs {
     #[command(flatten)]
     which: Which,
-    /// Another start, such as 2026-11-24 14:45 in the unit's zone
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-pending-apply-start")]
     start: Option<String>,
-    /// Another end (default: the booking keeps its length)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-pending-apply-end")]
     end: Option<String>,
-    /// Another professional
-    #[arg(long, value_name = "PRACTITIONER")]
+    #[arg(long, value_name = "PRACTITIONER", help = "help-pending-apply-practitioner")]
     practitioner: Option<String>,
-    /// Another room
-    #[arg(long, value_name = "ROOM")]
+    #[arg(long, value_name = "ROOM", help = "help-pending-apply-room")]
     room: Option<String>,
-    /// Overbook the slot on purpose (encaixe), for this reason
-    #[arg(long, value_name = "REASON", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(long, value_name = "REASON", value_parser = clap::builder::NonEmptyStringValueParser::new(), help = "help-agenda-slot-encaixe")]
     encaixe: Option<String>,
 }
 
@@ -115,7 +105,11 @@ async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {
     items.sort_by_key(|item| item.made_ms);
     let mut report = view::list(lang, &session.zone, &items);
     if !items.is_empty() {
-        report.table.footer.push(if is_admin { say::without_content(lang) } else { say::see_item(lang) });
+        report.table.footer.push(if is_admin {
+            say!(lang, "outbox-without-content")
+        } else {
+            say!(lang, "outbox-see-item")
+        });
     }
     session.list(&report)
 }
@@ -173,7 +167,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
 async fn discard(which: Which, yes: bool, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
     let (id, seen_count) = which.find(&calls).await?;
-    session.confirm_text(yes, &say::ask_discard(session.out.lang, id, seen_count))?;
+    session.confirm_text(yes, &say!(session.out.lang, "outbox-ask-discard", id, count = seen_count))?;
     let request = ResolvePendingRequest {
         pending_id: id.to_wire(),
         seen_count,
@@ -204,7 +198,7 @@ impl ApplyArgs {
         }
         let wanted = open_item(calls, id, true).await?.content.and_then(|content| content.wanted?.slot);
         let Some(mut slot) = wanted else {
-            return Err(Failure::BadValue { field: "ID", why: "this item has no booking to move".to_owned() });
+            return Err(Failure::BadValue { field: "ID", why: Phrase("cli-item-no-booking-to-move").to_string() });
         };
         let zone = session.unit_zones(calls).await?.of_unit(&slot.unit_id);
         if let Some(start) = &self.start {
@@ -233,10 +227,10 @@ async fn item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     let candidates: Vec<_> =
         items.iter().filter_map(|item| Some((Id::from_wire(&item.id).ok()?, String::new()))).collect();
     // An item has no label, so the kind makes no difference.
-    ids::pick(Word::Outbox(OutboxWord::Pending), LabelKind::Upload, text, &candidates)
+    ids::pick(Phrase("outbox-pending"), LabelKind::Upload, text, &candidates)
 }
 
 async fn open_item(calls: &ClusterCalls, id: Id, content: bool) -> Result<Pending, Failure> {
     let item = calls.pending_item(id, content).await?;
-    item.ok_or_else(|| Failure::NotThere { why: "no pending item with this id is open".to_owned() })
+    item.ok_or_else(|| Failure::NotThere { why: Phrase("cli-no-pending-item-with-id").to_string() })
 }

@@ -12,66 +12,60 @@ use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::identity::Kind;
 use plantao_client::services::{Amended, Invited, roles_of};
 use plantao_client::{Id, Written};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{
     AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ListProgramsRequest, ManagePersonRequest,
     Person, PersonChange, PersonState, SettleDutiesRequest,
 };
-use plantao_text::remarks;
+use plantao_text::say;
 use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PersonCommand {
-    /// List the people and their roles
+    #[command(about = "help-person-list")]
     List {
-        /// Only people whose access is due for review: each quarter, and after a restore
-        #[arg(long)]
+        #[arg(long, help = "help-person-list-due")]
         due: bool,
     },
-    /// Invite a person, and print their link
+    #[command(about = "help-person-invite")]
     Invite {
         #[command(flatten)]
         who: Login,
-        /// The name that people see
-        #[arg(long)]
+        #[arg(long, help = "help-person-change-name")]
         name: String,
-        /// What the person may do; several roles are separated by commas
-        #[arg(long, required = true, value_name = "ROLE", value_delimiter = ',')]
+        #[arg(long, required = true, value_name = "ROLE", value_delimiter = ',', help = "help-person-invite-role")]
         #[arg(value_parser = crate::options::role_of_person())]
         role: Vec<Kind>,
-        /// The person's units; default: all
-        #[arg(long, value_name = "UNIT", value_delimiter = ',')]
+        #[arg(long, value_name = "UNIT", value_delimiter = ',', help = "help-person-invite-unit")]
         unit: Vec<String>,
     },
-    /// Change a person's name, roles, units or column in the agenda
+    #[command(about = "help-person-change")]
     Change(ChangeArgs),
-    /// Confirm an invitation, reset or change of roles that another person made, or a login that a restore brought back
+    #[command(about = "help-person-confirm")]
     Confirm {
         #[command(flatten)]
         who: Login,
-        /// Ask for the recovery key, which confirms an invitation, a reset or a restored login in the place of a manager
-        #[arg(long)]
+        #[arg(long, help = "help-person-confirm-ask-paper")]
         ask_paper: bool,
-        /// Read the recovery key from this file instead
-        #[arg(long, value_name = "FILE", conflicts_with = "ask_paper")]
+        #[arg(long, value_name = "FILE", conflicts_with = "ask_paper", help = "help-person-confirm-recovery-file")]
         recovery_file: Option<PathBuf>,
     },
-    /// Reject a change of roles or units that awaits a second person's confirmation
+    #[command(about = "help-person-decline")]
     Decline(Login),
-    /// Reset the password and second factor, and print a new invitation link
+    #[command(about = "help-person-reset")]
     Reset(Login),
-    /// End a person's access
+    #[command(about = "help-person-end")]
     End {
         #[command(flatten)]
         who: Login,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Login {
-    /// What the person types to sign in
+    #[arg(help = "help-person-login")]
     login: String,
 }
 
@@ -80,24 +74,18 @@ pub(crate) struct Login {
 pub(crate) struct ChangeArgs {
     #[command(flatten)]
     who: Login,
-    /// The name that people see
-    #[arg(long, group = "what")]
+    #[arg(long, group = "what", help = "help-person-change-name")]
     name: Option<String>,
-    /// All roles from now on, separated by commas
-    #[arg(long, group = "what", value_name = "ROLE", value_delimiter = ',')]
+    #[arg(long, group = "what", value_name = "ROLE", value_delimiter = ',', help = "help-person-change-role")]
     #[arg(value_parser = crate::options::role_of_person())]
     role: Vec<Kind>,
-    /// All units from now on, separated by commas
-    #[arg(long, group = "what", value_name = "UNIT", value_delimiter = ',')]
+    #[arg(long, group = "what", value_name = "UNIT", value_delimiter = ',', help = "help-person-change-unit")]
     unit: Vec<String>,
-    /// Give access to all units
-    #[arg(long, group = "what", conflicts_with = "unit")]
+    #[arg(long, group = "what", conflicts_with = "unit", help = "help-person-change-all-units")]
     all_units: bool,
-    /// The professional whose column in the agenda is this person's
-    #[arg(long, group = "what", value_name = "PRACTITIONER")]
+    #[arg(long, group = "what", value_name = "PRACTITIONER", help = "help-person-change-practitioner")]
     practitioner: Option<String>,
-    /// The person has no column in the agenda
-    #[arg(long, group = "what", conflicts_with = "practitioner")]
+    #[arg(long, group = "what", conflicts_with = "practitioner", help = "help-person-change-no-practitioner")]
     no_practitioner: bool,
 }
 
@@ -134,7 +122,8 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
         PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
-            session.confirm_text(yes, &remarks::end_person(session.out.lang, who.find(&calls).await?.1.name))?;
+            session
+                .confirm_text(yes, &say!(session.out.lang, "cli-end-person", name = who.find(&calls).await?.1.name))?;
             let (person, written) = who.manage(&calls, PersonChange::End).await?;
             if written.is_provisional {
                 let mut report = view::report(&[person], None, &calls, session).await;
@@ -143,7 +132,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 return Ok(session.provisional(written.request_id));
             }
             name_exposed_programs(&calls, session).await;
-            gaps::advise_with(session, &gaps::of_cluster(session).await, remarks::access_goes_on);
+            gaps::advise_with(session, &gaps::of_cluster(session).await, Phrase("cli-access-goes-on"));
             (vec![person], None)
         }
     };
@@ -154,7 +143,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
 async fn name_exposed_programs(calls: &ClusterCalls, session: &Session) {
     let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read()) }).await;
     for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {
-        session.advise(&remarks::needs_new_secret(session.out.lang, program.name));
+        session.advise(&say!(session.out.lang, "cli-needs-new-secret", program = program.name));
     }
 }
 
@@ -176,7 +165,7 @@ async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failu
     if let Some(name) = args.name {
         // On the wire an empty name means "unchanged", which would be a silent success here.
         if name.is_empty() {
-            return Err(Failure::BadValue { field: "--name", why: "must not be empty".to_owned() });
+            return Err(Failure::BadValue { field: "--name", why: Phrase("service-must-not-empty").to_string() });
         }
         request.name = name;
     }
@@ -199,7 +188,7 @@ impl Login {
         let found = people(calls).await?.into_iter().find(|one| one.login.eq_ignore_ascii_case(&self.login));
         found
             .and_then(|one| Some((Id::from_wire(&one.id).ok()?, one)))
-            .ok_or_else(|| Failure::NotThere { why: "the person is not known".to_owned() })
+            .ok_or_else(|| Failure::NotThere { why: Phrase("cli-person-not-known").to_string() })
     }
 
     async fn manage(&self, calls: &ClusterCalls, change: PersonChange) -> Result<(Person, Written), Failure> {
@@ -224,7 +213,7 @@ impl Login {
     async fn decline(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
         let (_, person) = self.find(calls).await?;
         if person.proposed.is_none() {
-            return Err(Failure::NotThere { why: "no change of roles or units waits for this person".to_owned() });
+            return Err(Failure::NotThere { why: Phrase("cli-no-change-of-roles").to_string() });
         }
         let request =
             SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: true };

@@ -18,7 +18,8 @@ use crate::when::{self, Zone};
 use clap::Subcommand;
 use plantao_client::pki::{Authority, Issued, IssuedRecord, ReportKey};
 use plantao_client::transport::unix_seconds;
-use plantao_text::{Lang, Say, Word, audit as keys};
+use plantao_message::{Phrase, text};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -29,41 +30,35 @@ use std::time::SystemTime;
 /// Manage the certificates of the built-in certificate authority (CA).
 #[derive(Debug, Subcommand)]
 pub(crate) enum PkiCommand {
-    /// Create the certificate authority of a new cluster
+    #[command(about = "help-pki-init")]
     Init {
-        /// Directory of the certificate authority
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", help = "help-pki-init-dir")]
         dir: PathBuf,
-        /// Short name of the cluster: a-z, 0-9 and the hyphen
-        #[arg(long, value_name = "NAME")]
+        #[arg(long, value_name = "NAME", help = "help-pki-init-network")]
         network: String,
     },
-    /// Issue a certificate for a node, a person or a program
+    #[command(about = "help-pki-issue")]
     Issue(issue::IssueArgs),
-    /// Reactivate a certificate that was suspended for lack of use
+    #[command(about = "help-pki-admit")]
     Admit(leases::AdmitArgs),
-    /// Renew certificates that have passed two thirds of their validity
+    #[command(about = "help-pki-renew")]
     Renew(renew::RenewArgs),
-    /// Revoke a certificate before it expires
+    #[command(about = "help-pki-revoke")]
     Revoke(revoke::RevokeArgs),
-    /// Sign the certificate revocation lists for the nodes
+    #[command(about = "help-pki-crl")]
     Crl(revoke::CrlArgs),
-    /// Rotate the CA's root certificate in three steps, without downtime
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-pki-rotate-ca")]
     RotateCa(rotate::RotateCommand),
-    /// Create a key pair for signing and verifying reports
+    #[command(about = "help-pki-report-key")]
     ReportKey {
-        /// File for the private key; the public key is written beside it as FILE.pub
-        #[arg(value_name = "FILE")]
+        #[arg(value_name = "FILE", help = "help-pki-report-key-file")]
         file: PathBuf,
     },
-    /// List issued certificates
+    #[command(about = "help-pki-list")]
     List {
-        /// List the certificates that this CA issued; default: those that the cluster knows
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", help = "help-pki-list-dir")]
         dir: Option<PathBuf>,
-        /// Only certificates that are in use and due for renewal
-        #[arg(long)]
+        #[arg(long, help = "help-pki-list-due")]
         due: bool,
     },
 }
@@ -74,7 +69,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
     match command {
         PkiCommand::Init { dir, network } => {
             let authority = Authority::create(&parse("--network", &network)?, &dir, now)?;
-            session.out.note(&Say::RootMade { directory: dir.display().to_string() });
+            session.out.note(&text!("cli-root-made", directory = dir.display().to_string()));
             session.out.report(&Report {
                 kind: "authority",
                 head: Map::new(),
@@ -85,8 +80,8 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                 table: Table::pairs(
                     session.out.lang,
                     vec![
-                        (Word::Cluster, authority.cluster().as_str().into()),
-                        (Word::Roots, dir.join("ca.crt").display().to_string().into()),
+                        (Phrase("cluster"), authority.cluster().as_str().into()),
+                        (Phrase("roots"), dir.join("ca.crt").display().to_string().into()),
                     ],
                 ),
             })?;
@@ -106,8 +101,8 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                 table: Table::pairs(
                     session.out.lang,
                     vec![
-                        (Word::Key, file.display().to_string().into()),
-                        (Word::PublicKey, public.display().to_string().into()),
+                        (Phrase("key"), file.display().to_string().into()),
+                        (Phrase("public-key"), public.display().to_string().into()),
                     ],
                 ),
             })?;
@@ -164,12 +159,12 @@ fn issued_view(lang: Lang, zone: &Zone, issued: &Issued) -> Report {
         table: Table::pairs(
             lang,
             vec![
-                (Word::Identity, issued.record.identity.as_str().into()),
-                (Word::NotAfter, zone.minute(issued.record.not_after.saturating_mul(1_000), lang).into()),
-                (Word::Certificate, issued.certificate.display().to_string().into()),
-                (Word::Key, issued.key.display().to_string().into()),
-                (Word::Roots, issued.roots.display().to_string().into()),
-                (Word::Serial, issued.record.serial.as_str().into()),
+                (Phrase("identity"), issued.record.identity.as_str().into()),
+                (Phrase("not-after"), zone.minute(issued.record.not_after.saturating_mul(1_000), lang).into()),
+                (Phrase("certificate"), issued.certificate.display().to_string().into()),
+                (Phrase("key"), issued.key.display().to_string().into()),
+                (Phrase("roots"), issued.roots.display().to_string().into()),
+                (Phrase("serial"), issued.record.serial.as_str().into()),
             ],
         ),
     }
@@ -182,7 +177,10 @@ fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedRecord]) -> Report {
             zone.minute(record.not_after.saturating_mul(1_000), lang).into(),
             record.names.join(", ").into(),
             record.serial.as_str().into(),
-            record.revoked.map_or("", |revoked| keys::told(lang, revoked.reason.as_str())).into(),
+            record
+                .revoked
+                .map_or_else(String::new, |revoked| say!(lang, "audit-key", key = revoked.reason.as_str()))
+                .into(),
             record.fingerprint.as_str().into(),
         ]
     });
@@ -192,12 +190,12 @@ fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedRecord]) -> Report {
         items: Items::Many("certificates", issued.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Identity),
-                Column::of(Word::NotAfter),
-                Column::of(Word::Name).wide(),
-                Column::of(Word::Serial),
-                Column::of(Word::Revoked),
-                Column::of(Word::Fingerprint).wide(),
+                Column::of(Phrase("identity")),
+                Column::of(Phrase("not-after")),
+                Column::of(Phrase("name")).wide(),
+                Column::of(Phrase("serial")),
+                Column::of(Phrase("revoked")),
+                Column::of(Phrase("fingerprint")).wide(),
             ],
             rows.collect(),
         ),
@@ -237,7 +235,7 @@ pub(crate) mod samples {
     pub(crate) fn pushed(lang: Lang) -> Report {
         let done = [
             Done { node: "centro".into(), outcome: Ok("7 / 2".into()) },
-            Done { node: "jardins".into(), outcome: Err("10.0.0.2:7401: no answer in time".into()) },
+            Done { node: "jardins".into(), outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timed_out())) },
         ];
         let mut head = Map::new();
         head.insert("number".to_owned(), json!(7));

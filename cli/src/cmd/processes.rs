@@ -4,8 +4,9 @@ use super::status::{self, Status};
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::{AdminNode, Cluster, Error};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GetStatusResponse, ListProcessesRequest, Member, Process};
-use plantao_text::{Lang, Word, processes as say};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
 /// The network at one moment.
@@ -37,14 +38,14 @@ impl Machines {
     pub(super) fn find(&self, text: &str) -> Result<&Machine, Failure> {
         let found =
             self.status.find(text).and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
-        found.ok_or_else(|| Failure::NotFound { what: Word::Node, text: text.to_owned() })
+        found.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })
     }
 }
 
 impl Machine {
     pub(super) fn node(&self, lang: Lang) -> Result<&AdminNode, Failure> {
         let node = self.answer.as_ref().map(|(node, _)| node);
-        node.ok_or_else(|| Failure::Work { why: say::silent(lang, &self.member.name) })
+        node.ok_or_else(|| Failure::Work { why: say!(lang, "process-silent", node = self.member.name) })
     }
 
     /// The node and then its pages, with so many lines of each log.
@@ -57,7 +58,7 @@ impl Machine {
         if process.page.is_empty() {
             self.member.name.clone()
         } else {
-            say::page_of(lang, &self.member.name, &process.page)
+            say!(lang, "process-page-of", node = self.member.name, address = process.page)
         }
     }
 
@@ -76,7 +77,7 @@ impl Machine {
 /// These calls have nothing to get wrong, so a node that does not understand one has not started the service yet.
 pub(super) fn failure(error: Error, node: &str, lang: Lang) -> Failure {
     if matches!(error, Error::Invalid(_)) {
-        Failure::Work { why: say::still_starting(lang, node) }
+        Failure::Work { why: say!(lang, "process-still-starting", node) }
     } else {
         error.into()
     }

@@ -9,17 +9,18 @@ use crate::failure::Failure;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Subcommand;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
-use plantao_text::{Lang, Say, Word};
+use plantao_text::Lang;
 use serde_json::{Map, json};
 use std::collections::BTreeMap;
 
 /// Inspect the quorum, or recover from its loss.
 #[derive(Debug, Subcommand)]
 pub(crate) enum QuorumCommand {
-    /// Show who votes, who answers, and what would be lost if the others never came back
+    #[command(about = "help-quorum-show")]
     Show,
-    /// Recover the cluster from one running node, after a majority is permanently lost
+    #[command(about = "help-quorum-recover")]
     Recover(recover::RecoverArgs),
 }
 
@@ -92,8 +93,8 @@ impl Picture {
     fn report(&self, lang: Lang) -> Report {
         let cell = |tone, text: String| Cell { text, tone };
         let rows = self.nodes.iter().map(|(id, node)| {
-            let role = if node.voter { Word::RoleVoter } else { Word::RoleLearner };
-            let answers = if node.last.is_some() { Word::Yes } else { Word::No };
+            let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
+            let answers = if node.last.is_some() { Phrase("yes") } else { Phrase("no") };
             let tone = if node.last.is_some() { Tone::Plain } else { Tone::Bad };
             let number = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
             vec![
@@ -129,23 +130,28 @@ impl Picture {
             items: Items::Many("nodes", values.collect()),
             table: Table::new(
                 vec![
-                    Column::of(Word::Node),
-                    Column::of(Word::Role),
-                    Column::of(Word::Answers),
-                    Column::number(Word::Index),
-                    Column::number(Word::WouldLose),
+                    Column::of(Phrase("node")),
+                    Column::of(Phrase("role")),
+                    Column::of(Phrase("answers")),
+                    Column::number(Phrase("index")),
+                    Column::number(Phrase("would-lose")),
                 ],
                 rows.collect(),
             ),
         }
     }
 
-    fn told(&self) -> Say {
+    fn told(&self) -> Text {
         let (answering, voters) = (self.answering(), self.voters());
         if self.has_quorum() {
-            Say::QuorumThere { answering, voters }
+            text!("cli-quorum-there", answering, voters)
         } else {
-            Say::QuorumLost { answering, voters, latest: self.best().map(|node| node.name.clone()).unwrap_or_default() }
+            text!(
+                "cli-quorum-lost",
+                answering,
+                voters,
+                latest = self.best().map(|node| node.name.clone()).unwrap_or_default()
+            )
         }
     }
 }
@@ -206,11 +212,11 @@ pub(crate) mod samples {
     fn a_majority_of_voters_counts_and_not_of_nodes() {
         let all =
             Picture::of(&[answer(1, 918_211, true), answer(2, 918_211, false), answer(3, 918_204, false)]).unwrap();
-        assert!(all.has_quorum() && matches!(all.told(), Say::QuorumThere { answering: 3, voters: 3 }));
+        assert!(all.has_quorum() && all.told() == text!("cli-quorum-there", answering = 3, voters = 3));
         assert_eq!((all.nodes[&3].lost, all.nodes[&4].lost), (Some(7), None));
         let two = Picture::of(&[answer(3, 918_204, false), answer(4, 918_190, false)]).unwrap();
         assert!(!two.has_quorum(), "a learner does not vote");
-        assert!(matches!(two.told(), Say::QuorumLost { answering: 1, voters: 3, latest } if latest == "cofre"));
+        assert_eq!(two.told(), text!("cli-quorum-lost", answering = 1, voters = 3, latest = "cofre"));
         assert!(Picture::of(&[silent()]).is_none());
     }
 

@@ -13,27 +13,27 @@ use crate::when::{self, Zone};
 use clap::{Args, Subcommand};
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::time::TIME_MS_MIN;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{
     AddRecordRequest, AmendRecordRequest, AsOf, Gap, GetRecordResponse, ListRecordsRequest, RecordHead,
     WithdrawRecordRequest,
 };
-use plantao_text::outbox::OutboxWord;
-use plantao_text::{Lang, Word, remarks};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// Patient records.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordCommand {
-    /// List a patient's records, without their content
+    #[command(about = "help-record-list")]
     List(ListArgs),
-    /// Show a record; the read is audited
+    #[command(about = "help-record-get")]
     Get(GetArgs),
-    /// Add a record
+    #[command(about = "help-record-add")]
     Add(AddArgs),
-    /// Correct a record, as a new version with a reason
+    #[command(about = "help-record-amend")]
     Amend(AmendArgs),
-    /// Take a record out of the chart, with a reason; it is kept
+    #[command(about = "help-record-withdraw")]
     Withdraw(WithdrawArgs),
 }
 
@@ -41,23 +41,19 @@ pub(crate) enum RecordCommand {
 pub(crate) struct ListArgs {
     #[command(flatten)]
     of: OfPatient,
-    /// List the withdrawn records instead
-    #[arg(long)]
+    #[arg(long, help = "help-record-list-withdrawn")]
     withdrawn: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct WithdrawArgs {
-    /// The record: id or label
+    #[arg(help = "help-record-amend-record")]
     record: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
-    /// The reason
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-step-reason")]
     reason: String,
-    /// Bring the record back into the chart
-    #[arg(long)]
+    #[arg(long, help = "help-record-withdraw-undo")]
     undo: bool,
     #[command(flatten)]
     write: Write,
@@ -66,36 +62,28 @@ pub(crate) struct WithdrawArgs {
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct GetArgs {
-    /// The record: id or label
+    #[arg(help = "help-record-amend-record")]
     record: String,
-    /// This version instead of the current one
-    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true, help = "help-patient-get-version")]
     version: u32,
-    /// Write only the document, byte by byte
-    #[arg(long)]
+    #[arg(long, help = "help-consent-get-raw")]
     raw: bool,
 }
 
 /// What.
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
-    /// Patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-of-patient")]
     patient: String,
-    /// Unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-agenda-slot-unit")]
     unit: String,
-    /// Kind, as FHIR names it, such as Observation
-    #[arg(long)]
+    #[arg(long, help = "help-record-add-kind")]
     kind: String,
-    /// When it was authored (default: now)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-record-add-authored")]
     authored: Option<String>,
-    /// Document to store unchanged, at most 48 KiB; - is the standard input
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-record-amend-document")]
     document: PathBuf,
-    /// An id of your choice for the new object: UUID or label
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
     #[command(flatten)]
     write: Write,
@@ -104,16 +92,13 @@ pub(crate) struct AddArgs {
 /// Which, and what instead.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArgs {
-    /// The record: id or label
+    #[arg(help = "help-record-amend-record")]
     record: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
-    /// The reason
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-step-reason")]
     reason: String,
-    /// Document to store unchanged, at most 48 KiB; - is the standard input
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-record-amend-document")]
     document: PathBuf,
     #[command(flatten)]
     write: Write,
@@ -151,14 +136,14 @@ async fn zones(session: &Session, cluster: &crate::cluster::ClusterCalls) -> Zon
 }
 
 fn record(text: &str) -> Result<Id, Failure> {
-    ids::direct(Word::Record, LabelKind::Record, text)
+    ids::direct(Phrase("record"), LabelKind::Record, text)
 }
 
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let answer = cluster.record(record(&args.record)?, args.version).await?;
     if answer.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
-        session.out.remark(&remarks::record_withdrawn(session.out.lang));
+        session.out.remark(&say!(session.out.lang, "cli-record-withdrawn"));
     }
     if args.raw {
         return session.raw(answer.as_of.as_ref(), &answer.document);
@@ -177,7 +162,7 @@ async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
         None if args.write.request_id.is_some() => {
             return Err(Failure::BadValue {
                 field: "--authored",
-                why: "it is needed with --request-id, so that a retry sends the same request".to_owned(),
+                why: Phrase("cli-needed-with-request-id").to_string(),
             });
         }
         None => when::now_ms(),
@@ -186,7 +171,7 @@ async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     let unit = ids::unit(&cluster, &args.unit).await?;
     let patient = ids::patient(&cluster, &args.patient).await?;
     let header = session.header(&args.write)?;
-    let object = header.new_object(Word::Record, LabelKind::Record, args.id.as_deref())?;
+    let object = header.new_object(Phrase("record"), LabelKind::Record, args.id.as_deref())?;
     let request = AddRecordRequest {
         header: None,
         record_id: object.to_wire(),
@@ -250,7 +235,7 @@ fn value(head: &RecordHead) -> Value {
 
 /// An import gives the earliest time there is to records whose source has no date.
 fn authored(lang: Lang, zone: &Zone, ms: i64) -> String {
-    if ms == TIME_MS_MIN { lang.word(Word::NoDate).to_owned() } else { zone.minute(ms, lang) }
+    if ms == TIME_MS_MIN { lang.word(Phrase("no-date")).to_owned() } else { zone.minute(ms, lang) }
 }
 
 fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
@@ -270,12 +255,12 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead],
         items: Items::Many("records", records.iter().map(value).collect()),
         table: Table::new(
             vec![
-                Column::of(Word::Authored),
-                Column::of(Word::Kind),
-                Column::number(Word::Version),
-                Column::of(Word::Written).wide(),
-                Column::of(Word::Author).wide(),
-                Column::of(Word::Id),
+                Column::of(Phrase("authored")),
+                Column::of(Phrase("kind")),
+                Column::number(Phrase("version")),
+                Column::of(Phrase("written")).wide(),
+                Column::of(Phrase("author")).wide(),
+                Column::of(Phrase("id")),
             ],
             rows.collect(),
         ),
@@ -292,23 +277,23 @@ fn one_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) 
     item["reason"] = answer.reason.as_str().into();
     item["document_bytes"] = answer.document.len().into();
     item["document"] = document.as_ref().into();
-    let mut fields: Vec<(Word, Cell)> = vec![
-        (Word::Id, ids::text(&head.id).into()),
-        (Word::Patient, names.of(&head.patient_id).into()),
-        (Word::Unit, names.of(&head.unit_id).into()),
-        (Word::Kind, head.kind.into()),
-        (Word::Authored, authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
-        (Word::Version, Cell::version(head.version)),
-        (Word::Written, zone.of_unit(&head.unit_id).minute_named(head.written_ms, lang).into()),
-        (Word::Author, ids::text(&head.author_id).into()),
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::text(&head.id).into()),
+        (Phrase("patient"), names.of(&head.patient_id).into()),
+        (Phrase("unit"), names.of(&head.unit_id).into()),
+        (Phrase("kind"), head.kind.into()),
+        (Phrase("authored"), authored(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
+        (Phrase("version"), Cell::version(head.version)),
+        (Phrase("written"), zone.of_unit(&head.unit_id).minute_named(head.written_ms, lang).into()),
+        (Phrase("author"), ids::text(&head.author_id).into()),
     ];
     if head.made_ms != 0 {
-        fields.push((OutboxWord::Made.into(), zone.of_unit(&head.unit_id).minute_named(head.made_ms, lang).into()));
+        fields.push((Phrase("outbox-made"), zone.of_unit(&head.unit_id).minute_named(head.made_ms, lang).into()));
     }
     if !answer.reason.is_empty() {
-        fields.push((Word::Reason, answer.reason.as_str().into()));
+        fields.push((Phrase("reason"), answer.reason.as_str().into()));
     }
-    fields.push((Word::Document, document.as_ref().into()));
+    fields.push((Phrase("document"), document.as_ref().into()));
     Report {
         kind: "record",
         head: list_head(answer.as_of.as_ref()),

@@ -13,8 +13,9 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::{Cluster, Error};
+use plantao_message::{Phrase, Text};
 use plantao_proto::admin::v1::{NodeRole, Process, RestartProcessRequest};
-use plantao_text::{Lang, Word, processes as say, reasons};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -31,26 +32,19 @@ const PAGES_REPORT_WITHIN: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
 pub(crate) struct RestartArgs {
-    /// Only this node and its web apps; default: all
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-restart-node")]
     node: Option<String>,
-    /// Only the web apps
-    #[arg(long)]
+    #[arg(long, help = "help-restart-page")]
     page: bool,
-    /// Only services that have a new version installed
-    #[arg(long)]
+    #[arg(long, help = "help-restart-outdated")]
     outdated: bool,
-    /// Restart this node even if the cluster is unhealthy; writes may stop
-    #[arg(long, requires = "node")]
+    #[arg(long, requires = "node", help = "help-restart-force")]
     force: bool,
-    /// How long each service may take to restart, in seconds
-    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = clap::value_parser!(u64).range(5..=86_400))]
+    #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = clap::value_parser!(u64).range(5..=86_400), help = "help-restart-wait")]
     wait: u64,
-    /// Show the order, and restart nothing
-    #[arg(long)]
+    #[arg(long, help = "help-restart-dry-run")]
     dry_run: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -90,7 +84,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
     let mut steps = run.plan(&machines).await?;
     if !steps.is_empty() {
         announce(&steps, &machines, session);
-        session.confirm_text(args.yes || args.dry_run, &say::ask(lang, label))?;
+        session.confirm_text(args.yes || args.dry_run, &say!(lang, "process-ask", label))?;
     }
     let mut exit = Exit::Done;
     for step in steps.iter_mut().filter(|_| !args.dry_run) {
@@ -98,7 +92,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
             step.outcome = Outcome::Untouched;
             continue;
         }
-        session.advise(&say::restarting(lang, step.label(lang)));
+        session.advise(&say!(lang, "process-restarting", name = step.label(lang)));
         step.outcome = run.take(step).await?;
         exit = match step.outcome {
             Outcome::Refused(_) => Exit::Refused,
@@ -112,11 +106,15 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
 
 fn announce(steps: &[Step<'_>], machines: &Machines, session: &Session) {
     let (lang, hubs) = (session.out.lang, machines.status.hubs(&[]));
-    session.advise(&say::plan(lang, Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")));
+    session.advise(&say!(
+        lang,
+        "process-plan",
+        names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")
+    ));
     for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.machine.member) {
         let is_needed = member.role() != NodeRole::Learner && machines.status.spare_voters() == Some(0);
         if is_needed || hubs.iter().any(|hub| hub.name == member.name) {
-            session.advise(&say::pauses(lang, &member.name));
+            session.advise(&say!(lang, "process-pauses", name = member.name));
         }
     }
 }
@@ -156,7 +154,9 @@ impl Run<'_> {
         }
         steps.retain(|step| !(self.args.page && step.is_node()));
         if steps.is_empty() {
-            return Err(Failure::NotThere { why: say::no_page(self.lang, self.args.node.as_deref().unwrap_or("*")) });
+            return Err(Failure::NotThere {
+                why: say!(self.lang, "process-no-page", node = self.args.node.as_deref().unwrap_or("*")),
+            });
         }
         // Nobody knows what a silent page runs.
         steps.retain(|step| !self.args.outdated || step.process.outdated || !step.process.answers);
@@ -180,7 +180,7 @@ impl Run<'_> {
             loop {
                 match step.machine.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
                     Ok(answer) if answer.obstacle.is_empty() => return Ok(self.return_of(step, run).await),
-                    Ok(answer) => return Ok(self.refusal(step, &answer.obstacle)),
+                    Ok(answer) => return Ok(self.refusal(step, Text::Literal(answer.obstacle))),
                     // The order or its answer was lost. Another voter may fail before the line returns.
                     Err(Error::Unavailable(_)) => self.wait_until_ready(step).await,
                     Err(error) => return Err(Failure::from(error)),
@@ -201,20 +201,20 @@ impl Run<'_> {
     async fn ready_run(&self, step: &Step<'_>) -> Result<u64, String> {
         let (lang, own) = (self.lang, &step.machine.member);
         if step.is_node() && !self.args.force {
-            let now = self.look().await.ok_or_else(|| say::silent(lang, &own.name))?;
+            let now = self.look().await.ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
             if now.is_paused() {
-                return Err(say::in_pause(lang));
+                return Err(say!(lang, "process-in-pause"));
             }
             let others = now.members().filter(|it| it.node_id != own.node_id && it.role() != NodeRole::Learner);
             let unwell = Vec::from_iter(others.filter(|it| !now.is_working(it.node_id)).map(|it| it.name.as_str()));
             if !unwell.is_empty() {
-                return Err(say::unsafe_now(lang, unwell.join(", ")));
+                return Err(say!(lang, "process-unsafe-now", names = unwell.join(", ")));
             }
         }
         match self.process_now(step).await {
             Some(process) => Ok(process.run),
-            None if step.is_node() => Err(say::silent(lang, &own.name)),
-            None => Err(say::page_silent(lang, step.label(lang), &own.name)),
+            None if step.is_node() => Err(say!(lang, "process-silent", node = own.name)),
+            None => Err(say!(lang, "process-page-silent", page = step.label(lang), node = own.name)),
         }
     }
 
@@ -224,7 +224,10 @@ impl Run<'_> {
             sleep(LOOK_EVERY).await;
             match self.process_now(step).await {
                 Some(process) if process.run == ended && !process.obstacle.is_empty() => {
-                    return self.refusal(step, &process.obstacle);
+                    return self.refusal(
+                        step,
+                        plantao_proto::refusal::received(process.obstacle_text.as_ref(), process.obstacle),
+                    );
                 }
                 Some(process) if process.run != ended && self.works(step).await => {
                     let since =
@@ -255,26 +258,26 @@ impl Run<'_> {
         all.into_iter().find(|process| process.page == step.process.page && process.answers)
     }
 
-    fn refusal(&self, step: &Step<'_>, obstacle: &str) -> Outcome {
-        let told = if self.lang == Lang::PtBr { reasons::portuguese(obstacle) } else { obstacle.to_owned() };
-        Outcome::Refused(say::obstacle(self.lang, step.label(self.lang), told))
+    fn refusal(&self, step: &Step<'_>, why: Text) -> Outcome {
+        Outcome::Refused(say!(self.lang, "process-obstacle", name = step.label(self.lang), why))
     }
 
     fn report(&self, steps: &[Step<'_>]) -> Report {
         let (lang, mut values) = (self.lang, Vec::new());
-        let mut table = Table::new([Word::What, Word::Outcome, Word::Version].map(Column::of).into(), Vec::new());
+        let mut table =
+            Table::new([Phrase("what"), Phrase("outcome"), Phrase("version")].map(Column::of).into(), Vec::new());
         for step in steps {
             let (key, text, tone, why) = match &step.outcome {
-                Outcome::Planned => ("planned", say::planned(lang), Tone::Plain, None),
-                Outcome::Back(_) => ("back", say::back(lang), Tone::Good, None),
-                Outcome::Refused(why) => ("refused", say::refused(lang), Tone::Warn, Some(why.clone())),
+                Outcome::Planned => ("planned", say!(lang, "process-planned"), Tone::Plain, None),
+                Outcome::Back(_) => ("back", say!(lang, "process-back"), Tone::Good, None),
+                Outcome::Refused(why) => ("refused", say!(lang, "process-refused"), Tone::Warn, Some(why.clone())),
                 Outcome::Missing => (
                     "missing",
-                    say::missing(lang),
+                    say!(lang, "process-missing"),
                     Tone::Bad,
-                    Some(say::not_back(lang, step.label(lang), self.args.wait)),
+                    Some(say!(lang, "process-not-back", name = step.label(lang), seconds = self.args.wait)),
                 ),
-                Outcome::Untouched => ("untouched", say::untouched(lang), Tone::Plain, None),
+                Outcome::Untouched => ("untouched", say!(lang, "process-untouched"), Tone::Plain, None),
             };
             let version = if let Outcome::Back(version) = &step.outcome { version } else { &step.process.version };
             let page = (!step.is_node()).then_some(&step.process.page);
@@ -284,7 +287,7 @@ impl Run<'_> {
             table.rows.push(vec![step.label(lang).into(), Cell { text, tone }, version.as_str().into()]);
             table.footer.extend(why);
         }
-        table.footer.extend(steps.is_empty().then(|| say::nothing_outdated(lang)));
+        table.footer.extend(steps.is_empty().then(|| say!(lang, "process-nothing-outdated")));
         Report { kind: "restart", head: Map::new(), items: Items::Many("steps", values), table }
     }
 }

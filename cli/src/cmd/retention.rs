@@ -12,38 +12,35 @@ use crate::session::Session;
 use crate::when::rfc3339_if_set;
 use crate::{ids, input};
 use clap::Subcommand;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{AsOf, GetRetentionResponse, Hold, Retention, SetHoldRequest, SetRetentionRequest};
-use plantao_text::Word;
-use plantao_text::erasure::{self as say, ErasureWord};
+use plantao_text::say;
 use serde_json::{Value, json};
 
 /// The commands about terms and holds.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RetentionCommand {
-    /// List the people whose retention period is over
+    #[command(about = "help-retention-expired")]
     Expired,
-    /// Show how long charts are kept, or one patient's retention period and legal holds
+    #[command(about = "help-retention-show")]
     Show {
-        /// Patient
+        #[arg(help = "help-of-patient")]
         patient: Option<String>,
     },
-    /// List the legal holds
+    #[command(about = "help-retention-holds")]
     Holds,
-    /// Put a patient on legal hold, which blocks and cancels their erasure
+    #[command(about = "help-retention-hold")]
     Hold {
-        /// Patient
+        #[arg(help = "help-of-patient")]
         patient: String,
-        /// Why the data must stay, such as the number of a lawsuit; - reads the standard input
-        #[arg(long, value_name = "TEXT")]
+        #[arg(long, value_name = "TEXT", help = "help-retention-hold-reason")]
         reason: String,
     },
-    /// Set how many years a chart is kept after its last entry
+    #[command(about = "help-retention-set")]
     Set {
-        /// From 20 to 100
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(20..=100))]
+        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(20..=100), help = "help-retention-set-years")]
         years: u32,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
@@ -75,7 +72,7 @@ pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<
             changed(lang, "retention.hold", written.changed)
         }
         RetentionCommand::Set { years, yes } => {
-            session.confirm_text(yes, &say::ask_years(lang, years))?;
+            session.confirm_text(yes, &say!(lang, "erasure-ask-years", years))?;
             let request = SetRetentionRequest { header: None, chart_years: years };
             let written = cluster.set_retention(&session.header(&Write::default())?, request).await?;
             changed(lang, "retention.set", written.changed)
@@ -105,14 +102,14 @@ fn hold_value(hold: &Hold) -> Value {
     })
 }
 
-const TERM_WORDS: [Word; 7] = [
-    Word::Patient,
-    Word::Erasure(ErasureWord::Registrations),
-    Word::Erasure(ErasureWord::Chart),
-    Word::Erasure(ErasureWord::LastEntry),
-    Word::Erasure(ErasureWord::KeptUntil),
-    Word::Erasure(ErasureWord::Hold),
-    Word::Erasure(ErasureWord::Erasure),
+const TERM_WORDS: [Phrase; 7] = [
+    Phrase("patient"),
+    Phrase("registrations"),
+    Phrase("erasure-chart"),
+    Phrase("erasure-last-entry"),
+    Phrase("erasure-kept-until"),
+    Phrase("erasure-hold"),
+    Phrase("erasure-erasure"),
 ];
 
 fn term_cells(reader: &Reader<'_>, term: &Retention) -> [Cell; 7] {
@@ -130,7 +127,7 @@ fn term_cells(reader: &Reader<'_>, term: &Retention) -> [Cell; 7] {
 
 fn expired(reader: &Reader<'_>, at: Option<&AsOf>, terms: &[Retention]) -> Report {
     let rows = terms.iter().map(|term| term_cells(reader, term).into()).collect();
-    let footer = Vec::from_iter((!terms.is_empty()).then(|| say::request_on_page(reader.lang)));
+    let footer = Vec::from_iter((!terms.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page")));
     Report {
         kind: "retention_expired",
         head: list_head(at),
@@ -140,12 +137,12 @@ fn expired(reader: &Reader<'_>, at: Option<&AsOf>, terms: &[Retention]) -> Repor
 }
 
 fn show(reader: &Reader<'_>, chart_years: u32, found: &GetRetentionResponse) -> Report {
-    let mut fields = vec![(ErasureWord::ChartYears.into(), chart_years.to_string().into())];
+    let mut fields = vec![(Phrase("erasure-chart-years"), chart_years.to_string().into())];
     if let Some(term) = &found.retention {
         fields.extend(TERM_WORDS.into_iter().zip(term_cells(reader, term)));
     }
-    fields.extend(found.holds.iter().map(|hold| (Word::Reason, hold.reason.as_str().into())));
-    fields.extend((found.erased_ms != 0).then(|| (ErasureWord::Erased.into(), reader.time(found.erased_ms).into())));
+    fields.extend(found.holds.iter().map(|hold| (Phrase("reason"), hold.reason.as_str().into())));
+    fields.extend((found.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.time(found.erased_ms).into())));
     let value = json!({
         "chart_years": chart_years,
         "term": found.retention.as_ref().map(term_value),
@@ -166,12 +163,12 @@ fn holds(reader: &Reader<'_>, at: Option<&AsOf>, all: &[Hold]) -> Report {
         [ids::text(&hold.patient_id), since, ids::text(&hold.set_by), hold.reason.clone()].map(Cell::from).into()
     };
     let columns = vec![
-        Column::of(Word::Patient),
-        Column::of(Word::Start),
-        Column::of(Word::Author).wide(),
-        Column::of(Word::Reason),
+        Column::of(Phrase("patient")),
+        Column::of(Phrase("start")),
+        Column::of(Phrase("author")).wide(),
+        Column::of(Phrase("reason")),
     ];
-    let footer = Vec::from_iter((!all.is_empty()).then(|| say::lift_on_page(reader.lang)));
+    let footer = Vec::from_iter((!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page")));
     Report {
         kind: "holds",
         head: list_head(at),

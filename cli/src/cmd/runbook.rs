@@ -19,6 +19,7 @@ use crate::output::{Items, Report, Table, pages as output};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::settle_todo_request::Decision;
 use plantao_proto::admin::v1::{GetStatusResponse, Member, NodeRole, SettleTodoRequest, StepDone};
 use plantao_text::Lang;
@@ -35,14 +36,11 @@ const CONTACT_BYTES_MAX: usize = 120;
 /// Where to, and whom to call.
 #[derive(Debug, Args)]
 pub(crate) struct RunbookArgs {
-    /// Directory for the pages (default: the standard output)
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-runbook-out")]
     out: Option<PathBuf>,
-    /// Whom to call, as 'Operação: 11 5555-0100'; may be repeated
-    #[arg(long, value_name = "WHO: WHERE")]
+    #[arg(long, value_name = "WHO: WHERE", help = "help-runbook-contact")]
     contact: Vec<String>,
-    /// Overwrite existing pages, and delete those of removed nodes
-    #[arg(long)]
+    #[arg(long, help = "help-runbook-force")]
     force: bool,
 }
 
@@ -50,7 +48,7 @@ pub(crate) struct RunbookArgs {
 pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Failure> {
     let contacts = args.contact.iter().map(|text| contact(text)).collect::<Result<Vec<_>, _>>()?;
     if contacts.len() > CONTACTS_MAX {
-        let why = format!("at most {CONTACTS_MAX} contacts fit on a page");
+        let why = text!("cli-at-most-contacts-fit", contacts_max = CONTACTS_MAX).to_string();
         return Err(Failure::BadValue { field: "--contact", why });
     }
     let (cluster, label) = session.admin()?;
@@ -114,11 +112,11 @@ fn delete_stale_pages(directory: &Path, pages: &[Page], cluster: &str) -> std::i
 /// A contact that breaks no page: one line of bounded length.
 fn contact(text: &str) -> Result<String, Failure> {
     let why = if text.trim().is_empty() {
-        "it is empty"
+        Phrase("cli-empty").local()
     } else if text.len() > CONTACT_BYTES_MAX {
-        "it is longer than 120 bytes"
+        Phrase("cli-longer-than-120-bytes").local()
     } else if text.chars().any(char::is_control) {
-        "it has a line break or a control character"
+        Phrase("cli-line-break-or-control-character").local()
     } else {
         return Ok(text.trim().to_owned());
     };

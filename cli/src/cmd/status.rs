@@ -32,14 +32,14 @@ use crate::when;
 use ask::FRESH_MS;
 use clap::Args;
 use plantao_client::config::Ports;
+use plantao_message::{Text, text};
 use plantao_proto::admin::v1::{Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, NodeCopies, NodeRole};
 use plantao_proto::public::v1::Claim;
-use plantao_text::see::See;
 use plantao_text::warnings::{
     self as table, HUB_LOST, LINK_CUT, MEMBER_BEHIND, MEMBER_SILENT, MISSED_ROTATION, NO_LEADER,
 };
-use plantao_text::{CopiesOfNode, CutLink, Lang, LeadSay, Say};
-use std::collections::BTreeMap;
+use plantao_text::{Lang, say};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// A node that the leader has not heard for longer counts as lost: four election maxima of the slow timers.
@@ -59,14 +59,11 @@ const CLOCK_MS: u64 = 1_000;
 /// How often.
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
-    /// Exit 4 when something needs attention, 5 without a leader
-    #[arg(long)]
+    #[arg(long, help = "help-status-check")]
     check: bool,
-    /// Repeat every 2 seconds
-    #[arg(short = 'W', long = "watch")]
+    #[arg(short = 'W', long = "watch", help = "help-status-watch")]
     watch: bool,
-    /// Repeat every SEC seconds
-    #[arg(short = 'w', long, value_name = "SEC", value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    #[arg(short = 'w', long, value_name = "SEC", value_parser = clap::value_parser!(u64).range(1..=86_400), help = "help-status-interval")]
     interval: Option<u64>,
 }
 
@@ -100,7 +97,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         // Only a person who reads "good" needs the count. Everybody else must not wait for it.
         let looks_good = status.exit() == Exit::Done && pause.is_none() && !session.out.format.is_json();
         let left = if looks_good { super::todo::summary(session).await } else { None };
-        report.table.footer.push(left.unwrap_or_else(|| plantao_text::todo::pointer(session.out.lang)));
+        report.table.footer.push(left.unwrap_or_else(|| say!(session.out.lang, "todo-pointer")));
         session.out.report(&report)?;
         match pause {
             Some(pause) => tokio::time::sleep(pause).await,
@@ -114,7 +111,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
 pub(crate) fn nobody_answers(asked: &[Asked], session: &Session) -> Failure {
     if let Some(hub) = crate::context::resolve(&session.global).ok().and_then(|it| pairs::only_hub(&it.context.nodes)) {
         plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
-        session.out.line(&plantao_text::hub::all_lost(session.out.lang));
+        session.out.line(&say!(session.out.lang, "relay-all-lost"));
     }
     Failure::Connect { why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
 }
@@ -346,49 +343,51 @@ impl Status {
     }
 
     /// Whose view this is, where that matters: nobody leads, or it was asked for.
-    fn view_told(&self) -> Option<Say> {
+    fn view_told(&self) -> Option<Text> {
         let told = self.leader.is_none() || self.stale;
         let Source { name, heard_ms, .. } = &self.source;
-        told.then(|| Say::See(See::ViewOf { node: name.clone(), heard_ms: *heard_ms }))
+        told.then(|| text!("health-view-of", node = name, heard_ms = *heard_ms))
     }
 
     /// The copies on each node, once there are images.
-    fn copies_told(&self) -> impl Iterator<Item = Say> + '_ {
+    fn copies_told(&self) -> impl Iterator<Item = Text> + '_ {
         let some = self.copies.values().any(|copies| copies.expected_chunks > 0);
         self.copies.values().filter(move |_| some).map(|copies| {
-            Say::Copies(CopiesOfNode {
-                node: self.name(copies.node_id),
-                medium: copies.medium.clone(),
-                received: copies.received_chunks,
-                expected: copies.expected_chunks,
-                missing_bytes: copies.backlog_bytes,
-                missing_ms: copies.backlog_ms,
-                checked_ms: copies.held.map(|held| held.oldest_check_age_ms),
-                bad: copies.held.map(|held| held.bad_total),
-            })
+            let is_complete = copies.received_chunks >= copies.expected_chunks;
+            text!(
+                "cli-copies",
+                node = self.name(copies.node_id),
+                medium = copies.medium,
+                received = copies.received_chunks,
+                expected = copies.expected_chunks,
+                missing = (!is_complete).then(|| amount(copies.backlog_bytes)),
+                missing_ms = copies.backlog_ms,
+                checked_ms = copies.held.map(|held| held.oldest_check_age_ms),
+                bad = copies.held.map_or(0, |held| held.bad_total)
+            )
         })
     }
 
     /// What operators asked of the lead, as it is now.
-    fn lead_told(&self, moment: &dyn Fn(i64) -> String) -> Vec<Say> {
+    fn lead_told(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let name = |id: u64| self.name(id);
         let mut told = Vec::new();
-        told.extend(self.lead.pause.iter().map(|pause| LeadSay::Paused { until: moment(pause.until_ms) }));
-        told.extend(self.lead.maintenance.iter().map(|pause| LeadSay::Maintained { until: moment(pause.until_ms) }));
+        told.extend(self.lead.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
+        told.extend(self.lead.maintenance.iter().map(|pause| text!("lead-maintained", until = moment(pause.until_ms))));
         // One whose node leads already when its time comes has nothing to do.
         let leads = |id: u64| self.leader.as_ref().is_some_and(|leader| leader.id == id);
         let open = self.lead.schedule.iter().filter(|one| !(one.missed && leads(one.to_node_id)));
         told.extend(open.map(|schedule| {
             let to = if schedule.to_node_id == 0 { "*".to_owned() } else { name(schedule.to_node_id) };
             let at = moment(schedule.at_ms);
-            if schedule.missed { LeadSay::ScheduleMissed { to, at } } else { LeadSay::Scheduled { to, at } }
+            if schedule.missed { text!("lead-schedule-missed", to, at) } else { text!("lead-scheduled-line", to, at) }
         }));
-        told.extend(self.lead.drained_node_ids.iter().map(|id| LeadSay::Drained { node: name(*id) }));
+        told.extend(self.lead.drained_node_ids.iter().map(|id| text!("lead-drained-line", node = name(*id))));
         let home = self.lead.preferred_node_id;
         if home != 0 && self.leader.as_ref().is_some_and(|leader| leader.id != home) {
-            told.push(LeadSay::Preferred { node: Some(name(home)) });
+            told.push(text!("lead-preferred-line", node = Some(name(home))));
         }
-        told.into_iter().map(Say::Lead).collect()
+        told
     }
 
     /// In a pause with a majority that runs, the node that an operator can have elected: the one with the most entries, for which the
@@ -408,13 +407,13 @@ impl Status {
     }
 
     /// What needs attention, the worst first; `moment` writes an instant.
-    fn warnings(&self, moment: &dyn Fn(i64) -> String) -> Vec<Say> {
-        let mut warnings = Vec::new();
+    fn warnings(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
+        let (mut warnings, mut shared) = (Vec::new(), BTreeSet::new());
         if self.is_electing() {
-            warnings.push(Say::Electing);
+            warnings.push(text!("cli-electing"));
         } else if self.leader.is_none() {
-            let to = self.candidate().map(|to| Say::Lead(LeadSay::NoLeaderInPause { to }));
-            warnings.push(to.unwrap_or(Say::NoLeader));
+            let to = self.candidate().map(|to| text!("lead-no-leader-in-pause", to));
+            warnings.push(to.unwrap_or(text!("cli-no-leader")));
         }
         warnings.extend(self.cut_links(moment));
         for node in &self.nodes {
@@ -423,19 +422,27 @@ impl Status {
             match (node.alive, node.silence.clone()) {
                 // Its warning has the remedy.
                 _ if self.leader.is_some() && answers.any(|answer| has_stand_in(answer, &node.member)) => {}
-                (false, why) => warnings.push(Say::NodeSilent { node: name.clone(), why: why.unwrap_or_default() }),
-                (true, Some(why)) => warnings.push(Say::NodeUnreached { node: name.clone(), why }),
+                (false, why) => warnings.push(text!("cli-node-silent", node = name, why = why.unwrap_or_default())),
+                (true, Some(why)) => warnings.push(text!("cli-node-unreached", node = name, why)),
                 (true, None) => {}
             }
             if let Some(entries) = node.lag.filter(|lag| *lag > BEHIND_ENTRIES) {
-                warnings.push(Say::NodeBehind { node: name.clone(), entries });
+                warnings.push(text!("cli-node-behind", node = name, entries));
             } else if let Some(ms) = node.member.behind_ms.filter(|ms| node.alive && *ms >= EXPOSED_MS) {
-                warnings.push(Say::See(See::Exposed { node: name.clone(), seconds: ms / 1_000 }));
+                warnings.push(text!("health-exposed", node = name, seconds = ms / 1_000));
             }
             if let Some(offset_ms) = node.member.clock_offset_ms
                 && offset_ms.unsigned_abs().saturating_sub(node.member.clock_uncertainty_ms.unwrap_or(0)) > CLOCK_MS
             {
-                warnings.push(Say::See(See::ClockOff { node: name.clone(), offset_ms }));
+                let ms = offset_ms.unsigned_abs();
+                let span = if ms < 10_000 { format!("{ms} ms") } else { plantao_text::span(ms) };
+                warnings.push(text!(
+                    "health-clock-off",
+                    node = name,
+                    offset_ms = format!("{offset_ms:+}"),
+                    span,
+                    is_behind = offset_ms < 0
+                ));
             }
             let Some(own) = &node.own else { continue };
             // The off-site node has no root key, and is never meant to have one.
@@ -443,7 +450,7 @@ impl Status {
                 && !own.unsealed
                 && own.warnings.iter().all(|warning| warning.code != MISSED_ROTATION.code)
             {
-                warnings.push(Say::NodeSealed { node: name.clone() });
+                warnings.push(text!("cli-node-sealed", node = name));
             }
             for warning in own.warnings.iter().filter(|warning| match warning.code {
                 code if code == LINK_CUT.code => false,
@@ -467,7 +474,6 @@ impl Status {
                         [&warning.message, &warning.help],
                     )
                 };
-                let (portuguese, english) = (lines(Lang::PtBr), lines(Lang::En));
                 // Every node gives these about another machine.
                 let is_shared = [
                     table::TWIN_REFUSED.code,
@@ -478,27 +484,26 @@ impl Status {
                     HUB_LOST.code,
                 ]
                 .contains(&warning.code)
-                    && !warning.message.starts_with("this ");
-                let is_told = |told: &Say| matches!(told, Say::Worded { english: (what, _), .. } if *what == english.0);
-                if !(is_shared && warnings.iter().any(is_told)) {
-                    warnings.push(Say::Worded { node: name.clone(), code: warning.code, portuguese, english });
+                    && table::Kind::named(&warning.case).is_some_and(table::Kind::is_of_network);
+                if shared.insert(lines(Lang::En).0) || !is_shared {
+                    warnings.push(warning_line(&name, &format!(" (PLT-{:04})", warning.code), lines));
                 }
             }
         }
         warnings.extend(self.unexplained_alarms());
         for (address, why) in &self.strangers {
-            warnings.push(Say::NodeSilent { node: address.clone(), why: why.clone() });
+            warnings.push(text!("cli-node-silent", node = address, why));
         }
         warnings
     }
 
     /// One for each pair of nodes with a cut link between them.
-    fn cut_links(&self, moment: &dyn Fn(i64) -> String) -> Vec<Say> {
+    fn cut_links(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let is_cut = |from: u64, to: u64| self.links.get(&(from, to)).is_some_and(|link| link.cut);
         let name = |id: u64| {
             let name = self.name(id);
             let leads = self.leader.as_ref().is_some_and(|leader| leader.id == id);
-            (name, leads)
+            if leads { text!("cli-leading-node", name) } else { Text::Literal(name) }
         };
         let cut = self.links.values().filter(|link| link.cut);
         let once =
@@ -509,13 +514,15 @@ impl Status {
             if is_cut(to, from) && !self.is_called(to) && self.is_called(from) {
                 (from, to) = (to, from);
             }
-            Say::LinkCut(CutLink {
-                from: name(from),
-                to: name(to),
-                both: is_cut(to, from),
-                since: moment(link.since_ms),
-                address: self.node(to).map(|node| node.member.peer_address.clone()).unwrap_or_default(),
-            })
+            let arrow = if is_cut(to, from) { '⇄' } else { '→' };
+            let command = listener_test(self.node(to).map_or("", |node| &node.member.peer_address));
+            text!(
+                "cli-link-cut",
+                pair = format_args!("{} {arrow} {}", name(from), name(to)),
+                since = moment(link.since_ms),
+                from = self.name(from),
+                command
+            )
         })
         .collect()
     }
@@ -592,5 +599,31 @@ impl Node {
     fn certificate_days(&self, now_ms: i64) -> Option<i64> {
         let not_after_ms = self.own.as_ref()?.certificate_not_after_ms;
         (not_after_ms != 0).then(|| not_after_ms.saturating_sub(now_ms).div_euclid(DAY_MS))
+    }
+}
+
+/// A warning or a claim with its remedy. `code` follows the sentence.
+fn warning_line(node: &str, code: &str, lines: impl Fn(Lang) -> (String, String)) -> Text {
+    plantao_text::cases::in_both_languages(|lang| {
+        let (what, remedy) = lines(lang);
+        format!("▲ {node}: {what}{code} → {remedy}")
+    })
+}
+
+/// Bytes in the largest decimal unit that leaves a whole number above nine, or kilobytes.
+fn amount(bytes: u64) -> String {
+    match bytes {
+        0..10_000_000 => format!("{} kB", bytes.div_ceil(1_000)),
+        10_000_000..10_000_000_000 => format!("{} MB", bytes / 1_000_000),
+        _ => format!("{} GB", bytes / 1_000_000_000),
+    }
+}
+
+/// The command that tries a listener from another computer. Somebody will paste it, so it takes nothing but an address.
+fn listener_test(address: &str) -> String {
+    let plain = |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':'));
+    match address.rsplit_once(':').map(|(host, port)| (host.trim_matches(['[', ']']), port)) {
+        Some((host, port)) if plain(host) && plain(port) => format!("nc -vz {host} {port}"),
+        _ => "plantao status -o wide".to_owned(),
     }
 }

@@ -14,15 +14,15 @@ use clap::Args;
 use futures_util::future::join_all;
 use plantao_client::AdminNode;
 use plantao_client::services::Followed;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::TodoItem;
-use plantao_text::{Lang, Word, processes as say};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub(crate) struct SupportArgs {
-    /// The new file; default: plantao-support-TIME.json
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-support-to")]
     to: Option<PathBuf>,
 }
 
@@ -53,10 +53,10 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     });
     let path = file.keep_with(format!("{content:#}\n").as_bytes())?;
 
-    let mut footer = vec![say::support_written(lang)];
-    footer.extend((!missing.is_empty()).then(|| say::support_lacks(lang, missing.join(", "))));
+    let mut footer = vec![say!(lang, "process-support-written")];
+    footer.extend((!missing.is_empty()).then(|| say!(lang, "process-support-lacks", parts = missing.join(", "))));
     let items = Items::One("support", json!({"file": path, "missing": missing}));
-    let table = Table { footer, ..Table::pairs(lang, vec![(Word::File, path.into())]) };
+    let table = Table { footer, ..Table::pairs(lang, vec![(Phrase("file"), path.into())]) };
     session.out.report(&Report { kind: "support", head: Map::new(), items, table })?;
     Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
 }

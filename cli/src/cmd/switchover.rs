@@ -12,8 +12,9 @@ use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::Cluster;
 use plantao_client::services::TransferError;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{GetHistoryRequest, TransferLeadershipRequest, TransferLeadershipResponse};
-use plantao_text::{Lang, LeadSay, Say, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 
 /// To whom, from whom, and when.
@@ -22,41 +23,33 @@ use serde_json::{Map, json};
 pub(crate) struct SwitchoverArgs {
     #[command(subcommand)]
     command: Option<SwitchoverCommand>,
-    /// Node that takes over: name or number (default: any voter that is caught up)
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-switchover-to")]
     to: Option<String>,
-    /// Refuse unless this node leads now
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-switchover-failback-expect-leader")]
     expect_leader: Option<String>,
-    /// Schedule the switchover for a time, or after a delay such as 2h; it runs only if it is safe then
-    #[arg(long, value_name = "TIME", conflicts_with = "expect_leader")]
+    #[arg(long, value_name = "TIME", conflicts_with = "expect_leader", help = "help-switchover-at")]
     at: Option<String>,
-    /// The reason, for the history of leaders; all operators see it, so name no person
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-failover-reason")]
     reason: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
 /// The switchover that waits for its time.
 #[derive(Debug, Subcommand)]
 enum SwitchoverCommand {
-    /// Cancel the scheduled switchover
+    #[command(about = "help-switchover-cancel")]
     Cancel(Consent),
 }
 
 /// From whom.
 #[derive(Debug, Args)]
 pub(crate) struct FailbackArgs {
-    /// Refuse unless this node leads now
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-switchover-failback-expect-leader")]
     expect_leader: Option<String>,
-    /// The reason, for the history of leaders; all operators see it, so name no person
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-failover-reason")]
     reason: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -81,12 +74,12 @@ pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Ex
 async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
-    let before = picture(&cluster, session, &label, &Say::Before).await?;
+    let before = picture(&cluster, session, &label, &text!("cli-before")).await?;
     let leader = before.leader.clone().ok_or(Failure::NoLeader)?;
     let to = match &args.to {
         Some(text) => {
             let member = before.find(text);
-            Some(member.ok_or_else(|| Failure::NotFound { what: Word::Node, text: text.clone() })?.clone())
+            Some(member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.clone() })?.clone())
         }
         None => None,
     };
@@ -95,13 +88,14 @@ async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> R
     {
         return Err(Failure::OtherLeader { expected: expected.clone(), actual: leader.name });
     }
-    session.out.note(&Say::Plan {
-        from: leader.name.clone(),
-        to: to.as_ref().map_or_else(|| session.out.lang.say(&Say::AnyVoter), |member| member.name.clone()),
-        behind: to.as_ref().and_then(|member| before.lag(member.node_id)),
-    });
-    session.out.note(&Say::Lead(expected_gap(&cluster).await));
-    session.confirm(args.yes, &Say::Ask { label: label.clone() })?;
+    session.out.note(&text!(
+        "cli-plan",
+        from = leader.name,
+        to = to.as_ref().map_or_else(|| say!(session.out.lang, "cli-any-voter"), |member| member.name.clone()),
+        behind = to.as_ref().and_then(|member| before.lag(member.node_id))
+    ));
+    session.out.note(&expected_gap(&cluster).await);
+    session.confirm(args.yes, &text!("cli-ask", label))?;
     let request = TransferLeadershipRequest {
         to_node_id: to.map_or(0, |member| member.node_id),
         // Whoever confirmed, confirmed this plan: with another leader it is another one.
@@ -113,7 +107,7 @@ async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> R
         TransferError::NoLeader => Failure::NoLeader,
         TransferError::Call(error) => Failure::of_lead(error),
     })?;
-    let after = picture(&cluster, session, &label, &Say::After).await;
+    let after = picture(&cluster, session, &label, &text!("cli-after")).await;
     let name = |id: u64| {
         let known = before.find(&id.to_string());
         known.map_or_else(|| id.to_string(), |member| member.name.clone())
@@ -121,7 +115,7 @@ async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> R
     let (from, to) = (name(done.from_node_id), name(done.to_node_id));
     session.out.report(&view(session.out.lang, &done, &from, &to))?;
     if done.from_node_id != done.to_node_id {
-        session.out.note(&Say::Lead(LeadSay::Undo));
+        session.out.note(&text!("lead-undo"));
     }
     // The switchover is done, even when the picture after it could not be had.
     if let Err(failure) = after {
@@ -131,16 +125,16 @@ async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> R
 }
 
 /// What it will take, as far as this network has measured it. Nothing depends on it, so a failure is no failure.
-async fn expected_gap(cluster: &Cluster) -> LeadSay {
+async fn expected_gap(cluster: &Cluster) -> Text {
     let found = history::newest(cluster, GetHistoryRequest::default()).await.ok();
     match found.as_ref().and_then(|(found, _)| history::median(found)) {
-        Some((count, median_ms)) => LeadSay::Expected { count, median_ms },
-        None => LeadSay::NothingMeasured,
+        Some((count, median_ms)) => text!("lead-expected", count, median_ms),
+        None => text!("lead-nothing-measured"),
     }
 }
 
 /// Shows the network on the standard error, as the frame of what happens.
-async fn picture(cluster: &Cluster, session: &Session, label: &str, moment: &Say) -> Result<Status, Failure> {
+async fn picture(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<Status, Failure> {
     let asked = status::ask(cluster).await;
     let status = Status::merge(&asked).ok_or_else(|| Failure::Connect {
         why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
@@ -158,9 +152,9 @@ async fn picture(cluster: &Cluster, session: &Session, label: &str, moment: &Say
 fn view(lang: Lang, done: &TransferLeadershipResponse, from: &str, to: &str) -> Report {
     let moved = done.from_node_id != done.to_node_id;
     let say = if moved {
-        LeadSay::Gap { from: from.to_owned(), to: to.to_owned(), term: done.term, gap_ms: done.gap_ms }
+        text!("lead-gap", from, to, term = done.term, gap_ms = done.gap_ms)
     } else {
-        LeadSay::LeadsAlready { node: to.to_owned() }
+        text!("lead-leads-already", node = to)
     };
     Report {
         kind: "switchover",
@@ -178,7 +172,7 @@ fn view(lang: Lang, done: &TransferLeadershipResponse, from: &str, to: &str) -> 
                 "write_gap_ms": done.gap_ms,
             }),
         ),
-        table: Table::pairs(lang, vec![(Word::Outcome, lang.say(&Say::Lead(say)).into())]),
+        table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
     }
 }
 

@@ -9,9 +9,10 @@ use crate::session::Session;
 use crate::{escape, when};
 use clap::{Args, Subcommand};
 use plantao_client::AdminNode;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::settle_todo_request::Decision;
 use plantao_proto::admin::v1::{ListTodoRequest, NodeRole, SettleTodoRequest, StepDone, TodoItem, Urgency};
-use plantao_text::{Lang, Word, todo as say};
+use plantao_text::{Lang, say, todo as say};
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
@@ -21,32 +22,29 @@ const SUMMARY_WAIT: Duration = Duration::from_millis(1_500);
 pub(crate) struct TodoArgs {
     #[command(subcommand)]
     command: Option<TodoCommand>,
-    /// Also show the accepted risks
-    #[arg(long)]
+    #[arg(long, help = "help-todo-all")]
     all: bool,
-    /// Exit 4 when something is left to do, 5 when work has stopped or is only provisional
-    #[arg(long)]
+    #[arg(long, help = "help-todo-check")]
     check: bool,
 }
 
 #[derive(Debug, Subcommand)]
 enum TodoCommand {
-    /// Accept a known risk for a year
+    #[command(about = "help-todo-accept")]
     Accept {
-        /// The item, as the list names it
+        #[arg(help = "help-todo-accept-id")]
         id: String,
-        /// Why the clinic accepts the risk; the manager reads this
-        #[arg(long, value_name = "TEXT")]
+        #[arg(long, value_name = "TEXT", help = "help-todo-accept-reason")]
         reason: String,
     },
-    /// Mark a manual step as done, because the cluster cannot detect it
+    #[command(about = "help-todo-done")]
     Done {
-        /// The item, as the list names it
+        #[arg(help = "help-todo-accept-id")]
         id: String,
     },
-    /// Put an accepted risk or a step marked as done back on the list
+    #[command(about = "help-todo-reopen")]
     Reopen {
-        /// The item, as the list names it
+        #[arg(help = "help-todo-accept-id")]
         id: String,
     },
 }
@@ -59,8 +57,10 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
         let request = request(command, &items, lang)?;
         let answer = collector.node.settle_todo(request.clone()).await.map_err(Failure::of_order)?;
         match request.decision {
-            None if !answer.was_decided => return Err(Failure::NotThere { why: say::not_decided(lang, request.id) }),
-            Some(Decision::Done(_)) => session.advise(&say::ticked(session.out.lang, request.id)),
+            None if !answer.was_decided => {
+                return Err(Failure::NotThere { why: say!(lang, "todo-not-decided", id = request.id) });
+            }
+            Some(Decision::Done(_)) => session.advise(&say!(session.out.lang, "todo-ticked", id = request.id)),
             _ => {}
         }
         items = collector.items(lang).await?;
@@ -114,12 +114,16 @@ pub(super) async fn summary(session: &Session) -> Option<String> {
     let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
     let open = Vec::from_iter(items.iter().filter(|item| !is_accepted(item)));
     let (lang, urgent) = (session.out.lang, open.iter().filter(|item| item.urgency() <= Urgency::Today).count());
-    Some(if open.is_empty() { say::nothing(lang) } else { say::summary(lang, open.len(), urgent) })
+    Some(if open.is_empty() {
+        say!(lang, "todo-nothing")
+    } else {
+        say!(lang, "todo-summary", count = open.len(), urgent)
+    })
 }
 
 /// Says who will need a code once the upgrade is finalized. A list that does not come must not stop the upgrade.
 pub(super) async fn name_router_users(session: &Session) {
-    session.advise(&plantao_text::remarks::router_becomes_outside(session.out.lang));
+    session.advise(&say!(session.out.lang, "cli-router-becomes-outside"));
     let listing = async { Collector::find(session).await?.items(session.out.lang).await };
     let mut items = listing.await.unwrap_or_default();
     items.retain(|item| item.id == say::ROUTER_USERS);
@@ -139,7 +143,7 @@ pub(super) async fn tick_off(id: &str, session: &Session) -> Result<(), Failure>
 fn request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<SettleTodoRequest, Failure> {
     let (id, decision) = match command {
         TodoCommand::Accept { reason, .. } if ["MOTIVO", "WHY"].contains(&reason.as_str()) => {
-            return Err(Failure::BadValue { field: "--reason", why: say::placeholder(lang) });
+            return Err(Failure::BadValue { field: "--reason", why: say!(lang, "todo-placeholder") });
         }
         TodoCommand::Accept { id, reason } => (id, Decision::AcceptBecause(reason)),
         TodoCommand::Done { id } => (id, Decision::Done(StepDone {})),
@@ -147,10 +151,10 @@ fn request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<Settl
         TodoCommand::Reopen { id } => return Ok(SettleTodoRequest { id: id.to_lowercase(), decision: None }),
     };
     let item = items.iter().find(|item| item.id.eq_ignore_ascii_case(&id));
-    let item = item.ok_or_else(|| Failure::NotThere { why: say::not_listed(lang, &id) })?;
+    let item = item.ok_or_else(|| Failure::NotThere { why: say!(lang, "todo-not-listed", id) })?;
     let why = match decision {
-        Decision::AcceptBecause(_) if !item.may_accept => say::not_acceptable(lang, id),
-        Decision::Done(_) if !item.may_tick => say::ticks_itself(lang, id),
+        Decision::AcceptBecause(_) if !item.may_accept => say!(lang, "todo-not-acceptable", id),
+        Decision::Done(_) if !item.may_tick => say!(lang, "todo-ticks-itself", id),
         _ => return Ok(SettleTodoRequest { id: item.id.clone(), decision: Some(decision) }),
     };
     Err(Failure::BadValue { field: "ID", why })
@@ -163,19 +167,19 @@ const fn is_accepted(item: &TodoItem) -> bool {
 /// Its key in JSON, its mark, and its heading.
 fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
     match item.urgency() {
-        _ if is_accepted(item) => ("accepted", '✓', say::accepted(lang)),
-        Urgency::Stopped => ("stopped", '■', say::stopped(lang)),
-        Urgency::Unconfirmed => ("unconfirmed", '■', say::unconfirmed(lang)),
-        Urgency::Today | Urgency::Unspecified => ("today", '▲', say::today(lang)),
-        Urgency::Soon => ("soon", '○', say::soon(lang)),
-        Urgency::Risk => ("risk", '◇', say::risk(lang)),
+        _ if is_accepted(item) => ("accepted", '✓', say!(lang, "todo-accepted")),
+        Urgency::Stopped => ("stopped", '■', say!(lang, "todo-stopped")),
+        Urgency::Unconfirmed => ("unconfirmed", '■', say!(lang, "todo-unconfirmed")),
+        Urgency::Today | Urgency::Unspecified => ("today", '▲', say!(lang, "todo-today")),
+        Urgency::Soon => ("soon", '○', say!(lang, "todo-soon")),
+        Urgency::Risk => ("risk", '◇', say!(lang, "todo-risk")),
     }
 }
 
 /// Sentences do not fit into columns, so people get a list.
 fn text(items: &[TodoItem], all: bool, reader: &Reader<'_>) -> String {
     let (lang, open) = (reader.lang, items.partition_point(|item| !is_accepted(item)));
-    let mut blocks = Vec::from_iter((open == 0).then(|| say::nothing(lang)));
+    let mut blocks = Vec::from_iter((open == 0).then(|| say!(lang, "todo-nothing")));
     let shown = if all { items } else { &items[..open] };
     for group in shown.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {
         let (_, mark, heading) = urgency(&group[0], lang);
@@ -186,10 +190,9 @@ fn text(items: &[TodoItem], all: bool, reader: &Reader<'_>) -> String {
         }
         blocks.push(lines.join("\n"));
     }
-    blocks.extend(
-        (shown.len() < items.len())
-            .then(|| say::accepted_count(lang, items[open..].chunk_by(|one, other| one.id == other.id).count())),
-    );
+    blocks.extend((shown.len() < items.len()).then(|| {
+        say!(lang, "todo-accepted-count", count = items[open..].chunk_by(|one, other| one.id == other.id).count())
+    }));
     escape::lines(&blocks.join("\n\n")) + "\n"
 }
 
@@ -203,9 +206,12 @@ fn advice(item: &TodoItem, reader: &Reader<'_>) -> Vec<String> {
     let (lang, id) = (reader.lang, &item.id);
     if is_accepted(item) {
         let until = reader.zone.minute(item.accepted_until_ms, lang);
-        return vec![format!("  {id}, {}", say::accepted_until(lang, until, &item.accepted_because))];
+        return vec![format!("  {id}, {}", say!(lang, "todo-accepted-until", until, reason = item.accepted_because))];
     }
-    let next = item.may_accept.then(|| say::or_accept(lang, id)).or(item.may_tick.then(|| say::then_tick(lang, id)));
+    let next = item
+        .may_accept
+        .then(|| say!(lang, "todo-or-accept", id))
+        .or(item.may_tick.then(|| say!(lang, "todo-then-tick", id)));
     [format!("  → {}", item.remedy)].into_iter().chain(next.map(|next| format!("    {next}"))).collect()
 }
 
@@ -228,7 +234,7 @@ fn report(items: &[TodoItem], lang: Lang) -> Report {
     let row = |item: &TodoItem| {
         [item.id.clone(), urgency(item, lang).2, finding(item), item.remedy.clone()].map(Cell::from).into()
     };
-    let columns = [Word::Id, Word::State, Word::What, Word::Remedy].map(Column::of);
+    let columns = [Phrase("id"), Phrase("state"), Phrase("what"), Phrase("fix")].map(Column::of);
     Report {
         kind: "todo",
         head: Map::new(),

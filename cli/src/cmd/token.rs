@@ -6,8 +6,8 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::CreateJoinTokenRequest;
-use plantao_text::{Say, Word};
 use serde_json::{Map, json};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -15,24 +15,20 @@ const HOUR_MS: u64 = 3_600_000;
 /// Tokens with which nodes join.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
-    /// Create a single-use token with which a node joins
+    #[command(about = "help-token-create")]
     Create(CreateArgs),
 }
 
 /// For what kind of node.
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
-    /// For an off-site node: it never holds the root key
-    #[arg(long)]
+    #[arg(long, help = "help-token-create-off-site")]
     off_site: bool,
-    /// The node will not vote
-    #[arg(long)]
+    #[arg(long, help = "help-token-create-learner")]
     learner: bool,
-    /// Hours until it expires
-    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
+    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168), help = "help-token-create-hours")]
     hours: u64,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -40,7 +36,7 @@ pub(crate) struct CreateArgs {
 pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit, Failure> {
     let TokenCommand::Create(args) = command;
     let (cluster, label) = session.admin()?;
-    session.confirm(args.yes, &Say::Ask { label })?;
+    session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let request = CreateJoinTokenRequest {
         keyed: !args.off_site,
@@ -58,11 +54,11 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
         table: Table::pairs(
             session.out.lang,
             vec![
-                (Word::Token, created.token.as_str().into()),
-                (Word::NotAfter, session.zone.minute(created.not_after_ms, session.out.lang).into()),
+                (Phrase("token"), created.token.as_str().into()),
+                (Phrase("not-after"), session.zone.minute(created.not_after_ms, session.out.lang).into()),
             ],
         ),
     })?;
-    session.out.note(&Say::TokenOnce);
+    session.out.note(&text!("cli-token-once"));
     Ok(Exit::Done)
 }

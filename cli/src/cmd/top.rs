@@ -21,8 +21,7 @@ use crate::session::Session;
 use crate::when;
 use model::{Key, Model, Told};
 use plantao_client::Cluster;
-use plantao_text::Say;
-use plantao_text::see::See;
+use plantao_text::say;
 use ratatui::Terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::cursor::Show;
@@ -109,7 +108,7 @@ fn show(model: &mut Model, asked: &Asked, session: &Session, label: &str) {
     let Some(mut status) = Status::merge(&asked.statuses) else {
         let lost = asked.statuses.iter().filter_map(|one| {
             let why = one.answer.as_ref().err()?.clone();
-            Some(lang.say(&Say::See(See::Lost { address: one.address.clone(), why })))
+            Some(say!(lang, "health-lost", address = one.address, why))
         });
         return model.lost(lost.collect());
     };

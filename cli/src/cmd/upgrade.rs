@@ -5,39 +5,35 @@ use super::status;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::session::Session;
+use crate::session::{Named, Session};
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{FinalizeUpgradeRequest, GetUpgradeResponse, NodeProgram, Warning};
-use plantao_text::upgrade::UpgradeSay;
+use plantao_text::Lang;
 use plantao_text::warnings::LEVEL_NOT_SERVED;
-use plantao_text::{Lang, Named, Say, Word};
 use serde_json::{Map, json};
 
 /// Rolling upgrades.
 #[derive(Debug, Subcommand)]
 pub(crate) enum UpgradeCommand {
-    /// Show the version and format levels of each node, what is missing, and the next command
+    #[command(about = "help-upgrade-status")]
     Status,
-    /// Finish the upgrade by raising the data format; older versions can never run again
+    #[command(about = "help-upgrade-finalize")]
     Finalize(FinalizeArgs),
 }
 
 /// To where, and why.
 #[derive(Debug, Args)]
 pub(crate) struct FinalizeArgs {
-    /// The format level to raise to; default: the newest that every node reads
-    #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u32).range(2..))]
+    #[arg(long, value_name = "LEVEL", value_parser = clap::value_parser!(u32).range(2..), help = "help-upgrade-finalize-to")]
     to: Option<u32>,
-    /// The reason, which the cluster keeps for its operators
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
     reason: String,
-    /// Only check whether the cluster would accept this; change nothing
-    #[arg(long)]
+    #[arg(long, help = "help-upgrade-finalize-dry-run")]
     dry_run: bool,
-    /// Confirm without a prompt: repeat the cluster's name
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-upgrade-finalize-confirm")]
     confirm: Option<String>,
 }
 
@@ -90,16 +86,16 @@ fn target(picture: &GetUpgradeResponse) -> u32 {
     picture.nodes.iter().map(|node| node.level_max).max().unwrap_or_default().max(picture.level)
 }
 
-fn state(node: &NodeProgram, target: u32) -> UpgradeSay {
+fn state(node: &NodeProgram, target: u32) -> Text {
     match node.level_max {
-        _ if !node.answers => UpgradeSay::Silent,
-        newest if newest < target => UpgradeSay::ReadsUpTo(newest),
-        _ => UpgradeSay::Ready,
+        _ if !node.answers => text!("upgrade-silent"),
+        newest if newest < target => text!("upgrade-reads-up-to", level = newest),
+        _ => text!("upgrade-ready"),
     }
 }
 
-fn told(lang: Lang, say: UpgradeSay) -> String {
-    lang.say(&Say::Upgrade(say))
+fn told(lang: Lang, say: Text) -> String {
+    lang.say(&say)
 }
 
 fn report(
@@ -112,20 +108,20 @@ fn report(
     let waiting: Vec<String> = picture
         .nodes
         .iter()
-        .filter(|node| state(node, target) != UpgradeSay::Ready)
+        .filter(|node| state(node, target) != text!("upgrade-ready"))
         .map(|node| node.name.clone())
         .collect();
     let can_end = common.filter(|common| *common > picture.level);
     let next = if !waiting.is_empty() {
-        UpgradeSay::GoesOn { waiting: waiting.clone() }
+        text!("upgrade-goes-on", waiting)
     } else if let Some(to) = can_end {
-        UpgradeSay::CanEnd { to }
+        text!("upgrade-can-end", to)
     } else {
-        UpgradeSay::Nothing
+        text!("upgrade-nothing")
     };
-    let mut footer = vec![told(lang, UpgradeSay::Level { level: picture.level, common })];
+    let mut footer = vec![told(lang, text!("upgrade-level", level = picture.level, common))];
     if picture.raised_ms != 0 {
-        footer.push(format!("{}: {} · {}", lang.word(Word::At), minute(picture.raised_ms), picture.reason));
+        footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(picture.raised_ms), picture.reason));
     }
     // While a node does not serve, upgrading one node at a time would stop the clinic.
     footer.push(match unserved.and_then(|warning| LEVEL_NOT_SERVED.lines(lang, &warning.values)) {
@@ -134,9 +130,9 @@ fn report(
     });
     let row = |node: &NodeProgram| {
         let state = state(node, target);
-        let tone = if state == UpgradeSay::Ready { Tone::Plain } else { Tone::Bad };
+        let tone = if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad };
         let known = |text: String| if node.answers { text } else { "–".to_owned() };
-        let role = if node.voter { Word::RoleVoter } else { Word::RoleLearner };
+        let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
         vec![
             Cell::from(node.node_id.to_string()),
             node.name.as_str().into(),
@@ -155,16 +151,16 @@ fn report(
             "version": node.answers.then_some(&node.version),
             "level_min": node.answers.then_some(node.level_min),
             "level_max": node.answers.then_some(node.level_max),
-            "ready": state(node, target) == UpgradeSay::Ready,
+            "ready": state(node, target) == text!("upgrade-ready"),
         })
     };
     let columns = vec![
-        Column::number(Word::Id),
-        Column::of(Word::Node),
-        Column::of(Word::Role),
-        Column::of(Word::Version),
-        Column::of(Word::Levels),
-        Column::of(Word::State),
+        Column::number(Phrase("id")),
+        Column::of(Phrase("node")),
+        Column::of(Phrase("role")),
+        Column::of(Phrase("version")),
+        Column::of(Phrase("levels")),
+        Column::of(Phrase("state")),
     ];
     Report {
         kind: "upgrade",
@@ -187,12 +183,12 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
     let (node, seen) = picture(&cluster, session).await?;
     // Where not every node reads it, the trial below says which.
     let to = args.to.unwrap_or_else(|| common(&seen).filter(|common| *common > seen.level).unwrap_or(target(&seen)));
-    let note = |say| session.out.note(&Say::Upgrade(say));
+    let note = |say| session.out.note(&say);
     let request =
         FinalizeUpgradeRequest { seen_level: seen.level, to_level: to, reason: args.reason.clone(), dry_run: false };
     if to > seen.level {
-        note(UpgradeSay::Plan { from: seen.level, to });
-        note(UpgradeSay::NoWayBack { to });
+        note(text!("upgrade-plan", from = seen.level, to));
+        note(text!("upgrade-no-way-back", to));
         super::todo::name_router_users(session).await;
         let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
         node.finalize_upgrade(trial).await.map_err(Failure::of_order)?;
@@ -212,9 +208,9 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
 
 fn done(lang: Lang, before: u32, level: u32, asked: Option<u32>, changed: bool) -> Report {
     let say = match asked {
-        Some(_) if changed => UpgradeSay::Done { level },
-        Some(to) if to > level => UpgradeSay::WouldDo,
-        _ => UpgradeSay::AlreadySo { level },
+        Some(_) if changed => text!("upgrade-done", level),
+        Some(to) if to > level => text!("upgrade-would-do"),
+        _ => text!("upgrade-already-so", level),
     };
     Report {
         kind: "upgrade_finalize",
@@ -225,7 +221,7 @@ fn done(lang: Lang, before: u32, level: u32, asked: Option<u32>, changed: bool) 
         ),
         table: Table::pairs(
             lang,
-            vec![(Word::Outcome, told(lang, say).into()), (Word::Levels, format!("{before} → {level}").into())],
+            vec![(Phrase("outcome"), told(lang, say).into()), (Phrase("levels"), format!("{before} → {level}").into())],
         ),
     }
 }
@@ -281,7 +277,7 @@ pub(crate) mod samples {
         let mut all = picture(vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 3)]);
         assert_eq!((common(&all), target(&all)), (Some(2), 3));
         all.nodes.push(node(3, "cofre", "", 0));
-        assert_eq!((common(&all), state(&all.nodes[2], 2)), (None, UpgradeSay::Silent));
-        assert_eq!(state(&all.nodes[0], 3), UpgradeSay::ReadsUpTo(2));
+        assert_eq!((common(&all), state(&all.nodes[2], 2)), (None, text!("upgrade-silent")));
+        assert_eq!(state(&all.nodes[0], 3), text!("upgrade-reads-up-to", level = 2));
     }
 }

@@ -4,7 +4,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
-use plantao_text::Word;
+use plantao_message::Phrase;
 use serde_json::{Map, json};
 
 /// Prints it.
@@ -14,7 +14,7 @@ pub(crate) fn run(session: &Session) -> Result<Exit, Failure> {
         kind: "version",
         head: Map::new(),
         items: Items::One("version", json!(version)),
-        table: Table::pairs(session.out.lang, vec![(Word::Version, version.into())]),
+        table: Table::pairs(session.out.lang, vec![(Phrase("version"), version.into())]),
     })?;
     Ok(Exit::Done)
 }

@@ -9,25 +9,22 @@ use crate::session::Session;
 use crate::when::{self, Zone};
 use clap::Args;
 use plantao_client::services::{WatchError, WatchEvent};
+use plantao_message::text;
 use plantao_proto::public::v1::{Change, Module, WatchRequest};
-use plantao_text::{Lang, Say, audit as keys};
+use plantao_text::{Lang, say};
 use serde_json::json;
 use tokio_stream::StreamExt;
 
 /// What.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
-    /// From this log index on (default: only what comes from now on)
-    #[arg(long, value_name = "INDEX", default_value_t = 0, hide_default_value = true)]
+    #[arg(long, value_name = "INDEX", default_value_t = 0, hide_default_value = true, help = "help-watch-from")]
     from: u64,
-    /// Only of this unit
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-directory-of-unit")]
     unit: Option<String>,
-    /// Only of this module; may be repeated
-    #[arg(long, value_enum, value_name = "MODULE", value_delimiter = ',')]
+    #[arg(long, value_enum, value_name = "MODULE", value_delimiter = ',', help = "help-watch-module")]
     module: Vec<ModuleArg>,
-    /// Exit after this many changes
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-watch-count")]
     count: Option<u64>,
 }
 
@@ -49,7 +46,7 @@ pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Fail
         };
         match event {
             WatchEvent::Started { from_index } | WatchEvent::Resumed { from_index } => {
-                session.out.note(&Say::Watching { from: from_index });
+                session.out.note(&text!("cli-watching", from = from_index));
             }
             WatchEvent::Progress { .. } => {}
             WatchEvent::Change(change) => {
@@ -87,7 +84,7 @@ fn line(format: Format, lang: Lang, zone: &Zone, change: &Change) -> String {
         });
         return crate::escape::json(&document.to_string()) + "\n";
     }
-    let told = |key: &str| if format == Format::Tsv { key.to_owned() } else { keys::told(lang, key).to_owned() };
+    let told = |key: &str| if format == Format::Tsv { key.to_owned() } else { say!(lang, "audit-key", key).to_owned() };
     let fields = [
         change.index.to_string(),
         zone.second(change.at_ms, lang),

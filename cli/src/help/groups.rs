@@ -1,19 +1,20 @@
 //! The first help page: the daily commands for `-h`, and all commands under headings for `--help`.
 
 use clap::Command;
-use plantao_text::{Lang, help_groups as say};
+use plantao_message::Phrase;
+use plantao_text::Lang;
 use plantao_text_help::groups::{self, Group};
 
 const DAILY: &str = "todo status monthly logs restart support backup undo computer member person explain";
 
 const GROUPS: [Group; 7] = [
-    (say::check, "todo status top health doctor events history logs support notice outbox pending digest"),
-    (say::recover, "monthly backup computer undo drill compliance copies quorum runbook"),
-    (say::lead, "switchover failback failover pause resume node maintenance"),
-    (say::machines, "member restart upgrade gateway lock keys pki token"),
-    (say::data, "import patient agenda record consent image file unit practitioner room person watch"),
-    (say::privacy, "privacy audit retention erasure"),
-    (say::tool, "context explain endpoint bench completion man version"),
+    (Phrase("help-check"), "todo status top health doctor events history logs support notice outbox pending digest"),
+    (Phrase("help-recover"), "monthly backup computer undo drill compliance copies quorum runbook"),
+    (Phrase("help-lead"), "switchover failback failover pause resume node maintenance"),
+    (Phrase("help-machines"), "member restart upgrade gateway lock keys pki token"),
+    (Phrase("help-data"), "import patient agenda record consent image file unit practitioner room person watch"),
+    (Phrase("help-privacy"), "privacy audit retention erasure"),
+    (Phrase("help-tool"), "context explain endpoint bench completion man version"),
 ];
 
 /// The template of `--help`.
@@ -23,7 +24,7 @@ pub(super) fn template(root: &Command, lang: Lang) -> String {
 
 /// The page of `-h`.
 pub(super) fn daily(root: &Command, lang: Lang) -> String {
-    groups::short_page(root, (say::daily, DAILY), lang)
+    groups::short_page(root, (Phrase("help-daily"), DAILY), lang)
 }
 
 #[cfg(test)]

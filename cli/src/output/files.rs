@@ -2,6 +2,7 @@
 
 use crate::failure::{Failure, chain};
 use plantao_client::Id;
+use plantao_message::Phrase;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -74,7 +75,7 @@ impl Drop for NewFile {
 }
 
 fn taken() -> Failure {
-    Failure::BadValue { field: "--to", why: "the file already exists, so choose another name".to_owned() }
+    Failure::BadValue { field: "--to", why: Phrase("cli-file-already-exists").to_string() }
 }
 
 #[cfg(test)]

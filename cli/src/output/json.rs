@@ -4,11 +4,12 @@
 
 use super::{Items, Report, SCHEMA_VERSION};
 use crate::escape;
-use crate::exit::{USAGE_CODE, USAGE_EXIT};
+use crate::exit::USAGE_EXIT;
 use crate::failure::Failure;
 use crate::names::Subject;
 use crate::told::Told;
 use crate::when;
+use plantao_message::code;
 use plantao_proto::public::v1::{AsOf, Consistency};
 use plantao_text::Lang;
 use serde_json::{Map, Value, json};
@@ -81,7 +82,7 @@ pub(crate) fn usage(error: &clap::Error) -> String {
         "schema_version": SCHEMA_VERSION,
         "message_type": "exit_error",
         "exit_code": USAGE_EXIT.code(),
-        "code": format!("PLT-{USAGE_CODE}"),
+        "code": format!("PLT-{}", code::USAGE),
         "message": what.strip_prefix("error: ").unwrap_or("the command is not complete"),
         "why": Value::Null,
         "help": "see the help of the command: --help",

@@ -12,7 +12,8 @@ use crate::failure::Failure;
 use crate::names::Subject;
 use crate::told::Told;
 use indicatif::{ProgressBar, ProgressStyle};
-use plantao_text::{Lang, Say};
+use plantao_message::{Phrase, Text};
+use plantao_text::Lang;
 use serde_json::{Map, Value};
 use std::io::{self, IsTerminal, Write};
 pub(crate) use table::{Cell, Column, Table, Tone};
@@ -150,7 +151,7 @@ impl Out {
     }
 
     /// A sentence for people, on the standard error.
-    pub(crate) fn note(&self, say: &Say) {
+    pub(crate) fn note(&self, say: &Text) {
         self.remark(&self.lang.say(say));
     }
 
@@ -190,10 +191,8 @@ impl Out {
 /// `error PLT-1204: what`, then why and what now, each on its line.
 pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
     let Told { what, why, now } = Told::of(failure, lang, subject);
-    let (error, because, then) = match lang {
-        Lang::PtBr => ("erro", "por quê", "o que fazer"),
-        Lang::En => ("error", "why", "what now"),
-    };
+    let [error, because, then] =
+        [Phrase("cli-error"), Phrase("cli-why"), Phrase("cli-what-now")].map(|phrase| lang.word(phrase));
     let mut text = format!("{error} PLT-{:04}: {what}", failure.code());
     if let Some(why) = why {
         text.push_str(&format!("\n  {because}: {why}"));

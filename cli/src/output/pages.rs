@@ -3,7 +3,7 @@
 
 use super::{Column, Items, Report, Table};
 use crate::failure::Failure;
-use plantao_text::Word;
+use plantao_message::Phrase;
 pub(crate) use plantao_text::runbook::Page;
 use serde_json::{Map, Value, json};
 use std::fs;
@@ -40,7 +40,7 @@ pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force:
         head: Map::from_iter([("directory".to_owned(), Value::String(directory.display().to_string()))]),
         items: Items::Many("pages", paths.iter().zip(pages).map(|(path, page)| item(path, page)).collect()),
         table: Table::new(
-            vec![Column::of(Word::File), Column::of(Word::Content)],
+            vec![Column::of(Phrase("file")), Column::of(Phrase("content"))],
             paths.iter().zip(pages).map(|(path, page)| table(path, page)).collect(),
         ),
     })

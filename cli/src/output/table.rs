@@ -12,9 +12,9 @@ use super::Style;
 use crate::escape;
 use comfy_table::CellAlignment;
 use comfy_table::presets::NOTHING;
+use plantao_message::Phrase;
 use plantao_proto::provisional::is_provisional;
-use plantao_text::outbox::OutboxWord;
-use plantao_text::{Lang, Word};
+use plantao_text::Lang;
 
 /// How a cell is meant; colour only repeats it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -49,7 +49,11 @@ impl Cell {
 
     fn for_people(&self, lang: Lang) -> String {
         let text = escape::shown(&self.text);
-        if self.tone == Tone::Provisional { format!("{text} ({})", OutboxWord::Provisional.say(lang)) } else { text }
+        if self.tone == Tone::Provisional {
+            format!("{text} ({})", lang.word(Phrase("outbox-provisional")))
+        } else {
+            text
+        }
     }
 }
 
@@ -63,7 +67,7 @@ impl<T: Into<String>> From<T> for Cell {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Column {
     /// Its title.
-    pub(crate) head: Word,
+    pub(crate) head: Phrase,
     /// Shown only where there is room.
     pub(crate) wide: bool,
     /// Numbers stand at the right.
@@ -72,12 +76,12 @@ pub(crate) struct Column {
 
 impl Column {
     /// Always shown, at the left.
-    pub(crate) const fn of(head: Word) -> Self {
+    pub(crate) const fn of(head: Phrase) -> Self {
         Self { head, wide: false, right: false }
     }
 
     /// Always shown, at the right.
-    pub(crate) const fn number(head: Word) -> Self {
+    pub(crate) const fn number(head: Phrase) -> Self {
         Self { head, wide: false, right: true }
     }
 
@@ -109,9 +113,14 @@ impl Table {
     }
 
     /// One thing, a field a line. `lang` names the fields.
-    pub(crate) fn pairs(lang: Lang, fields: Vec<(Word, Cell)>) -> Self {
+    pub(crate) fn pairs(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
         let rows = fields.into_iter().map(|(word, cell)| vec![lang.word(word).into(), cell]).collect();
-        Self { columns: vec![Column::of(Word::What), Column::of(Word::Value)], rows, pairs: true, ..Self::default() }
+        Self {
+            columns: vec![Column::of(Phrase("what")), Column::of(Phrase("value"))],
+            rows,
+            pairs: true,
+            ..Self::default()
+        }
     }
 
     /// Titles and rows, a tab between fields, every column.

@@ -16,6 +16,7 @@
 //! admin_key = "pki/operador.key"
 //! ```
 
+use plantao_message::{Phrase, text};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::env;
@@ -37,10 +38,10 @@ const BELOW_CONFIG_HOME: &str = "plantao/config.toml";
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Neither `PLANTAO_CONFIG`, `XDG_CONFIG_HOME` nor `HOME` is set.
-    #[error("the location of the contexts file is unknown: set PLANTAO_CONFIG")]
+    #[error("{}", Phrase("client-config-no-place"))]
     NoPlace,
     /// Missing or unreadable.
-    #[error("cannot read the contexts file {}", path.display())]
+    #[error("{}", text!("client-config-read", path))]
     Read {
         /// The path of the contexts file.
         path: PathBuf,
@@ -49,7 +50,7 @@ pub enum Error {
         source: io::Error,
     },
     /// Not written; the old file is whole.
-    #[error("cannot write the contexts file {}", path.display())]
+    #[error("{}", text!("client-config-write", path))]
     Write {
         /// The path of the contexts file.
         path: PathBuf,
@@ -58,13 +59,13 @@ pub enum Error {
         source: io::Error,
     },
     /// More than 1 MiB.
-    #[error("the contexts file {} is larger than {FILE_BYTES_MAX} bytes", path.display())]
+    #[error("{}", text!("client-config-too-large", path, file_bytes_max = FILE_BYTES_MAX))]
     TooLarge {
         /// The path of the contexts file.
         path: PathBuf,
     },
     /// No TOML, an unknown key, a missing one, or a value of another type; the source says where.
-    #[error("the contexts file {} is not valid", path.display())]
+    #[error("{}", text!("client-config-syntax", path))]
     Syntax {
         /// The path of the contexts file.
         path: PathBuf,
@@ -73,10 +74,10 @@ pub enum Error {
         source: Box<toml::de::Error>,
     },
     /// Could not be put into TOML.
-    #[error("the contexts cannot be written as TOML")]
+    #[error("{}", Phrase("client-config-encode"))]
     Encode(#[source] toml::ser::Error),
     /// A context that could never be used.
-    #[error("context {name:?}: {fault}")]
+    #[error("{}", text!("client-config-context", name = format!("{name:?}"), fault))]
     Context {
         /// Its name.
         name: String,
@@ -84,13 +85,13 @@ pub enum Error {
         fault: ContextFault,
     },
     /// No such context.
-    #[error("there is no context {name:?}")]
+    #[error("{}", text!("client-config-unknown-context", name = format!("{name:?}")))]
     UnknownContext {
         /// As asked.
         name: String,
     },
     /// No context was chosen, and the file names none as current.
-    #[error("no context is chosen")]
+    #[error("{}", Phrase("client-config-no-current"))]
     NoCurrent,
 }
 
@@ -98,25 +99,25 @@ pub enum Error {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ContextFault {
     /// The name is not `[a-z0-9-]`, 1 to 64.
-    #[error("a name is 1 to 64 characters of a-z, 0-9 and the hyphen")]
+    #[error("{}", Phrase("client-context-name"))]
     Name,
     /// No endpoint of the public plane.
-    #[error("endpoints is empty")]
+    #[error("{}", Phrase("client-context-no-endpoint"))]
     NoEndpoint,
     /// More than [`ENDPOINTS_MAX`].
-    #[error("more than {ENDPOINTS_MAX} endpoints")]
+    #[error("{}", text!("client-context-too-many-endpoints", endpoints_max = ENDPOINTS_MAX))]
     TooManyEndpoints,
     /// Not `host:port`.
-    #[error("an endpoint is not host:port")]
+    #[error("{}", Phrase("client-context-endpoint"))]
     Endpoint,
     /// The same address twice in one plane.
-    #[error("an endpoint is listed twice")]
+    #[error("{}", Phrase("client-context-endpoint-twice"))]
     EndpointTwice,
     /// One of the pair `admin_cert`, `admin_key` without the other.
-    #[error("admin_cert and admin_key must be set together")]
+    #[error("{}", Phrase("client-context-half-admin-pair"))]
     HalfAdminPair,
     /// The cluster's name is not `[a-z0-9-]`, 1 to 64.
-    #[error("cluster is not a short name of 1 to 64 characters of a-z, 0-9 and the hyphen")]
+    #[error("{}", Phrase("client-context-cluster"))]
     Cluster,
 }
 

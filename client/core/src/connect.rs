@@ -15,6 +15,7 @@ use crate::transport::{
     self, ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
     Target, TlsVersions,
 };
+use plantao_message::text;
 use plantao_proto::public::v1;
 use plantao_proto::{imports, provisional};
 use std::fmt;
@@ -60,10 +61,10 @@ impl Default for ConnectOptions {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The context cannot be right.
-    #[error("the context cannot be used: {0}")]
+    #[error("{}", text!("client-open-context", value = _0))]
     Context(ContextFault),
     /// Certificate, key or roots.
-    #[error("the credentials of the {plane} plane cannot be used")]
+    #[error("{}", text!("client-open-credentials", plane))]
     Credentials {
         /// `public` or `admin`.
         plane: &'static str,
@@ -72,7 +73,7 @@ pub enum OpenError {
         source: CredentialsError,
     },
     /// The certificate is of another cluster than the context.
-    #[error("the certificate belongs to cluster {found}, but the context is for {expected:?}")]
+    #[error("{}", text!("client-open-other-cluster", found, expected = format!("{expected:?}")))]
     OtherCluster {
         /// In the certificate.
         found: Slug,
@@ -80,7 +81,7 @@ pub enum OpenError {
         expected: String,
     },
     /// An address.
-    #[error("cannot connect to {address:?}")]
+    #[error("{}", text!("client-open-channel", address = format!("{address:?}")))]
     Channel {
         /// As it was given.
         address: String,

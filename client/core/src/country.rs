@@ -1,5 +1,6 @@
 //! The country that somebody declares for a node or a copy, and the legal basis that a foreign one needs (LGPD art. 33).
 
+use plantao_message::Phrase;
 use std::fmt;
 use std::str::FromStr;
 
@@ -10,10 +11,10 @@ const BASIS_BYTES_MAX: usize = 200;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Error {
     /// It is no code of ISO 3166-1 alpha-2 by its form.
-    #[error("a country has two letters, such as BR")]
+    #[error("{}", Phrase("client-country-country"))]
     Country,
     /// It is empty or too long.
-    #[error("a basis has 1 to 200 bytes")]
+    #[error("{}", Phrase("client-country-basis"))]
     Basis,
 }
 

@@ -4,20 +4,16 @@
 use crate::id::Id;
 use crate::transport::ClockFault;
 use bytes::Bytes;
+use plantao_message::{Phrase, Text, code, text};
 use plantao_proto::public::v1;
+use plantao_proto::refusal::{HELP_TEXT_KEY, TEXT_KEY, received, text_in};
 use std::fmt;
 use tonic::{Code, Status};
 
 pub use plantao_proto::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 
-/// The number of "came too late", the one rejection that says nothing about an earlier try.
-pub(crate) const CODE_EXPIRED: u32 = 1101;
-/// The request names an object that the network does not have.
-pub(crate) const CODE_NO_SUCH_OBJECT: u32 = 1201;
-/// The number of "the time limit is too far ahead".
-pub(crate) const CODE_LIFETIME_TOO_LONG: u32 = 1103;
 /// The number of "the slot is taken".
-pub const CODE_SLOT_TAKEN: u32 = 1204;
+pub const CODE_SLOT_TAKEN: u32 = code::SLOT_TAKEN;
 
 /// The content of a gRPC error status.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -32,43 +28,61 @@ pub struct Answer {
     pub help: Option<String>,
     /// Which endpoint said it, `host:port`.
     pub endpoint: String,
+    /// `message` for a reader of any language.
+    pub text: Text,
+    /// `help` for a reader of any language.
+    pub help_text: Option<Text>,
 }
 
 impl Answer {
+    /// Whether the request was larger than the node takes.
+    pub fn is_too_large(&self) -> bool {
+        let reasons = [
+            Phrase("service-too-large"),
+            Phrase("request-too-large-for-one-log"),
+            Phrase("request-too-large-for-one-log-entry"),
+        ];
+        self.grpc == Code::OutOfRange || reasons.into_iter().any(|reason| self.text.has(reason))
+    }
+
     pub(crate) fn from_status(status: &Status, endpoint: &str) -> Self {
         let metadata = status.metadata();
+        let help = metadata.get_bin(HELP_KEY).and_then(|help| String::from_utf8(help.to_bytes().ok()?.to_vec()).ok());
+        let text = text_of(status);
         Self {
             grpc: status.code(),
-            message: message_of(status),
+            message: text.english(),
             code: metadata.get(CODE_KEY).and_then(|code| code.to_str().ok()?.parse().ok()),
-            help: metadata.get_bin(HELP_KEY).and_then(|help| String::from_utf8(help.to_bytes().ok()?.to_vec()).ok()),
+            help_text: help.clone().map(|help| received(text_in(status, HELP_TEXT_KEY).as_ref(), help)),
+            help,
             endpoint: endpoint.to_owned(),
+            text,
         }
     }
 }
 
 /// The status's own words, and what lies under them: a bare "transport error" helps nobody.
-fn message_of(status: &Status) -> String {
-    let mut message = status.message().to_owned();
-    let mut source = std::error::Error::source(status);
+fn text_of(status: &Status) -> Text {
+    let mut english = status.message().to_owned();
+    let mut worded = text_in(status, TEXT_KEY).as_ref().map(Text::from);
     // A chain of errors is short; the bound keeps a circular one from hanging.
-    for _ in 0..8 {
-        let Some(error) = source else { break };
-        let text = ClockFault::of(error).map_or_else(|| error.to_string(), |fault| fault.to_string());
-        if !message.contains(&text) {
-            if !message.is_empty() {
-                message.push_str(": ");
-            }
-            message.push_str(&text);
+    for error in std::iter::successors(std::error::Error::source(status), |&error| error.source()).take(8) {
+        let cause = ClockFault::of(error).map_or_else(|| plantao_message::cause(error), |fault| Text::of(&fault));
+        if !english.contains(&cause.english()) {
+            english = if english.is_empty() { cause.english() } else { format!("{english}: {}", cause.english()) };
         }
-        source = error.source();
+        // The layers of the transport speak only English, and the last cause says more than they do.
+        worded = Some(cause).filter(|cause| !matches!(cause, Text::Literal(_))).or(worded);
     }
-    message
+    match worded {
+        Some(text) => Text::Received { text: Box::new(text), english },
+        None => Text::Literal(english),
+    }
 }
 
 impl fmt::Display for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)?;
+        self.text.fmt(f)?;
         match self.code {
             Some(code) => write!(f, " (PLT-{code:04})"),
             None => Ok(()),
@@ -110,6 +124,8 @@ pub struct Refusal {
     pub clock_ms: Option<i64>,
     /// The forecast of one node refused it, not the network.
     pub is_provisional: bool,
+    /// `message` for a reader of any language.
+    pub text: Text,
 }
 
 impl Refusal {
@@ -123,6 +139,7 @@ impl Refusal {
             held,
             current_version: (rejection.current_version != 0).then_some(rejection.current_version),
             existing_patient: id(&rejection.existing_patient_id),
+            text: received(rejection.text.as_ref(), &rejection.message),
             message: rejection.message,
             help: rejection.help,
             index,
@@ -135,7 +152,7 @@ impl Refusal {
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} (PLT-{:04})", self.message, self.code)
+        write!(f, "{} (PLT-{:04})", self.text, self.code)
     }
 }
 
@@ -143,23 +160,23 @@ impl fmt::Display for Refusal {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
     /// Decided by the cluster: no. Nothing changed.
-    #[error("refused: {0}")]
+    #[error("{}", text!("client-src-refused", value = _0))]
     Refused(Box<Refusal>),
     /// The request is not one that could ever be done. Nothing changed.
-    #[error("invalid request: {0}")]
+    #[error("{}", text!("client-src-invalid", value = _0))]
     Invalid(Box<Answer>),
     /// This identity may not do that. Nothing changed.
-    #[error("not allowed: {0}")]
+    #[error("{}", text!("client-src-denied", value = _0))]
     Denied(Box<Answer>),
     /// No such object.
-    #[error("not found: {0}")]
+    #[error("{}", text!("client-src-not-found", value = _0))]
     NotFound(Box<Answer>),
     /// A read had no answer in time, or a write was, for certain, never proposed.
-    #[error("no node could answer: {0}")]
+    #[error("{}", text!("client-src-unavailable", value = _0))]
     Unavailable(Box<Answer>),
     /// A write may or may not have been done: nobody said. Ask for the object, or repeat it with the same request id
     /// before its time limit.
-    #[error("the outcome of request {request_id} is unknown: {last}")]
+    #[error("{}", text!("client-src-unknown", request_id, last))]
     Unknown {
         /// Of the request.
         request_id: Id,
@@ -167,10 +184,10 @@ pub enum Error {
         last: Box<Answer>,
     },
     /// An answer that this version cannot read.
-    #[error("the node's answer cannot be read: {0}")]
+    #[error("{}", text!("client-src-protocol", value = _0))]
     Protocol(&'static str),
     /// The operating system gave no randomness for a request id.
-    #[error("the operating system gave no random bytes for a request id")]
+    #[error("{}", Phrase("client-src-randomness"))]
     Randomness(#[source] getrandom::Error),
 }
 
@@ -214,20 +231,43 @@ impl Error {
 
     /// What to do.
     pub fn help(&self) -> &str {
-        let (answer, otherwise) = match self {
-            Self::Refused(refusal) => return &refusal.help,
-            Self::Invalid(answer) => (answer, "correct the request and send it again"),
-            Self::Denied(answer) => (answer, "use an identity whose role has this right, and check its certificate"),
-            Self::NotFound(answer) => (answer, "check the id"),
-            Self::Unavailable(answer) => (answer, "try again; `plantao status` shows which nodes answer"),
-            // What a node's help says is about one try, not about the uncertainty.
-            Self::Unknown { .. } => {
-                return "check whether it was done, or repeat it with the same request id";
+        match self {
+            Self::Refused(refusal) => &refusal.help,
+            _ => self.answer().and_then(|answer| answer.help.as_deref()).unwrap_or(self.usual_advice().local()),
+        }
+    }
+
+    /// As [`Self::help`], for a reader of any language.
+    pub fn advice(&self) -> Text {
+        match self {
+            Self::Refused(refusal) => {
+                Text::Received { text: Box::new(code::fix(refusal.code).into()), english: refusal.help.clone() }
             }
-            Self::Protocol(_) => return "use the same version of this program and of the nodes",
-            Self::Randomness(_) => return "check the operating system of this computer",
-        };
-        answer.help.as_deref().unwrap_or(otherwise)
+            _ => self.answer().and_then(|answer| answer.help_text.clone()).unwrap_or(self.usual_advice().into()),
+        }
+    }
+
+    /// The answer whose advice applies. After an unknown outcome, a node's advice is about one try, not about the uncertainty.
+    fn answer(&self) -> Option<&Answer> {
+        match self {
+            Self::Invalid(answer) | Self::Denied(answer) | Self::NotFound(answer) | Self::Unavailable(answer) => {
+                Some(answer)
+            }
+            _ => None,
+        }
+    }
+
+    const fn usual_advice(&self) -> Phrase {
+        match self {
+            Self::Refused(refusal) => code::fix(refusal.code),
+            Self::Invalid(_) => Phrase("client-correct-request-and-send-again"),
+            Self::Denied(_) => Phrase("client-use-identity-whose-role-right"),
+            Self::NotFound(_) => Phrase("client-check-id"),
+            Self::Unavailable(_) => Phrase("client-try-again"),
+            Self::Unknown { .. } => Phrase("client-check-whether-done"),
+            Self::Protocol(_) => Phrase("client-use-same-version-of-program"),
+            Self::Randomness(_) => Phrase("client-check-operating-system-of-computer"),
+        }
     }
 
     /// The request of an unknown outcome.

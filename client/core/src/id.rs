@@ -4,6 +4,7 @@
 //! No id is ever derived from anything that names a person.
 
 use bytes::Bytes;
+use plantao_message::Phrase;
 use std::fmt;
 use std::str::FromStr;
 use std::time::SystemTime;
@@ -16,10 +17,10 @@ pub struct Id([u8; 16]);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseIdError {
     /// Not a UUID: 32 hexadecimal digits, either bare or with hyphens after 8, 12, 16 and 20 of them.
-    #[error("not an id: 32 hexadecimal digits are needed, bare or with the hyphens of a UUID")]
+    #[error("{}", Phrase("client-parse-id-text"))]
     Text,
     /// Another length than 16 bytes.
-    #[error("an id has 16 bytes")]
+    #[error("{}", Phrase("client-parse-id-length"))]
     Length,
 }
 

@@ -10,6 +10,7 @@
 //! decide what an identity may *do*: the node's transport controls the planes, and `domain::access` has the rights of
 //! each kind.
 
+use plantao_message::{Phrase, text};
 use std::fmt;
 use std::str::FromStr;
 
@@ -28,28 +29,28 @@ const SCHEME: &str = "spiffe://";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseIdentityError {
     /// More than [`URI_BYTES_MAX`].
-    #[error("the identity is longer than {URI_BYTES_MAX} bytes")]
+    #[error("{}", text!("client-parse-identity-too-long", uri_bytes_max = URI_BYTES_MAX))]
     TooLong,
     /// Another scheme, or none.
-    #[error("the identity does not start with spiffe://")]
+    #[error("{}", Phrase("client-parse-identity-scheme"))]
     Scheme,
     /// The first part is no slug.
-    #[error("the cluster name in the identity {0}")]
+    #[error("{}", text!("client-parse-identity-cluster", value = _0))]
     Cluster(ParseSlugError),
     /// The path is neither `node/…` nor `unit/…`, or has too few or too many parts.
-    #[error("the identity is neither node/<number>, node/new/<name> nor unit/<unit>/<kind>/<name>")]
+    #[error("{}", Phrase("client-parse-identity-shape"))]
     Shape,
     /// Not a decimal number from 1, without sign or leading zero.
-    #[error("the node number in the identity is not a decimal number from 1 on")]
+    #[error("{}", Phrase("client-parse-identity-node-number"))]
     NodeNumber,
     /// The unit is no slug.
-    #[error("the unit in the identity {0}")]
+    #[error("{}", text!("client-parse-identity-unit", value = _0))]
     Unit(ParseSlugError),
     /// Not one of [`Kind::ALL`].
-    #[error("the kind in the identity is not one of the known ones")]
+    #[error("{}", Phrase("client-parse-identity-kind"))]
     Kind,
     /// The last part is no slug.
-    #[error("the name in the identity {0}")]
+    #[error("{}", text!("client-parse-identity-name", value = _0))]
     Name(ParseSlugError),
 }
 
@@ -57,13 +58,13 @@ pub enum ParseIdentityError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseSlugError {
     /// No character at all.
-    #[error("is empty")]
+    #[error("{}", Phrase("client-parse-slug-empty"))]
     Empty,
     /// More than [`SLUG_CHARS_MAX`].
-    #[error("is longer than {SLUG_CHARS_MAX} characters")]
+    #[error("{}", text!("client-parse-slug-too-long", slug_chars_max = SLUG_CHARS_MAX))]
     TooLong,
     /// Something other than lowercase letters, digits and hyphens.
-    #[error("has a character other than a-z, 0-9 and the hyphen")]
+    #[error("{}", Phrase("client-parse-slug-character"))]
     Character,
 }
 

@@ -6,6 +6,7 @@
 //! ```
 //! Readers of a key need nothing of this. A writer uses [`place_of`], and then [`save`] where it would sync a directory.
 
+use plantao_message::Phrase;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read as _, Write as _};
@@ -82,8 +83,9 @@ impl KeyFolder {
 
     /// Fails if the service does not run, or reports a failure.
     pub fn call<T: DeserializeOwned>(&self, request: &Request) -> io::Result<T> {
-        let mut stream = UnixStream::connect(self.socket())
-            .map_err(|error| io::Error::new(error.kind(), "the service plantao-unlock is not running"))?;
+        let mut stream = UnixStream::connect(self.socket()).map_err(|error| {
+            io::Error::new(error.kind(), Phrase("server-service-plantao-unlock-not-running").local())
+        })?;
         stream.set_read_timeout(Some(ANSWER_TIME_MAX))?;
         stream.set_write_timeout(Some(ANSWER_TIME_MAX))?;
         stream.write_all(&Zeroizing::new(serde_json::to_vec(request)?))?;

@@ -3,10 +3,11 @@
 //! with a corrected limit.
 
 use crate::connect::Cluster;
-use crate::error::{CODE_LIFETIME_TOO_LONG, Error, Refusal};
+use crate::error::{Error, Refusal};
 use crate::retry::WRITE_LIFETIME_MAX;
 use crate::time::unix_ms;
 use crate::transport::TimeFloor;
+use plantao_message::code;
 use plantao_proto::public::v1::RequestHeader;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -51,7 +52,7 @@ impl NetworkClock {
         }
         self.learn(network_ms);
         // A limit that was too far ahead becomes valid by itself later: the answer must be kept for as long as can be.
-        let left_ms = if refusal.code == CODE_LIFETIME_TOO_LONG { max_ms } else { left_ms };
+        let left_ms = if refusal.code == code::LIFETIME_TOO_LONG { max_ms } else { left_ms };
         Some(RequestHeader { not_after_ms: network_ms.saturating_add(left_ms), ..header.clone() })
     }
 }
@@ -75,7 +76,6 @@ impl Cluster {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::error::CODE_EXPIRED;
     use crate::id::Id;
 
     const MINUTE: i64 = 60_000;
@@ -84,6 +84,7 @@ mod tests {
         let (message, help) = (String::new(), String::new());
         let request_id = Id::from_bytes([1; 16]);
         Refusal {
+            text: Default::default(),
             code,
             message,
             help,
@@ -110,17 +111,17 @@ mod tests {
 
     #[test]
     fn a_request_is_dated_again_by_the_networks_clock() {
-        assert_eq!(tried_again(CODE_EXPIRED, 10 * MINUTE, MINUTE), Some((11, 10)), "ten minutes slow");
-        assert_eq!(tried_again(CODE_LIFETIME_TOO_LONG, -11 * MINUTE, MINUTE), Some((-1, -11)), "eleven minutes fast");
+        assert_eq!(tried_again(code::REQUEST_EXPIRED, 10 * MINUTE, MINUTE), Some((11, 10)), "ten minutes slow");
+        assert_eq!(tried_again(code::LIFETIME_TOO_LONG, -11 * MINUTE, MINUTE), Some((-1, -11)), "eleven minutes fast");
     }
 
     #[test]
     fn a_limit_that_is_no_good_by_this_clock_either_stays() {
-        assert_eq!(tried_again(CODE_EXPIRED, 10 * MINUTE, -1), None);
-        assert_eq!(tried_again(CODE_LIFETIME_TOO_LONG, 0, 11 * MINUTE), None);
+        assert_eq!(tried_again(code::REQUEST_EXPIRED, 10 * MINUTE, -1), None);
+        assert_eq!(tried_again(code::LIFETIME_TOO_LONG, 0, 11 * MINUTE), None);
         let header = RequestHeader { request_id: vec![1; 16].into(), not_after_ms: i64::MAX };
         assert_eq!(
-            NetworkClock::default().redated(&header, &refusal(CODE_EXPIRED, None)),
+            NetworkClock::default().redated(&header, &refusal(code::REQUEST_EXPIRED, None)),
             None,
             "it may have been done"
         );

@@ -14,6 +14,8 @@ use crate::connect::Cluster;
 use crate::error::{Answer, Error, NOT_DONE, OUTCOME_KEY};
 use crate::id::Id;
 use crate::transport::ConnectError;
+use plantao_message::Phrase;
+use plantao_proto::refusal::worded_status;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -153,7 +155,11 @@ where
             let called = Box::pin(call(channel, timeout));
             // The channel's own timer starts after connecting; this one bounds both.
             let bounded = tokio::time::timeout(timeout + Duration::from_millis(100), called);
-            async { bounded.await.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time"))) }
+            async {
+                bounded.await.unwrap_or_else(|_| {
+                    Err(worded_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")))
+                })
+            }
         };
         let elsewhere = async {
             for other in others_once_silent(cluster, at).await {

@@ -4,6 +4,7 @@
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
+use plantao_message::Phrase;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -56,10 +57,10 @@ fn read_zone(directory: &Path, name: &str) -> Option<TimeZone> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseTimeError {
     /// Not RFC 3339, or without an offset from UTC.
-    #[error("not a time with an offset, such as 2026-11-24T14:45:00-03:00")]
+    #[error("{}", Phrase("client-parse-time-format"))]
     Format,
     /// Another year.
-    #[error("the time lies outside the years 1900 to 9999")]
+    #[error("{}", Phrase("client-parse-time-out-of-range"))]
     OutOfRange,
 }
 

@@ -1,235 +1,227 @@
 //! What can be wrong with a file, a row or a value. No text of the file is ever repeated, because it may name a person.
 //! Each fault has a number, under which `text/src/codes/import.txt` has its Portuguese.
 
+use plantao_message::{Phrase, code, text};
+
 /// Why something is not imported, or not all of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[expect(missing_docs, reason = "each message says it")]
 // `docs/reference/errors.md` is made from these messages, which must stay on one line.
 #[rustfmt::skip]
 pub enum Fault {
-    #[error("the line is longer than {} bytes", crate::LINE_BYTES_MAX)]
+    #[error("{}", text!("code-LINE_TOO_LONG.detail", line_bytes_max = crate::LINE_BYTES_MAX))]
     TooLong,
-    #[error("the line is not UTF-8 from byte {at} on")]
+    #[error("{}", text!("code-NOT_UTF8.detail", at))]
     NotUtf8 { at: usize },
-    #[error("the file ends in the middle of this line")]
+    #[error("{}", Phrase("code-FILE_TRUNCATED"))]
     Truncated,
-    #[error("the line is not JSON: it goes wrong at column {column}")]
+    #[error("{}", text!("code-NOT_JSON.detail", column))]
     NotJson { column: usize },
-    #[error("the line is not a FHIR resource: it has no resourceType")]
+    #[error("{}", Phrase("code-NOT_FHIR"))]
     NotFhir,
-    #[error("a resource of this kind is not a patient record")]
+    #[error("{}", Phrase("code-NOT_A_RECORD"))]
     NotARecord,
-    #[error("the resource does not follow FHIR R4 at column {column}")]
+    #[error("{}", text!("code-BAD_SHAPE.detail", column))]
     Shape { column: usize },
-    #[error("{field} is missing")]
+    #[error("{}", text!("code-REQUIRED_VALUE_MISSING.detail", field))]
     Missing { field: &'static str },
-    #[error("the id is not 1 to 64 letters, digits, hyphens and dots")]
+    #[error("{}", Phrase("code-BAD_RESOURCE_ID.detail"))]
     BadId,
-    #[error("the id was seen before, on line {first}")]
+    #[error("{}", text!("code-ID_SEEN_BEFORE.detail", first))]
     Duplicate { first: u64 },
-    #[error("{field} has a control character or one that reverses the direction of text")]
+    #[error("{}", text!("code-CONTROL_CHARACTER.detail", field))]
     Control { field: &'static str },
-    #[error("{field} is not a date and time of the years 1900 to 9999")]
+    #[error("{}", text!("code-BAD_DATE_TIME.detail", field))]
     BadTime { field: &'static str },
-    #[error("the event's time zone is not known, and the calendar does not define it")]
+    #[error("{}", Phrase("code-UNKNOWN_ZONE"))]
     UnknownZone,
-    #[error("{field} refers to something that is neither in these files nor in the cluster")]
+    #[error("{}", text!("code-UNKNOWN_REFERENCE.detail", field))]
     UnknownReference { field: &'static str },
-    #[error("the import does not recognise this status")]
+    #[error("{}", Phrase("code-UNKNOWN_STATUS.detail"))]
     Status,
-    #[error("the document has {bytes} bytes, {max} are allowed")]
+    #[error("{}", text!("code-DOCUMENT_TOO_LARGE.detail", bytes, max))]
     DocumentTooLarge { bytes: usize, max: usize },
-    #[error("this is a refusal, a directive or a consent with exceptions, not a plain consent: nothing was granted")]
+    #[error("{}", Phrase("code-CONSENT_REFUSED.detail"))]
     ConsentRefused,
-    #[error("the purpose of this consent is not understood: nothing was granted")]
+    #[error("{}", Phrase("code-CONSENT_UNCLEAR"))]
     ConsentUnclear,
-    #[error("the source marks it as entered in error: it was not imported")]
+    #[error("{}", Phrase("code-ENTERED_IN_ERROR"))]
     EnteredInError,
-    #[error("this is not a valid CPF, so the import left this value out")]
+    #[error("{}", Phrase("code-BAD_CPF"))]
     BadCpf,
-    #[error("this is not a valid telephone number, so the import left this value out")]
+    #[error("{}", Phrase("code-BAD_PHONE"))]
     BadPhone,
-    #[error("this is not a complete birth date, so the import left this value out")]
+    #[error("{}", Phrase("code-BAD_BIRTH_DATE"))]
     BadBirthDate,
-    #[error("this is not a valid e-mail address, so the import left this value out")]
+    #[error("{}", Phrase("code-BAD_EMAIL"))]
     BadEmail,
-    #[error("several patients have this CPF, so it identifies nobody and was set aside")]
+    #[error("{}", Phrase("code-SHARED_CPF"))]
     SharedCpf,
-    #[error("this is not a date, so the item was imported without one")]
+    #[error("{}", Phrase("code-BAD_DATE"))]
     BadDate,
-    #[error("the image has no capture date, so the import used the date of the file")]
+    #[error("{}", Phrase("code-NO_CAMERA_DATE"))]
     NoCameraDate,
-    #[error("the column has dates with the day first and dates with the month first")]
+    #[error("{}", Phrase("code-MIXED_DATES"))]
     MixedDates,
-    #[error("a double quote opens here and never closes")]
+    #[error("{}", Phrase("code-OPEN_QUOTE"))]
     OpenQuote,
-    #[error("the row has more values than the table has columns")]
+    #[error("{}", Phrase("code-EXTRA_VALUES"))]
     ExtraValues,
-    #[error("the columns do not show whether this is a table of patients, bookings, records or files")]
+    #[error("{}", Phrase("code-UNKNOWN_TABLE"))]
     UnknownTable,
-    #[error("the cell has an error, or a formula without a stored result")]
+    #[error("{}", Phrase("code-CELL_ERROR"))]
     CellError,
-    #[error("the column has dates with the month first")]
+    #[error("{}", Phrase("code-MONTH_FIRST"))]
     MonthFirst,
-    #[error("the sheet is hidden")]
+    #[error("{}", Phrase("code-HIDDEN_SHEET"))]
     HiddenSheet,
-    #[error("a second table with other columns begins here")]
+    #[error("{}", Phrase("code-SECOND_HEADER"))]
     SecondHeader,
-    #[error("the file cannot be read")]
+    #[error("{}", Phrase("code-FILE_UNREADABLE"))]
     Unreadable,
-    #[error("the file is empty; the export may have failed")]
+    #[error("{}", Phrase("code-FILE_EMPTY"))]
     Empty,
-    #[error("the format of the file is not known")]
+    #[error("{}", Phrase("code-UNKNOWN_FORMAT.detail"))]
     UnknownFormat,
-    #[error("the file is a database or its dump")]
+    #[error("{}", Phrase("code-DATABASE_DUMP"))]
     DatabaseDump,
-    #[error("images of this format are not supported")]
+    #[error("{}", Phrase("code-IMAGE_FORMAT"))]
     ImageFormat,
-    #[error("the file is damaged or incomplete")]
+    #[error("{}", Phrase("code-FILE_DAMAGED"))]
     Damaged,
-    #[error("the file is protected by a password")]
+    #[error("{}", Phrase("code-FILE_HAS_PASSWORD"))]
     Encrypted,
-    #[error("the file has too many entries, or expands to more bytes than an import takes")]
+    #[error("{}", Phrase("code-TOO_LARGE"))]
     TooLarge,
-    #[error("the path leads out of the folder or the archive")]
+    #[error("{}", Phrase("code-PATH_LEAVES_FOLDER"))]
     Outside,
-    #[error("the file is not there, is not a plain file, or cannot be read")]
+    #[error("{}", Phrase("code-NOT_A_PLAIN_FILE.detail"))]
     NoFile,
-    #[error("the file does not have the size or the SHA-256 of the row")]
+    #[error("{}", Phrase("code-OTHER_FILE"))]
     OtherFile,
-    #[error("the file changed while it was read")]
+    #[error("{}", Phrase("code-FILE_CHANGED_WHILE_READ"))]
     Changed,
-    #[error("the file holds no data of patients")]
+    #[error("{}", Phrase("code-NO_CLINICAL_DATA"))]
     NoClinicalData,
-    #[error("the file repeats data of other files, or lists data that must stay out")]
+    #[error("{}", Phrase("code-SECOND_VIEW"))]
     SecondView,
-    #[error("no folder, file name or table says whose file this is")]
+    #[error("{}", Phrase("code-FILE_WITHOUT_PATIENT"))]
     NoOwner,
-    #[error("the spreadsheet is an XLSB or XML file, an HTML file, or a damaged XLS or ODS file")]
+    #[error("{}", Phrase("code-SPREADSHEET_FORMAT"))]
     SpreadsheetFormat,
-    #[error("archives of this format are not unpacked")]
+    #[error("{}", Phrase("code-ARCHIVE_FORMAT"))]
     ArchiveFormat,
-    #[error("held back: its patient was not imported, or may not be the person registered in the cluster")]
+    #[error("{}", Phrase("code-OF_HELD_PATIENT"))]
     OfHeldPatient,
-    #[error("held back: the files have no valid row for the patient, and the id alone does not identify them")]
+    #[error("{}", Phrase("code-PATIENT_NOT_LISTED"))]
     PatientNotListed,
-    #[error("held back: several patients match, or only a name identifies the patient")]
+    #[error("{}", Phrase("code-AMBIGUOUS_PATIENT"))]
     AmbiguousPatient,
-    #[error("held back: the name, birth date, CPF or telephone differs from that of the patient identified by the number, name or folder")]
+    #[error("{}", Phrase("code-HELD_BACK"))]
     OtherPatient,
-    #[error("nothing says which unit this belongs to")]
+    #[error("{}", Phrase("code-UNIT_NOT_NAMED"))]
     NoUnit,
-    #[error("the booking overlaps another booking of this source")]
+    #[error("{}", Phrase("code-BOOKING_OVERLAP"))]
     Overlap,
-    #[error("this was changed in Plantão, and the source has another version; the one in Plantão stays")]
+    #[error("{}", Phrase("code-CHANGED_BY_STAFF"))]
     ChangedByStaff,
-    #[error("the source has withdrawn or limited this consent, but in the cluster it is still valid")]
+    #[error("{}", Phrase("code-CONSENT_STAYS_VALID"))]
     ConsentStaysValid,
-    #[error("the patient has a consent that is refused, withdrawn, limited or not understood, and none that covers this image")]
+    #[error("{}", Phrase("code-IMAGES_REFUSED"))]
     ImagesRefused,
-    #[error("this identity may not write that in this unit")]
+    #[error("{}", Phrase("code-MAY_NOT_WRITE"))]
     Denied,
-    #[error("the line says that this registration was merged into another one, which was not imported with it")]
+    #[error("{}", Phrase("code-MERGED_INTO_MISSING"))]
     MergedIntoMissing,
-    #[error("the line says that two registrations are one person, but both already existed in the cluster and were not merged")]
+    #[error("{}", Phrase("code-KEPT_APART"))]
     KeptApart,
-    #[error("the cluster has no unit of this name")]
+    #[error("{}", Phrase("code-UNKNOWN_UNIT_NAME"))]
     UnknownUnit,
-    #[error("the cluster has no unit of this name, so the row went to the chosen unit")]
+    #[error("{}", Phrase("code-OTHER_UNIT"))]
     OtherUnit,
-    #[error("the cluster lacks this professional or room, and this identity may not register one")]
+    #[error("{}", Phrase("code-MAY_NOT_REGISTER_PLACES"))]
     MayNotRegisterPlaces,
-    #[error("the cluster has this id for another patient, so the item was imported under an id of its own")]
+    #[error("{}", Phrase("code-ID_OF_OTHER_PATIENT"))]
     IdTaken,
-    #[error("the source has withdrawn this consent: nothing was granted")]
+    #[error("{}", Phrase("code-CONSENT_WITHDRAWN"))]
     ConsentWithdrawn,
-    #[error("the source has this consent as valid, but the cluster has revoked it, and no import takes a revocation back")]
+    #[error("{}", Phrase("code-CONSENT_STAYS_REVOKED"))]
     ConsentStaysRevoked,
-    #[error("the booking does not end after its start, or lasts more than 24 hours")]
+    #[error("{}", Phrase("code-BAD_LENGTH"))]
     BadLength,
-    #[error("the patient has another booking at this time")]
+    #[error("{}", Phrase("code-PATIENT_OVERLAP"))]
     PatientOverlap,
-    #[error("the professional or the room is taken by a booking or blocked time that did not come from this source")]
+    #[error("{}", Phrase("code-RESOURCE_TAKEN"))]
     SlotTaken,
-    #[error("the row has no patient, so it counts as blocked time; it was skipped because it is past, or beyond the professional's next 300 blocks")]
+    #[error("{}", Phrase("code-BLOCK_LEFT_OUT"))]
     BlockLeftOut,
-    #[error("the cluster has another file under this id; a file is never replaced")]
+    #[error("{}", Phrase("code-FILE_DIFFERS"))]
     FileDiffers,
-    #[error("a decision names this patient, but the files have none with this id or on this line")]
+    #[error("{}", Phrase("code-NOBODY_TO_DECIDE"))]
     NobodyToDecide,
-    #[error("the patient's authorization has no date, so no consent was granted")]
+    #[error("{}", Phrase("code-CONSENT_UNDATED"))]
     ConsentUndated,
-    #[error("the duration is neither a whole number of minutes, at least 5, nor a time such as 1h30")]
+    #[error("{}", Phrase("code-BAD_DURATION"))]
     BadDuration,
-    #[error("the chart has a record with this number, and with another date and another text; that record stays")]
+    #[error("{}", Phrase("code-OTHER_RECORD"))]
     OtherRecord,
-    #[error("the booking has several patients, and only the first one was booked")]
+    #[error("{}", Phrase("code-BOOKING_OF_SEVERAL"))]
     SeveralPatients,
-    #[error("this row replaced the whole text of the record with its number; the old text is an earlier version")]
+    #[error("{}", Phrase("code-TEXT_REPLACED"))]
     Rewritten,
-    #[error("held back: this patient number has belonged to several people, and the files do not say which one it means")]
+    #[error("{}", Phrase("code-SHARED_NUMBER"))]
     SharedNumber,
-    #[error("this may be an allergy; the chart shows it as a question until somebody decides")]
+    #[error("{}", Phrase("code-POSSIBLE_ALLERGY"))]
     PossibleAllergy,
-    #[error("a cell of this row has a note; the chart shows it as a question until somebody decides")]
+    #[error("{}", Phrase("code-CELL_NOTE"))]
     CellNote,
-    #[error("the row has text that is struck through, so the import holds the row back")]
+    #[error("{}", Phrase("code-STRUCK_THROUGH"))]
     StruckThrough,
-    #[error("two columns seem to hold the same field but differ in this row, so the import holds the row back")]
+    #[error("{}", Phrase("code-RIVAL_COLUMNS"))]
     RivalColumns,
-    #[error("the booking may be cancelled, so the import holds the row back")]
+    #[error("{}", Phrase("code-MAY_BE_CANCELLED"))]
     MayBeCancelled,
-    #[error("the status says that the patient came or missed the booking, but its date is in the future")]
+    #[error("{}", Phrase("code-FUTURE_STATUS"))]
     FutureStatus,
-    #[error("the source marks the patient as deleted or dead, so the import holds the row back")]
+    #[error("{}", Phrase("code-MARKED_PATIENT"))]
     MarkedPatient,
-    #[error("this column has marks, statuses, times or occasional dates, and may mean an allergy, a cancellation or a death")]
+    #[error("{}", Phrase("code-DOUBTFUL_COLUMN"))]
     DoubtfulColumn,
-    #[error("the name or the values of this table do not fit the kind of table that its column titles suggest")]
+    #[error("{}", Phrase("code-DOUBTFUL_KIND"))]
     DoubtfulKind,
-    #[error("with this meaning, the column would make most rows dead or cancelled")]
+    #[error("{}", Phrase("code-MOSTLY_ENDED"))]
     MostlyEnded,
-    #[error("an earlier import read a column of this table as allergies or deaths, and those are still in the charts")]
+    #[error("{}", Phrase("code-FORMER_MEANING"))]
     FormerMeaning,
-    #[error("the workbook has notes or struck-through text that cannot be read in this format")]
+    #[error("{}", Phrase("code-MARKS_UNREAD"))]
     MarksUnread,
-    #[error("the file is older than one already imported from this source, so nothing was imported")]
+    #[error("{}", Phrase("code-OLDER_EXPORT"))]
     OlderExport,
-    #[error("the table lacks a column whose stored value an update would remove, so the row was not applied")]
+    #[error("{}", Phrase("code-LOST_COLUMN"))]
     LostColumn,
-    #[error("this future booking was imported from the source before, but is missing from this export")]
+    #[error("{}", Phrase("code-BOOKING_LEFT_SOURCE"))]
     Vanished,
-    #[error("another unit has a booking with this id and patient, which stays, so this row counts as a second booking")]
+    #[error("{}", Phrase("code-IN_OTHER_UNIT"))]
     InOtherUnit,
-    #[error("this table is no longer being exported, although other files of the source are new")]
+    #[error("{}", Phrase("code-TABLE_STOPPED"))]
     TableStopped,
-    #[error("the chart has another note of this source at the same time, so this one may correct it")]
+    #[error("{}", Phrase("code-SECOND_NOTE"))]
     SecondNote,
-    #[error("the recurring event has a second rule, changes partway, or is too long, so some of its bookings may be missing or wrong")]
+    #[error("{}", Phrase("code-SERIES_IN_PART"))]
     SeriesInPart,
-    #[error("the last row lacks the line break that earlier exports had, so the file may be truncated")]
+    #[error("{}", Phrase("code-OPEN_LINE"))]
     OpenLine,
-    #[error("the other timeline has withdrawn this record or file, but this cluster still shows it")]
+    #[error("{}", Phrase("code-WITHDRAWN_ELSEWHERE"))]
     WithdrawnElsewhere,
-    #[error("the other timeline has erased this patient, but this cluster still shows them")]
+    #[error("{}", Phrase("code-ERASED_ELSEWHERE"))]
     ErasedElsewhere,
-    #[error("the other timeline has undone this import, but this cluster still shows what it brought")]
+    #[error("{}", Phrase("code-UNDONE_ELSEWHERE"))]
     UndoneElsewhere,
-    #[error("this cluster has withdrawn this record or file, but the other timeline shows it; it stays withdrawn")]
+    #[error("{}", Phrase("code-WITHDRAWN_HERE"))]
     WithdrawnHere,
 }
 
 impl Fault {
-    /// The number in `PLT-nnnn`.
-    pub const fn number(&self) -> u32 {
-        self.entry().0
-    }
-
-    /// What to do about it.
-    pub const fn help(&self) -> &'static str {
-        self.entry().1
-    }
-
     /// Whether it is the patient who is in doubt, and not the line.
     pub const fn is_held_back(&self) -> bool {
         matches!(
@@ -258,114 +250,134 @@ impl Fault {
         )
     }
 
-    #[rustfmt::skip]
-    const fn entry(&self) -> (u32, &'static str) {
+    /// The number in `PLT-nnnn`.
+    pub const fn number(&self) -> u32 {
         match self {
-            Self::TooLong => (9201, "write one resource per line, and put larger content into an attachment"),
-            Self::NotUtf8 { .. } => (9202, "export the file as UTF-8"),
-            Self::Truncated => (9203, "copy or export the file again: its end is missing"),
-            Self::NotJson { .. } => (9204, "export the file again, or correct it at this place"),
-            Self::NotFhir => (9205, "export FHIR R4 resources"),
-            Self::NotARecord => (9206, "leave it out, or enter it by hand"),
-            Self::Shape { .. } => (9207, "compare the resource with FHIR R4 at this place"),
-            Self::Missing { .. } => (9208, "fill it in, and import again"),
-            Self::BadId => (9209, "correct the id"),
-            Self::Duplicate { .. } => (9210, "keep one of the two; the first was taken"),
-            Self::Control { .. } => (9211, "remove the character at the source"),
-            Self::BadTime { .. } => (9212, "write it as 24/11/2026 14:45, or as 2026-11-24T14:45:00-03:00"),
-            Self::UnknownZone => (9344, "export the calendar with a usual time zone, such as America/Sao_Paulo, or in UTC"),
-            Self::UnknownReference { .. } => (9213, "import the file that it is in too, or correct the reference"),
-            Self::Status => (9214, "map it under statuses in the --columns file, or write booked, confirmed, arrived, fulfilled, cancelled or noshow"),
-            Self::DocumentTooLarge { .. } => (9215, "split the document, or keep its attachment apart"),
-            Self::ConsentRefused => (9075, "enter by hand what it allows; if the cluster has a consent that it takes back: plantao consent revoke"),
-            Self::ConsentUnclear => (9216, "read it, and enter by hand what it allows: plantao consent grant"),
-            Self::EnteredInError => (9076, "if an earlier import brought it, import with --update, which withdraws it"),
-            Self::BadCpf => (9220, "correct it in the source and import with --update, or correct it in the web app"),
-            Self::BadPhone => (9221, "write the area code and the number, and import with --update"),
-            Self::BadBirthDate => (9222, "write it as 25/01/1981, and import with --update"),
-            Self::BadEmail => (9223, "correct it, and import with --update"),
-            Self::SharedCpf => (9224, "leave the CPF only with its owner, and import with --update"),
-            Self::BadDate => (9225, "write it as 24/11/2026, and import with --update"),
-            Self::NoCameraDate => (9226, "to give it another date, list it in a table of files"),
-            Self::MixedDates => (9230, "write all of them with the day first, as in 24/11/2026"),
-            Self::OpenQuote => (9231, "close or remove the quote, or save the table again from the spreadsheet"),
-            Self::ExtraValues => (9232, "put a value that contains the separator into double quotes, and delete all columns after the first 1,024"),
-            Self::UnknownTable => (9233, "give the columns titles such as Nome, Data and Hora, or match them with --columns"),
-            Self::CellError => (9234, "open the workbook, correct the cell, and save it again"),
-            Self::MonthFirst => (9235, "write them with the day first, or put dates = \"month\" into the --columns file"),
-            Self::HiddenSheet => (9236, "unhide it to import it, or delete it"),
-            Self::SecondHeader => (9237, "put each table into a file or a sheet of its own"),
-            Self::Unreadable => (9240, "check that it exists, and its permissions"),
-            Self::Empty => (9241, "export it again, or remove it"),
-            Self::UnknownFormat => (9242, "export the data as CSV, XLSX or FHIR, or remove the file"),
-            Self::DatabaseDump => (9243, "export its tables as CSV"),
-            Self::ImageFormat => (9244, "convert it to JPEG or PNG"),
-            Self::Damaged => (9245, "copy or export it again"),
-            Self::Encrypted => (9246, "save it without the password"),
-            Self::TooLarge => (9247, "split it: an image may have 2 GiB, an archive 65,535 entries, an XLS file 64 MiB, and a path 32 folders"),
-            Self::Outside => (9248, "put the file into the folder, and use a path relative to it"),
-            Self::NoFile => (9249, "copy the file to where the row says, and import again"),
-            Self::OtherFile => (9250, "copy the file again: it is not the one that the row describes"),
-            Self::Changed => (9251, "wait until the export has finished, and import again"),
-            Self::NoClinicalData => (9252, "nothing"),
-            Self::SecondView => (9253, "nothing"),
-            Self::NoOwner => (9254, "put it into a folder with the patient's number, CPF or name, or list it in a table of files"),
-            Self::SpreadsheetFormat => (9255, "open it in Excel or LibreOffice, and save it as XLSX or CSV"),
-            Self::ArchiveFormat => (9256, "unpack it, and import the folder"),
-            Self::OfHeldPatient => (9072, "resolve the problem in the patient's row first, then import again"),
-            Self::PatientNotListed => (9073, "export the patient too, or correct their line, then import again"),
-            Self::AmbiguousPatient => (9260, "add the patient's number, CPF or birth date, or import it together with the table of patients"),
-            Self::OtherPatient => (9261, "correct the number, move the file to the right patient, or decide with --same-person or --other-person"),
-            Self::NoUnit => (9262, "name the unit with --unit"),
-            Self::Overlap => (9263, "correct the time, or import it as an overbooking with --encaixe"),
-            Self::ChangedByStaff => (9264, "compare the two, and correct by hand what is wrong"),
-            Self::ConsentStaysValid => (9265, "use plantao consent revoke; --update revokes it too, unless the refusal has no date"),
-            Self::ImagesRefused => (9266, "leave the image out, or grant a new consent for clinical images and import again"),
-            Self::MergedIntoMissing => (9126, "export the other patient too, and merge the two: plantao patient merge"),
-            Self::KeptApart => (9127, "if they are one person, merge them: plantao patient merge"),
-            Self::UnknownUnit => (9270, "correct the name, register the unit, or name the right one with --unit"),
-            Self::OtherUnit => (9271, "if it belongs to another unit, undo the import, correct the name and import again"),
-            Self::MayNotRegisterPlaces => (9272, "let a manager register it or import the agenda"),
-            Self::IdTaken => (9273, "give each program a name with --source; if the earlier item is in the wrong chart, withdraw it"),
-            Self::ConsentWithdrawn => (9274, "nothing; if the patient agrees again, grant a new consent"),
-            Self::ConsentStaysRevoked => (9275, "ask the patient, and grant a new consent if they agree"),
-            Self::BadLength => (9276, "correct its start or its end"),
-            Self::PatientOverlap => (9277, "correct the time, or join the two bookings into one"),
-            Self::SlotTaken => (9278, "move one of the two, or overbook (an encaixe) in the web app"),
-            Self::BlockLeftOut => (9279, "nothing; a later import brings the blocks that are near then"),
-            Self::FileDiffers => (9280, "give the new file another id or date, and withdraw the old one if it is wrong"),
-            Self::NobodyToDecide => (9281, "copy the key from the report, and import the same paths as then"),
-            Self::ConsentUndated => (9285, "write its date into a column Data da autorização and import again, or use plantao consent grant"),
-            Self::BadDuration => (9286, "write it as 90, or as 1h30"),
-            Self::OtherRecord => (9287, "if this is another record, import both tables together; if it is a correction, make it by hand"),
-            Self::SeveralPatients => (9288, "book the others by hand, as overbookings (encaixes)"),
-            Self::Rewritten => (9289, "if these are two records, undo the import, and import both tables together"),
-            Self::SharedNumber => (9290, "import it together with the table of patients"),
-            Self::PossibleAllergy => (9320, "in the --columns file, set the column to allergies or keep; or let a clinician decide in the chart"),
-            Self::CellNote => (9321, "put notes = \"import\" or notes = \"ignore\" into the --columns file"),
-            Self::StruckThrough => (9322, "put struck = \"import\" or struck = \"ignore\" into the --columns file"),
-            Self::RivalColumns => (9323, "in the --columns file, set one of the two to keep; if a cell names another patient than the number does, set its column to name"),
-            Self::MayBeCancelled => (9324, "in the --columns file, set the column to cancellation or keep; in a calendar, end the title with its status"),
-            Self::FutureStatus => (9325, "correct the date or the status, or say what the status means with --columns"),
-            Self::MarkedPatient => (9326, "in the --columns file, set the column to death, keep or administrative; each of them imports these patients"),
-            Self::DoubtfulColumn => (9338, "in the --columns file, set the column to its meaning or to keep; add --update if its rows are already imported"),
-            Self::DoubtfulKind => (9339, "set kind for this table in the --columns file"),
-            Self::MostlyEnded => (9340, "if yes means alive or active, choose keep or status; otherwise put the rows with yes into a file of their own"),
-            Self::FormerMeaning => (9341, "run `plantao import undo` for each import from the newest back to that one, and import again; if staff have corrected the charts, add --trust-export"),
-            Self::MarksUnread => (9327, "save it as XLSX, or put notes = \"ignore\" and struck = \"import\" into the --columns file"),
-            Self::OlderExport => (9328, "export again; if the older state is the right one, repeat with --trust-export"),
-            Self::LostColumn => (9342, "export with the former columns, or repeat once with --trust-export, which removes those values; without a status, every visit becomes booked again"),
-            Self::InOtherUnit => (9343, "nothing, if each unit numbers its own bookings; if the booking was transferred, cancel the one in the other unit"),
-            Self::Vanished => (9329, "cancel all such bookings with --missing cancel, or leave them with --missing keep"),
-            Self::TableStopped => (9330, "repair the export; if the table has ended for good, repeat once with --trust-export"),
-            Self::SecondNote => (9331, "let a clinician decide in the chart, and export the number of each note"),
-            Self::SeriesInPart => (9332, "compare the series with the agenda, and correct it by hand"),
-            Self::OpenLine => (9333, "export again; if the row is whole, repeat with --trust-export"),
-            Self::WithdrawnElsewhere => (9334, "look up its id in index.ndjson or withdrawn.csv, which give the patient and the reason, and withdraw it here too"),
-            Self::ErasedElsewhere => (9335, "let the data protection officer load the newest erasure list, or request the erasure again"),
-            Self::UndoneElsewhere => (9336, "undo it here too with plantao import undo ID, before you withdraw anything by hand"),
-            Self::WithdrawnHere => (9337, "nothing, unless staff brought it back there on purpose; then undo the withdrawal here too"),
-            Self::Denied => (9268, "let somebody import it who has the right; charts need a clinician or the role integration: plantao pki issue --name importacao --role integration --out . && plantao --cert importacao.crt --key importacao.key import …"),
+            Self::TooLong => code::LINE_TOO_LONG,
+            Self::NotUtf8 { .. } => code::NOT_UTF8,
+            Self::Truncated => code::FILE_TRUNCATED,
+            Self::NotJson { .. } => code::NOT_JSON,
+            Self::NotFhir => code::NOT_FHIR,
+            Self::NotARecord => code::NOT_A_RECORD,
+            Self::Shape { .. } => code::BAD_SHAPE,
+            Self::Missing { .. } => code::REQUIRED_VALUE_MISSING,
+            Self::BadId => code::BAD_RESOURCE_ID,
+            Self::Duplicate { .. } => code::ID_SEEN_BEFORE,
+            Self::Control { .. } => code::CONTROL_CHARACTER,
+            Self::BadTime { .. } => code::BAD_DATE_TIME,
+            Self::UnknownZone => code::UNKNOWN_ZONE,
+            Self::UnknownReference { .. } => code::UNKNOWN_REFERENCE,
+            Self::Status => code::UNKNOWN_STATUS,
+            Self::DocumentTooLarge { .. } => code::DOCUMENT_TOO_LARGE,
+            Self::ConsentRefused => code::CONSENT_REFUSED,
+            Self::ConsentUnclear => code::CONSENT_UNCLEAR,
+            Self::EnteredInError => code::ENTERED_IN_ERROR,
+            Self::BadCpf => code::BAD_CPF,
+            Self::BadPhone => code::BAD_PHONE,
+            Self::BadBirthDate => code::BAD_BIRTH_DATE,
+            Self::BadEmail => code::BAD_EMAIL,
+            Self::SharedCpf => code::SHARED_CPF,
+            Self::BadDate => code::BAD_DATE,
+            Self::NoCameraDate => code::NO_CAMERA_DATE,
+            Self::MixedDates => code::MIXED_DATES,
+            Self::OpenQuote => code::OPEN_QUOTE,
+            Self::ExtraValues => code::EXTRA_VALUES,
+            Self::UnknownTable => code::UNKNOWN_TABLE,
+            Self::CellError => code::CELL_ERROR,
+            Self::MonthFirst => code::MONTH_FIRST,
+            Self::HiddenSheet => code::HIDDEN_SHEET,
+            Self::SecondHeader => code::SECOND_HEADER,
+            Self::Unreadable => code::FILE_UNREADABLE,
+            Self::Empty => code::FILE_EMPTY,
+            Self::UnknownFormat => code::UNKNOWN_FORMAT,
+            Self::DatabaseDump => code::DATABASE_DUMP,
+            Self::ImageFormat => code::IMAGE_FORMAT,
+            Self::Damaged => code::FILE_DAMAGED,
+            Self::Encrypted => code::FILE_HAS_PASSWORD,
+            Self::TooLarge => code::TOO_LARGE,
+            Self::Outside => code::PATH_LEAVES_FOLDER,
+            Self::NoFile => code::NOT_A_PLAIN_FILE,
+            Self::OtherFile => code::OTHER_FILE,
+            Self::Changed => code::FILE_CHANGED_WHILE_READ,
+            Self::NoClinicalData => code::NO_CLINICAL_DATA,
+            Self::SecondView => code::SECOND_VIEW,
+            Self::NoOwner => code::FILE_WITHOUT_PATIENT,
+            Self::SpreadsheetFormat => code::SPREADSHEET_FORMAT,
+            Self::ArchiveFormat => code::ARCHIVE_FORMAT,
+            Self::OfHeldPatient => code::OF_HELD_PATIENT,
+            Self::PatientNotListed => code::PATIENT_NOT_LISTED,
+            Self::AmbiguousPatient => code::AMBIGUOUS_PATIENT,
+            Self::OtherPatient => code::HELD_BACK,
+            Self::NoUnit => code::UNIT_NOT_NAMED,
+            Self::Overlap => code::BOOKING_OVERLAP,
+            Self::ChangedByStaff => code::CHANGED_BY_STAFF,
+            Self::ConsentStaysValid => code::CONSENT_STAYS_VALID,
+            Self::ImagesRefused => code::IMAGES_REFUSED,
+            Self::MergedIntoMissing => code::MERGED_INTO_MISSING,
+            Self::KeptApart => code::KEPT_APART,
+            Self::UnknownUnit => code::UNKNOWN_UNIT_NAME,
+            Self::OtherUnit => code::OTHER_UNIT,
+            Self::MayNotRegisterPlaces => code::MAY_NOT_REGISTER_PLACES,
+            Self::IdTaken => code::ID_OF_OTHER_PATIENT,
+            Self::ConsentWithdrawn => code::CONSENT_WITHDRAWN,
+            Self::ConsentStaysRevoked => code::CONSENT_STAYS_REVOKED,
+            Self::BadLength => code::BAD_LENGTH,
+            Self::PatientOverlap => code::PATIENT_OVERLAP,
+            Self::SlotTaken => code::RESOURCE_TAKEN,
+            Self::BlockLeftOut => code::BLOCK_LEFT_OUT,
+            Self::FileDiffers => code::FILE_DIFFERS,
+            Self::NobodyToDecide => code::NOBODY_TO_DECIDE,
+            Self::ConsentUndated => code::CONSENT_UNDATED,
+            Self::BadDuration => code::BAD_DURATION,
+            Self::OtherRecord => code::OTHER_RECORD,
+            Self::SeveralPatients => code::BOOKING_OF_SEVERAL,
+            Self::Rewritten => code::TEXT_REPLACED,
+            Self::SharedNumber => code::SHARED_NUMBER,
+            Self::PossibleAllergy => code::POSSIBLE_ALLERGY,
+            Self::CellNote => code::CELL_NOTE,
+            Self::StruckThrough => code::STRUCK_THROUGH,
+            Self::RivalColumns => code::RIVAL_COLUMNS,
+            Self::MayBeCancelled => code::MAY_BE_CANCELLED,
+            Self::FutureStatus => code::FUTURE_STATUS,
+            Self::MarkedPatient => code::MARKED_PATIENT,
+            Self::DoubtfulColumn => code::DOUBTFUL_COLUMN,
+            Self::DoubtfulKind => code::DOUBTFUL_KIND,
+            Self::MostlyEnded => code::MOSTLY_ENDED,
+            Self::FormerMeaning => code::FORMER_MEANING,
+            Self::MarksUnread => code::MARKS_UNREAD,
+            Self::OlderExport => code::OLDER_EXPORT,
+            Self::LostColumn => code::LOST_COLUMN,
+            Self::InOtherUnit => code::IN_OTHER_UNIT,
+            Self::Vanished => code::BOOKING_LEFT_SOURCE,
+            Self::TableStopped => code::TABLE_STOPPED,
+            Self::SecondNote => code::SECOND_NOTE,
+            Self::SeriesInPart => code::SERIES_IN_PART,
+            Self::OpenLine => code::OPEN_LINE,
+            Self::WithdrawnElsewhere => code::WITHDRAWN_ELSEWHERE,
+            Self::ErasedElsewhere => code::ERASED_ELSEWHERE,
+            Self::UndoneElsewhere => code::UNDONE_ELSEWHERE,
+            Self::WithdrawnHere => code::WITHDRAWN_HERE,
+            Self::Denied => code::MAY_NOT_WRITE,
+        }
+    }
+
+    /// What to do about it.
+    pub fn help(&self) -> &'static str {
+        self.advice().local()
+    }
+
+    /// As [`Self::help`], for a reader of any language.
+    pub const fn advice(&self) -> Phrase {
+        match self {
+            Self::TooLong => Phrase("code-LINE_TOO_LONG.advice"),
+            Self::NotUtf8 { .. } => Phrase("code-NOT_UTF8.advice"),
+            Self::NotFhir => Phrase("code-NOT_FHIR.advice"),
+            Self::Shape { .. } => Phrase("code-BAD_SHAPE.advice"),
+            Self::Duplicate { .. } => Phrase("code-ID_SEEN_BEFORE.advice"),
+            Self::Control { .. } => Phrase("code-CONTROL_CHARACTER.advice"),
+            Self::DocumentTooLarge { .. } => Phrase("code-DOCUMENT_TOO_LARGE.advice"),
+            Self::ImageFormat => Phrase("code-IMAGE_FORMAT.advice"),
+            _ => code::fix(self.number()),
         }
     }
 }

@@ -8,6 +8,7 @@ pub mod theft;
 use crate::services::LINEARIZABLE;
 use crate::{Cluster, Error};
 use bytes::Bytes;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
 
 /// Far more than any network fills. It stops a node whose tokens never end.
@@ -29,5 +30,5 @@ pub async fn all_affected(cluster: &Cluster, number: u32) -> Result<Vec<v1::Affe
             return Ok(patients);
         }
     }
-    Err(Error::Protocol("the list has no end"))
+    Err(Error::Protocol(Phrase("client-list-no-end").local()))
 }

@@ -3,9 +3,7 @@
 use crate::Cluster;
 use crate::retry::RetryPolicy;
 use plantao_proto::public::v1::{self, LockEventKind, LockState, LockVerdict};
-use plantao_text::Lang;
-use plantao_text::changes;
-use plantao_text::lock::theft as say;
+use plantao_text::{Lang, say};
 use std::time::Duration;
 
 /// The node waits for silent keepers, and after an order for a majority.
@@ -47,9 +45,11 @@ pub async fn lost_computers(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<
 #[must_use]
 pub fn state_words(lang: Lang, state: LockState) -> (String, String) {
     match state {
-        LockState::Locked => (say::locked(lang), say::locked_means(lang)),
-        LockState::OldKeysMayRemain => (say::old_keys(lang), say::old_keys_means(lang)),
-        LockState::NotLocked | LockState::Unspecified => (say::not_locked(lang), say::not_locked_means(lang)),
+        LockState::Locked => (say!(lang, "lock-locked"), say!(lang, "lock-locked-means")),
+        LockState::OldKeysMayRemain => (say!(lang, "lock-theft-old-keys"), say!(lang, "lock-old-keys-means")),
+        LockState::NotLocked | LockState::Unspecified => {
+            (say!(lang, "lock-not-locked"), say!(lang, "lock-not-locked-means"))
+        }
     }
 }
 
@@ -69,8 +69,8 @@ pub fn findings(
     time: &dyn Fn(i64) -> String,
 ) -> Vec<Finding> {
     let mut all = match lost {
-        None => vec![doubt(say::unasked(lang))],
-        Some([]) => vec![doubt(say::no_computer(lang))],
+        None => vec![doubt(say!(lang, "lock-unasked"))],
+        Some([]) => vec![doubt(say!(lang, "lock-no-computer"))],
         Some(lost) => {
             let name = |one: &v1::ComputerLock| {
                 if lost.len() > 1 { format!("{} ({})", one.name, one.node_id) } else { one.name.clone() }
@@ -94,32 +94,39 @@ fn of_computer(
     time: &dyn Fn(i64) -> String,
 ) -> Finding {
     if matches!(computer.state(), LockState::NotLocked | LockState::Unspecified) {
-        return Finding { remarks: vec![say::not_locked_means(lang)], ..doubt(say::had_no_lock(lang, name)) };
+        return Finding {
+            remarks: vec![say!(lang, "lock-not-locked-means")],
+            ..doubt(say!(lang, "lock-had-no-lock", name))
+        };
     }
     let (answer, is_closed) = match computer.verdict() {
-        LockVerdict::Opened => (say::opened(lang, name), false),
-        _ if computer.is_running => (say::running(lang, name), false),
-        LockVerdict::NotOpened => (say::not_opened(lang, name, time(theft.since_ms)), true),
-        LockVerdict::Unknown | LockVerdict::Unspecified => (say::unknown(lang, name), false),
+        LockVerdict::Opened => (say!(lang, "lock-opened", name), false),
+        _ if computer.is_running => (say!(lang, "lock-running", name), false),
+        LockVerdict::NotOpened => (say!(lang, "lock-not-opened", name, since = time(theft.since_ms)), true),
+        LockVerdict::Unknown | LockVerdict::Unspecified => (say!(lang, "lock-unknown", name), false),
     };
     // The stated time may be that of the discovery, so an opening shortly before it may have been the thief's too.
     let recent = Vec::from_iter(computer.events.iter().rev().filter(|event| event.at_ms >= theft.visits_since_ms));
     let event = |event: &&v1::LockEvent| match event.kind() {
-        LockEventKind::OpenedByKeeper => Some(say::by_keeper(lang, time(event.at_ms), &event.address)),
-        LockEventKind::OpenedByCard => Some(say::by_card(lang, time(event.at_ms), &event.address)),
-        LockEventKind::Refused => Some(say::refused(lang, time(event.at_ms), &event.address)),
+        LockEventKind::OpenedByKeeper => {
+            Some(say!(lang, "lock-by-keeper", at = time(event.at_ms), address = event.address))
+        }
+        LockEventKind::OpenedByCard => {
+            Some(say!(lang, "lock-by-card", at = time(event.at_ms), address = event.address))
+        }
+        LockEventKind::Refused => Some(say!(lang, "lock-refused", at = time(event.at_ms), address = event.address)),
         LockEventKind::Unspecified => None,
     };
     let (silent, is_barred) = (silent_keepers(computer), computer.is_blocked || computer.is_removed);
     let remarks = [
-        (!is_barred).then(|| say::unblocked(lang)),
-        (!silent.is_empty()).then(|| say::silent_keepers(lang, &silent)),
+        (!is_barred).then(|| say!(lang, "lock-unblocked")),
+        (!silent.is_empty()).then(|| say!(lang, "lock-silent-keepers", names = silent)),
         Some(match computer.last_open_ms {
-            0 => say::never_heard(lang),
-            ms => say::last_open(lang, time(ms)),
+            0 => say!(lang, "lock-never-heard"),
+            ms => say!(lang, "lock-last-open", at = time(ms)),
         }),
-        (computer.state() == LockState::OldKeysMayRemain).then(|| say::old_keys_means(lang)),
-        Some(say::card_unseen(lang)),
+        (computer.state() == LockState::OldKeysMayRemain).then(|| say!(lang, "lock-old-keys-means")),
+        Some(say!(lang, "lock-card-unseen")),
         closing(lang, computer),
     ];
     let stayed_off = (1..=theft.since_ms).contains(&computer.last_open_ms)
@@ -135,25 +142,26 @@ fn of_computer(
 fn of_door(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) -> Finding {
     let (is_unused, since) = (theft.visits.is_empty() && !theft.visits_incomplete, time(theft.visits_since_ms));
     let visit = |one: &v1::DoorVisit| {
-        let person = if one.actor_id.is_empty() { say::nobody(lang) } else { one.person.clone() };
-        say::visit(
+        let person = if one.actor_id.is_empty() { say!(lang, "lock-nobody") } else { one.person.clone() };
+        say!(
             lang,
+            "lock-visit",
             person,
-            &one.browser_code,
-            &one.browser_kind,
-            &one.node_name,
-            time(one.first_ms),
-            time(one.last_ms),
+            code = one.browser_code,
+            kind = one.browser_kind,
+            node = one.node_name,
+            first = time(one.first_ms),
+            last = time(one.last_ms)
         )
     };
     let remarks = [
-        theft.visits_incomplete.then(|| say::visits_incomplete(lang)),
-        (!is_unused).then(|| say::visits_advice(lang)),
-        Some(say::only_browsers(lang)),
+        theft.visits_incomplete.then(|| say!(lang, "lock-visits-incomplete")),
+        (!is_unused).then(|| say!(lang, "lock-visits-advice")),
+        Some(say!(lang, "lock-only-browsers")),
     ];
     Finding {
         is_reassuring: is_unused,
-        answer: if is_unused { say::no_visits(lang, since) } else { say::visits(lang, since) },
+        answer: if is_unused { say!(lang, "lock-no-visits", since) } else { say!(lang, "lock-visits", since) },
         events: theft.visits.iter().map(visit).collect(),
         remarks: remarks.into_iter().flatten().collect(),
     }
@@ -163,9 +171,9 @@ fn of_door(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) -> Findi
 pub fn closing(lang: Lang, computer: &v1::ComputerLock) -> Option<String> {
     let name = format!("{} ({})", computer.name, computer.node_id);
     match computer {
-        v1::ComputerLock { closed_ms: 1.., .. } => Some(changes::closed(lang, name)),
-        v1::ComputerLock { is_removed: true, .. } => Some(changes::may_be_open(lang, name)),
-        _ => (computer.is_blocked && !computer.is_running).then(|| changes::open_while_powered(lang, name)),
+        v1::ComputerLock { closed_ms: 1.., .. } => Some(say!(lang, "change-closed", name)),
+        v1::ComputerLock { is_removed: true, .. } => Some(say!(lang, "change-may-be-open", name)),
+        _ => (computer.is_blocked && !computer.is_running).then(|| say!(lang, "change-open-while-powered", name)),
     }
 }
 

@@ -20,11 +20,12 @@ use super::intake::{Export, Fault, Place};
 use super::labels::{derived, is_uuid, sha256};
 use super::ledger::{Change, Outcome, Trouble};
 use super::lost_columns::check_patient;
-use super::network::{CODE_EXISTS, Network, check_whole, id_from};
+use super::network::{Network, check_whole, id_from};
 use super::own::Line;
 use super::{Decision, HeldPatient};
 use crate::error::Error;
 use crate::id::Id;
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use std::sync::Arc;
@@ -189,7 +190,7 @@ impl Arrival {
                 }
                 // Another import was quicker.
                 Err(Trouble::Different(_)) => {}
-                Err(trouble) if trouble.refusal() == Some(CODE_EXISTS) => {}
+                Err(trouble) if trouble.refusal() == Some(code::ALREADY_EXISTS) => {}
                 outcome => return outcome,
             }
             finding = network.compare_one(self.query(id)).await?;

@@ -10,6 +10,7 @@ use crate::connect::Cluster;
 use crate::error::{CODE_SLOT_TAKEN, Error};
 use crate::services::{LINEARIZABLE, Written};
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
 use serde::Serialize;
 use std::io;
@@ -53,8 +54,8 @@ impl ConflictReport {
         match booked {
             Ok(_) => {
                 self.accepted += 1;
-                let why = "the booking was accepted, though it overlaps another";
-                let help = "stop booking and compare the nodes with `plantao digest`: the cluster must never accept an overlap";
+                let why = Phrase("client-booking-accepted").local();
+                let help = Phrase("client-stop-booking-and-compare-nodes").local();
                 self.issue(Issue::new(file, line, IssueKind::Failed, why, help));
             }
             Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.held.is_some() => {

@@ -6,6 +6,7 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::services::Written;
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use plantao_message::code;
 use plantao_proto::limits::{BATCH_WRITE_OVERHEAD_BYTES, BATCH_WRITES_MAX};
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{BatchMode, BatchWrite, GetConditionRequest, WriteBatchRequest};
@@ -13,9 +14,6 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
-
-/// PLT-1104: another write of the batch named the same object, and was refused.
-const BATCH_BROKEN: u32 = 1104;
 
 /// Between two questions whether a voter is late, and how long one may take.
 const ASK_EVERY: Duration = Duration::from_millis(500);
@@ -107,7 +105,7 @@ async fn send(cluster: &Cluster, batch: Vec<Waiting>, bytes: usize) -> Result<Op
         Ok(answers) => {
             let index = answers.iter().flatten().map(|written| written.index).max();
             for (reply, answer) in replies.into_iter().zip(answers) {
-                let is_own = !answer.as_ref().is_err_and(|error| error.code() == Some(BATCH_BROKEN));
+                let is_own = !answer.as_ref().is_err_and(|error| error.code() == Some(code::BATCH_BROKEN));
                 drop(reply.send(is_own.then_some(answer)));
             }
             Ok(index.map(|index| Answered { bytes, took: began.elapsed(), index }))

@@ -4,11 +4,9 @@
 
 use super::run::Run;
 use crate::id::Id;
+use plantao_message::code;
 use plantao_proto::public::v1::{self, EntryKind};
 use serde::Deserialize;
-
-/// PLT-1231: the source still has coming bookings there. The entry then stays in use.
-const STAYS_IN_USE: u32 = 1231;
 
 pub(super) struct Inactive {
     kind: EntryKind,
@@ -34,7 +32,7 @@ impl Run<'_> {
             let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: false };
             match self.network.write(|cluster| cluster.retire_entry(request)).await {
                 Ok(_) => {}
-                Err(trouble) if trouble.refusal() == Some(STAYS_IN_USE) => {}
+                Err(trouble) if trouble.refusal() == Some(code::STILL_BOOKED) => {}
                 Err(trouble) => self.ledger.remark(place, trouble),
             }
         }

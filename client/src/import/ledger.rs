@@ -6,11 +6,10 @@ use super::roster::Chart;
 use super::{OnProgress, Progress};
 use crate::error::Error;
 use crate::images::PutError;
+use plantao_message::code;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// The number of the refusal "the patient was erased or is hidden".
-const CODE_PATIENT_ERASED: u32 = 1241;
 /// Charts that warn of one item. It is as many as a search gives.
 const SUSPECTS_MAX: usize = 50;
 
@@ -94,7 +93,7 @@ impl Trouble {
 
     /// An erasure may also come between the comparison and the write.
     fn is_erased(&self) -> bool {
-        matches!(self, Self::Erased) || self.refusal() == Some(CODE_PATIENT_ERASED)
+        matches!(self, Self::Erased) || self.refusal() == Some(code::PATIENT_ERASED)
     }
 }
 
@@ -360,7 +359,11 @@ impl<'a> Ledger<'a> {
             Trouble::Different(fields) => {
                 let why = "the cluster has other content under this id; nothing was replaced";
                 let help = "compare the two; if the source is right, import with --update";
-                Issue { code: Some(9074), fields, ..Issue::new(file, line, IssueKind::Different, why, help) }
+                Issue {
+                    code: Some(code::CONTENT_DIFFERS),
+                    fields,
+                    ..Issue::new(file, line, IssueKind::Different, why, help)
+                }
             }
             Trouble::Unproven { fields, patient, .. } => {
                 let why = "the patient and all their data were held back: an existing patient has this id or CPF, but may \
@@ -371,7 +374,7 @@ impl<'a> Ledger<'a> {
                 if self.report.held.len() < ISSUES_MAX {
                     self.report.held.push(*patient);
                 }
-                Issue { code: Some(9071), fields, other, ..issue }
+                Issue { code: Some(code::PATIENT_HELD), fields, other, ..issue }
             }
         })
     }

@@ -79,6 +79,7 @@ pub use zone::Zone;
 use crate::connect::Cluster;
 use futures_util::future::BoxFuture;
 use intake::{Corrections, Export, OpenError};
+use plantao_message::{Phrase, text};
 use plantao_proto::limits;
 use std::collections::BTreeMap;
 use std::io;
@@ -114,7 +115,7 @@ pub type OnProgress<'a> = &'a (dyn Fn(Progress) + Send + Sync);
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
     /// A path is not there, or cannot be opened.
-    #[error("cannot read {}", path.display())]
+    #[error("{}", text!("system-cannot-read", path))]
     Directory {
         /// Where.
         path: PathBuf,
@@ -123,25 +124,25 @@ pub enum ImportError {
         source: io::Error,
     },
     /// There is no file, or none that could hold a clinic's data.
-    #[error("there is no file to import in {}", path.display())]
+    #[error("{}", text!("client-import-nothing-there", path))]
     NothingThere {
         /// Where.
         path: PathBuf,
     },
     /// The folders hold more files than one import takes.
-    #[error("there are more than {max} files")]
+    #[error("{}", text!("client-import-too-many-files", max))]
     TooManyFiles {
         /// The limit.
         max: u64,
     },
     /// [`ImportOptions::unit`] is neither in the network nor in the files.
-    #[error("there is no such unit")]
+    #[error("{}", Phrase("client-import-unknown-unit"))]
     UnknownUnit {
         /// The short names of the network's units.
         known: Vec<String>,
     },
     /// [`ImportOptions::allows_encaixes`] needs a right that this identity lacks.
-    #[error("this identity may not overbook (encaixe)")]
+    #[error("{}", Phrase("client-import-no-right-to-encaixe"))]
     NoRightToEncaixe,
 }
 

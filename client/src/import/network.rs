@@ -11,6 +11,7 @@ use crate::id::Id;
 use crate::services::Written;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use plantao_message::{Phrase, code, text};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -19,10 +20,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::SystemTime;
 use tokio::sync::{OnceCell, Semaphore};
 
-/// The number of "another object has this id".
-pub(super) const CODE_EXISTS: u32 = 1202;
-/// The number of "the session has ended", for an import from the page.
-const CODE_SESSION_ENDED: u32 = 1803;
 /// So many calls in a row without an answer end the import: the cluster is gone, and each further line would wait a minute.
 const UNANSWERED_MAX: usize = CONCURRENCY;
 
@@ -111,15 +108,16 @@ impl Network {
 
     /// Counts the calls in a row that had no answer.
     pub(super) fn heard(&self, error: Option<&Error>) {
-        if let Some(error) = error.filter(|error| error.code() == Some(CODE_SESSION_ENDED)) {
+        if let Some(error) = error.filter(|error| error.code() == Some(code::NO_SESSION)) {
             self.lost.get_or_init(|| (error.to_string(), error.code()));
         }
         let Some(error @ (Error::Unavailable(_) | Error::Unknown { .. })) = error else {
             return self.unanswered.store(0, Ordering::Relaxed);
         };
         if self.unanswered.fetch_add(1, Ordering::Relaxed) + 1 >= UNANSWERED_MAX {
-            self.lost
-                .get_or_init(|| (format!("{UNANSWERED_MAX} requests in a row had no answer: {error}"), error.code()));
+            self.lost.get_or_init(|| {
+                (text!("client-requests-in-row-had", unanswered_max = UNANSWERED_MAX, error).to_string(), error.code())
+            });
         }
     }
 
@@ -190,7 +188,7 @@ impl Network {
             findings.extend(self.cluster.compare_items(request).await?.findings);
         }
         if findings.len() != queries.len() {
-            return Err(Error::Protocol("the answer does not have one result for each item"));
+            return Err(Error::Protocol(Phrase("client-answer-not-one-result").local()));
         }
         // Nothing says which of two histories has the newer version, so the one here stays.
         findings.iter_mut().for_each(|finding| finding.is_changed_by_staff |= self.is_own_extract && finding.exists);
@@ -214,7 +212,7 @@ impl Network {
     pub(super) async fn patient(&self, id: Id, version: u32) -> Result<v1::Patient, Trouble> {
         let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
         let patient = self.ask(self.cluster.get_patient(request)).await?.patient;
-        Ok(patient.ok_or(Error::Protocol("the patient is missing in the answer"))?)
+        Ok(patient.ok_or(Error::Protocol(Phrase("client-patient-missing-in-answer").local()))?)
     }
 
     pub(super) async fn main_registration(&self, id: Id) -> Result<Id, Trouble> {
@@ -338,7 +336,7 @@ pub(super) fn shown(id: &[u8]) -> String {
 }
 
 pub(super) fn id_from(wire: &[u8]) -> Result<Id, Error> {
-    Id::from_wire(wire).map_err(|_| Error::Protocol("an id has the wrong length"))
+    Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))
 }
 
 /// Runs `width` of the jobs at a time. The results keep the order of the jobs.

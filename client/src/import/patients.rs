@@ -13,10 +13,9 @@ use super::{ISSUES_MAX, ITEMS_AT_ONCE, holds};
 use crate::error::Error;
 use crate::id::Id;
 use futures_util::FutureExt;
+use plantao_message::code;
 use plantao_proto::public::v1;
 
-/// The number of "held back: the network has a patient who may be another person".
-const CODE_HELD: u32 = 9071;
 /// With so many patients, their first reading takes long enough to need a progress of its own.
 const SURVEY_SHOWN_MIN: u64 = 50_000;
 
@@ -167,7 +166,7 @@ impl Run<'_> {
                 }
             }
             (_, Number::Decided(id)) if chart.is_some() => self.holds.clear(id, id),
-            (_, Number::Overwritten(id)) => self.list_stored(place, Phase::Patients, [id, id], CODE_HELD),
+            (_, Number::Overwritten(id)) => self.list_stored(place, Phase::Patients, [id, id], code::PATIENT_HELD),
             _ => {}
         }
         if matches!(outcome, Ok(Change::New)) {

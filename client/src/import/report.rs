@@ -3,8 +3,10 @@
 use crate::error::Error;
 use crate::id::Id;
 use plantao_client_intake::{Fault, Format, Layout, Phase, Place};
+use plantao_message::Text;
 use serde::Serialize;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 /// Most entries of each list in a report; all are counted.
 pub const ISSUES_MAX: usize = 1_000;
@@ -30,18 +32,23 @@ pub struct Issue {
     pub fields: Vec<&'static str>,
     /// The other line or object that the issue is about: `FILE:LINE`, or an id.
     pub other: Option<String>,
+    /// `why` and `help` for a reader of any language.
+    #[serde(skip)]
+    pub texts: [Text; 2],
 }
 
 impl Issue {
     /// One without a number.
-    pub(super) fn new(file: &str, line: u64, what: IssueKind, why: impl Into<String>, help: &str) -> Self {
+    pub(super) fn new(file: &str, line: u64, what: IssueKind, why: impl Display, help: impl Display) -> Self {
+        let (why, help) = (Text::of(&why), Text::of(&help));
         Self {
             file: file.to_owned(),
             line,
             column: None,
             what,
-            why: why.into(),
-            help: help.to_owned(),
+            why: why.english(),
+            help: help.english(),
+            texts: [why, help],
             code: None,
             fields: Vec::new(),
             other: None,
@@ -56,12 +63,12 @@ impl Issue {
             | Fault::UnknownReference { field } => vec![field],
             _ => Vec::new(),
         };
-        let issue = Self::new(file, line, IssueKind::of_fault(fault), fault.to_string(), fault.help());
+        let issue = Self::new(file, line, IssueKind::of_fault(fault), fault, fault.advice());
         Self { code: Some(fault.number()), fields, ..issue }
     }
 
     pub(super) fn of_call(file: &str, line: u64, error: &Error) -> Self {
-        Self { code: error.code(), ..Self::new(file, line, IssueKind::of_call(error), error.to_string(), error.help()) }
+        Self { code: error.code(), ..Self::new(file, line, IssueKind::of_call(error), error, error.advice()) }
     }
 }
 

@@ -11,6 +11,7 @@ use crate::id::Id;
 use crate::images::ReadError;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use plantao_message::{Phrase, code};
 use plantao_proto::public::v1;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -72,7 +73,7 @@ impl ReadBackReport {
                 self.different += 1;
                 let why = "the node has other content than the file";
                 let issue = Issue::new(file, line, IssueKind::Failed, why, "compare the two");
-                self.issue(Issue { code: Some(9074), other: Some(item.id.to_string()), ..issue });
+                self.issue(Issue { code: Some(code::CONTENT_DIFFERS), other: Some(item.id.to_string()), ..issue });
             }
             Err(error) => {
                 *if matches!(error, Error::NotFound(_)) { &mut self.missing } else { &mut self.failed } += 1;
@@ -184,7 +185,7 @@ impl Importer {
         }
         if let Some(why) = run.ledger.report.stopped.take() {
             report.failed += 1;
-            let issue = Issue::new(phase.file(), 0, IssueKind::Failed, why, "try again");
+            let issue = Issue::new(phase.file(), 0, IssueKind::Failed, why, Phrase("store-try-again").local());
             report.issue(Issue { code: run.ledger.report.stopped_code, ..issue });
         }
         let expected = run.expected.take().unwrap_or_default();

@@ -4,7 +4,7 @@ use super::moment;
 use crate::Id;
 use jiff::tz::TimeZone;
 use plantao_proto::public::v1;
-use plantao_text::{Lang, remarks};
+use plantao_text::{Lang, say};
 
 /// The titles of a table of accesses.
 pub const COLUMNS: [&str; 7] = ["Quando", "Quem", "Perfil", "Unidade", "O que fez", "Programa", "Resultado"];
@@ -27,7 +27,7 @@ pub fn row(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
     [
         moment(done_ms(&entry), zone),
         who(access, &entry),
-        told(&entry.role).into(),
+        told(&entry.role),
         access.unit.clone(),
         deed(&entry),
         access.program.clone(),
@@ -40,9 +40,9 @@ pub fn who(access: &v1::Access, entry: &v1::AuditEntry) -> String {
     let id = || Id::from_wire(&entry.actor_id).map(|id| id.to_string()).unwrap_or_default();
     let mut name = if access.name.is_empty() { id() } else { access.name.clone() };
     if !access.name_then.is_empty() {
-        name = remarks::named_then(Lang::PtBr, name, &access.name_then);
+        name = say!(Lang::PtBr, "cli-named-then", name, then = access.name_then);
     }
-    if entry.asserted { remarks::asserted(Lang::PtBr, name) } else { name }
+    if entry.asserted { say!(Lang::PtBr, "cli-asserted", name) } else { name }
 }
 
 /// "consultou: registro"
@@ -53,7 +53,7 @@ pub fn deed(entry: &v1::AuditEntry) -> String {
     if entry.module() == v1::Module::Patients && entry.action == "review" {
         return "decidiu sobre um cadastro parecido".to_owned();
     }
-    let object = if entry.object_kind == "many" { "lista" } else { told(&entry.object_kind) };
+    let object = if entry.object_kind == "many" { "lista".to_owned() } else { told(&entry.object_kind) };
     format!("{}: {object}", told(&entry.action))
 }
 
@@ -82,6 +82,6 @@ fn privacy_deed(entry: &v1::AuditEntry) -> Option<&'static str> {
     })
 }
 
-fn told(key: &str) -> &str {
-    plantao_text::audit::told(Lang::PtBr, key)
+fn told(key: &str) -> String {
+    say!(Lang::PtBr, "audit-key", key)
 }

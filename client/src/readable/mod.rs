@@ -20,8 +20,9 @@ pub use record::{Fact, File, Summary, as_text};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{AppointmentState, Purpose};
-use plantao_text::{Lang, Word};
+use plantao_text::Lang;
 
 /// "04/12/2026 10:00"
 pub fn moment(ms: i64, zone: &TimeZone) -> String {
@@ -37,26 +38,26 @@ pub(crate) fn record_kind(kind: &str) -> &str {
     words::kind(kind)
 }
 
-pub(crate) const fn booking_state(state: AppointmentState) -> &'static str {
+pub(crate) fn booking_state(state: AppointmentState) -> &'static str {
     Lang::PtBr.word(match state {
-        AppointmentState::Unspecified | AppointmentState::Booked => Word::Booked,
-        AppointmentState::Arrived => Word::Arrived,
-        AppointmentState::Closed => Word::Closed,
-        AppointmentState::Cancelled => Word::Cancelled,
-        AppointmentState::NoShow => Word::NoShow,
+        AppointmentState::Unspecified | AppointmentState::Booked => Phrase("booked"),
+        AppointmentState::Arrived => Phrase("arrived"),
+        AppointmentState::Closed => Phrase("closed"),
+        AppointmentState::Cancelled => Phrase("cancelled"),
+        AppointmentState::NoShow => Phrase("no-show"),
     })
 }
 
-pub(crate) const fn purpose(purpose: Purpose) -> &'static str {
+pub(crate) fn purpose(purpose: Purpose) -> &'static str {
     Lang::PtBr.word(match purpose {
         Purpose::Unspecified => return "outra finalidade",
-        Purpose::Treatment => Word::Treatment,
-        Purpose::ClinicalImages => Word::ClinicalImages,
-        Purpose::Sharing => Word::Sharing,
-        Purpose::Research => Word::Research,
-        Purpose::Marketing => Word::Marketing,
-        Purpose::Publication => Word::Publication,
-        Purpose::Privacy => Word::PersonalData,
+        Purpose::Treatment => Phrase("treatment"),
+        Purpose::ClinicalImages => Phrase("clinical-images"),
+        Purpose::Sharing => Phrase("sharing"),
+        Purpose::Research => Phrase("research"),
+        Purpose::Marketing => Phrase("marketing"),
+        Purpose::Publication => Phrase("publication"),
+        Purpose::Privacy => Phrase("personal-data"),
     })
 }
 

@@ -8,6 +8,7 @@ use crate::row::{mark, put};
 use crate::trail::AuditEntry;
 use crate::view::{Changes, View, ViewFault};
 use crate::{cbor, digest};
+use plantao_message::text;
 
 /// The digest by which the next entry names this one.
 pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
@@ -34,7 +35,7 @@ pub fn chain_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFau
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ChainFault {
     /// An entry is missing, or there is one too many.
-    #[error("entry {expected} of the audit trail is missing: {found} stands in its place")]
+    #[error("{}", text!("rule-chain-sequence", expected, found))]
     Sequence {
         /// What should come.
         expected: u64,

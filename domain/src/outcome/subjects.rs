@@ -1,6 +1,7 @@
 //! What a refusal is about.
 
 use minicbor::{Decode, Encode};
+use plantao_message::Phrase;
 
 /// Kinds of objects, for messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
@@ -48,26 +49,27 @@ pub enum What {
 
 impl std::fmt::Display for What {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Self::Unit => "the unit",
-            Self::Practitioner => "the professional",
-            Self::Room => "the room",
-            Self::Patient => "the patient",
-            Self::Appointment => "the appointment",
-            Self::Record => "the record",
-            Self::Consent => "the consent",
-            Self::Node => "the node",
-            Self::Image => "the image",
-            Self::Upload => "the upload",
-            Self::Part => "the part of the manifest",
-            Self::Store => "the chunk store",
-            Self::Person => "the person",
-            Self::Import => "the import",
-            Self::Erasure => "the erasure",
-            Self::Copy => "the copy",
-            Self::Computer => "the computer",
-            Self::Matter => "this number",
-        })
+        let phrase = match self {
+            Self::Unit => Phrase("rule-unit"),
+            Self::Practitioner => Phrase("rule-professional"),
+            Self::Room => Phrase("rule-room"),
+            Self::Patient => Phrase("rule-patient"),
+            Self::Appointment => Phrase("rule-appointment"),
+            Self::Record => Phrase("rule-record"),
+            Self::Consent => Phrase("rule-consent"),
+            Self::Node => Phrase("rule-node"),
+            Self::Image => Phrase("rule-image"),
+            Self::Upload => Phrase("rule-upload"),
+            Self::Part => Phrase("rule-part-of-manifest"),
+            Self::Store => Phrase("rule-chunk-store"),
+            Self::Person => Phrase("rule-person"),
+            Self::Import => Phrase("rule-import"),
+            Self::Erasure => Phrase("rule-erasure"),
+            Self::Copy => Phrase("rule-copy"),
+            Self::Computer => Phrase("rule-computer"),
+            Self::Matter => Phrase("rule-number"),
+        };
+        phrase.fmt(f)
     }
 }
 
@@ -126,30 +128,31 @@ pub enum Field {
 
 impl std::fmt::Display for Field {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            Self::Slug => "the short name",
-            Self::Kind => "the kind",
-            Self::Tokens => "the list of search tokens",
-            Self::Purposes => "the list of purposes",
-            Self::Content => "the content",
-            Self::Id => "the id",
-            Self::Node => "the node's description",
-            Self::Reads => "the list of reads",
-            Self::ValidUntil => "the end of validity",
-            Self::Size => "the size of the image",
-            Self::Lease => "the lease",
-            Self::Placement => "the placement",
-            Self::Chunks => "the list of chunks",
-            Self::Receipts => "the list of receipts",
-            Self::Visit => "the visit",
-            Self::Medium => "the medium",
-            Self::Reason => "the reason",
-            Self::Source => "the source or its interval",
-            Self::Patients => "the list of patients",
-            Self::Years => "the number of years",
-            Self::Quota => "the quota",
-            Self::Period => "the period",
-            Self::Country => "the country",
-        })
+        let phrase = match self {
+            Self::Slug => Phrase("rule-short-name"),
+            Self::Kind => Phrase("rule-kind"),
+            Self::Tokens => Phrase("rule-list-of-search-tokens"),
+            Self::Purposes => Phrase("rule-list-of-purposes"),
+            Self::Content => Phrase("rule-content"),
+            Self::Id => Phrase("rule-id"),
+            Self::Node => Phrase("rule-node-description"),
+            Self::Reads => Phrase("rule-list-of-reads"),
+            Self::ValidUntil => Phrase("rule-end-of-validity"),
+            Self::Size => Phrase("rule-size-of-image"),
+            Self::Lease => Phrase("rule-lease"),
+            Self::Placement => Phrase("rule-placement"),
+            Self::Chunks => Phrase("rule-list-of-chunks"),
+            Self::Receipts => Phrase("rule-list-of-receipts"),
+            Self::Visit => Phrase("rule-visit"),
+            Self::Medium => Phrase("rule-medium"),
+            Self::Reason => Phrase("rule-reason"),
+            Self::Source => Phrase("rule-source-or-interval"),
+            Self::Patients => Phrase("rule-list-of-patients"),
+            Self::Years => Phrase("rule-number-of-years"),
+            Self::Quota => Phrase("rule-quota"),
+            Self::Period => Phrase("rule-period"),
+            Self::Country => Phrase("rule-country"),
+        };
+        phrase.fmt(f)
     }
 }

@@ -40,7 +40,7 @@ pub enum Verdict {
     Confirmed(#[n(0)] u32),
     /// It was refused with this number, and no person decides about it.
     #[n(1)]
-    Refused(#[n(0)] u16),
+    Refused(#[n(0)] u32),
     /// It waits for a person.
     #[n(2)]
     Held(#[n(0)] Box<Held>),
@@ -57,7 +57,7 @@ pub struct Held {
     pub topic: Topic,
     /// The number of its refusal.
     #[n(1)]
-    pub code: u16,
+    pub code: u32,
     /// Who made it.
     #[n(2)]
     pub author: Actor,

@@ -52,7 +52,7 @@ pub enum Fate {
         pending: RequestId,
         /// The number of its refusal.
         #[n(1)]
-        code: u16,
+        code: u32,
     },
     /// A person applied it.
     #[n(2)]
@@ -65,7 +65,7 @@ pub enum Fate {
     Refused {
         /// The number of the refusal.
         #[n(0)]
-        code: u16,
+        code: u32,
     },
 }
 
@@ -129,7 +129,7 @@ pub struct PendingRow {
     pub topic: Topic,
     /// The number of the refusal, or 0.
     #[n(3)]
-    pub code: u16,
+    pub code: u32,
     /// When its first request was made.
     #[n(4)]
     pub made_at: ClusterTime,

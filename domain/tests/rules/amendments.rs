@@ -44,7 +44,7 @@ fn block(keep_bookings: Option<bool>) -> Command {
     })
 }
 
-fn code(outcome: Outcome) -> u16 {
+fn code(outcome: Outcome) -> u32 {
     if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
 }
 
@@ -55,7 +55,7 @@ pub(crate) fn samples() -> Vec<Command> {
 #[test]
 fn a_lower_level_refuses_corrections_and_blocks_over_bookings() {
     let mut world = World::begun_at(4);
-    let codes: Vec<u16> = samples().into_iter().map(|command| code(world.send(command))).collect();
+    let codes: Vec<u32> = samples().into_iter().map(|command| code(world.send(command))).collect();
     assert_eq!(codes, [0, 1731, 1731, 1731]);
 }
 

@@ -21,7 +21,7 @@ pub(crate) fn samples() -> Vec<Command> {
     vec![add_record(1, 1, 1), withdraw(1, "wrong patient", false)]
 }
 
-fn code(outcome: Outcome) -> u16 {
+fn code(outcome: Outcome) -> u32 {
     if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
 }
 

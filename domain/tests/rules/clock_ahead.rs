@@ -19,7 +19,7 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 /// Gives the code of the refusal, or 0.
-fn send_ahead(world: &mut World, command: Command) -> u16 {
+fn send_ahead(world: &mut World, command: Command) -> u32 {
     world.now = AHEAD - 1_000;
     if let Outcome::Rejected(rejection) = world.send(command) { rejection.code() } else { 0 }
 }

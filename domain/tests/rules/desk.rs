@@ -15,7 +15,7 @@ pub(crate) fn samples() -> Vec<Command> {
     vec![register_patient(9, 1, vec![NO_TOKEN]), merge(9, 1, false), zone]
 }
 
-fn code(outcome: Outcome) -> u16 {
+fn code(outcome: Outcome) -> u32 {
     if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
 }
 

@@ -70,7 +70,7 @@ pub(crate) fn lead_samples() -> Vec<Command> {
 }
 
 /// The numbers of the refusals of the lead, each as it is given.
-pub(crate) fn refusals() -> Vec<u16> {
+pub(crate) fn refusals() -> Vec<u32> {
     let at = |hours| time(START + hours * HOUR);
     let drain = set(LeadChange::Drain { node: NodeId(2) });
     let schedule = set(LeadChange::Schedule { at: at(5), to: None });

@@ -39,7 +39,7 @@ fn block(remove: bool) -> Command {
     Command::BlockTime(agenda::BlockTime { resource: Resource::Room(room(1)), block, remove, keep_bookings: None })
 }
 
-fn code(outcome: Outcome) -> u16 {
+fn code(outcome: Outcome) -> u32 {
     if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
 }
 

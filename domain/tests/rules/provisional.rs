@@ -29,7 +29,7 @@ fn noted(n: u64, verdict: Verdict) -> Command {
     Command::NoteDelivery(NoteDelivery { origin: origin(n), verdict, is_after_approval: false })
 }
 
-fn held(topic: Topic, code: u16, joins: Option<u64>) -> Verdict {
+fn held(topic: Topic, code: u32, joins: Option<u64>) -> Verdict {
     Verdict::Held(Box::new(Held {
         topic,
         code,
@@ -219,7 +219,7 @@ fn requests_that_built_on_a_held_one_are_one_item_and_nobody_resolves_what_they_
 #[test]
 fn each_topic_is_resolved_by_its_own_roles() {
     use Role::*;
-    let cases: [(Topic, u16, &[Role], &[Role]); 5] = [
+    let cases: [(Topic, u32, &[Role], &[Role]); 5] = [
         (
             Topic::Booking,
             1204,

@@ -10,7 +10,7 @@ use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 use std::collections::BTreeSet;
 
-const ALL_CODES: &[u16] = &[
+const ALL_CODES: &[u32] = &[
     1001, 1101, 1102, 1103, 1201, 1202, 1203, 1204, 1205, 1206, 1207, 1208, 1209, 1210, 1211, 1301, 1302, 1401, 1501,
     1502, 1601, 1602, 1603, 1604, 1605, 1606, 1607, 1608, 1609, 1701, 1702, 1703, 1704, 1721, 1722, 1723, 1724, 1731,
     1732, 1733, 1741, 1742, 1751, 1752, 1213, 1801, 1802, 1310, 1311, 1312, 1230, 1231, 1810, 1820, 1821, 1822, 1240,
@@ -174,7 +174,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     let mut check = |world: &mut World, before: &World, outcome: Outcome, expected: &Rejection, what: &str| {
         assert_eq!(outcome, rejected(expected.clone()), "{what}");
         assert!(is_listed(expected));
-        assert!(!expected.to_string().is_empty() && !expected.help().is_empty());
+        assert!(expected.help().0.starts_with("code-"), "{expected}");
         assert_eq!(world.objects(), before.objects(), "{what}");
         reached.insert(expected.code());
     };
@@ -223,7 +223,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
         let outcome = world.send(command);
         assert_eq!(outcome, rejected(expected.clone()), "{what}");
         assert!(is_listed(&expected));
-        assert!(!expected.to_string().is_empty() && !expected.help().is_empty());
+        assert!(expected.help().0.starts_with("code-"), "{expected}");
         assert_eq!(world.objects(), before.objects(), "{what}");
         expected.code()
     });

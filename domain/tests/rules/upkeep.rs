@@ -82,7 +82,7 @@ fn change_password(n: u8, old: &str, session: u8) -> Command {
     step(n, Step::ChangePassword { checked: checked(old), secrets: sealed("novo"), session: tag(session) })
 }
 
-fn code(outcome: Outcome) -> u16 {
+fn code(outcome: Outcome) -> u32 {
     if let Outcome::Rejected(rejection) = outcome { rejection.code() } else { 0 }
 }
 
@@ -91,7 +91,7 @@ fn row(world: &World, n: u8) -> PersonRow {
 }
 
 /// Sends each command as its actor, and compares the code of the answer.
-fn play(world: &mut World, table: impl IntoIterator<Item = (Actor, Command, u16)>) {
+fn play(world: &mut World, table: impl IntoIterator<Item = (Actor, Command, u32)>) {
     for (line, (actor, command, expected)) in table.into_iter().enumerate() {
         assert_eq!(code(world.send_as(actor, command)), expected, "line {line}");
     }

@@ -25,6 +25,7 @@ use anyhow::Context;
 use futures_util::future::BoxFuture;
 use plantao_client_core::transport::Network;
 use plantao_domain::{JournalId, NodeId, rows};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::random;
 use plantao_node_data::archive::{ArchivePeers, ArchiveSender, Archiver, Parts as ArchiveParts};
 use plantao_node_data::drill::Drills;
@@ -342,7 +343,7 @@ impl App {
                 error = log.failed() => Stopped { reason: format!("the log failed: {error}") },
                 // An error means that the journal is gone with the node.
                 Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
-                    Stopped { reason: "the read audit journal cannot be written".to_string() }
+                    Stopped { reason: Phrase("server-read-audit-journal-cannot-written").to_string() }
                 }
                 task = report.fatal() => Stopped { reason: format!("the background task {} failed", task.name()) },
             }

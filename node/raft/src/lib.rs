@@ -10,5 +10,4 @@ pub mod consensus;
 pub mod disk_probe;
 pub mod disk_space;
 pub mod peer;
-pub mod refusal;
 pub mod transport;

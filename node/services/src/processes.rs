@@ -81,7 +81,9 @@ impl Processes {
     }
 
     pub(crate) fn take_report(&self, report: ReportProcessRequest) -> ReportProcessResponse {
-        let ReportProcessRequest { page, run, version, outdated, obstacle, log } = report;
+        let ReportProcessRequest { page, run, version, outdated, obstacle, obstacle_id, log } = report;
+        let obstacle_text = (!obstacle_id.is_empty())
+            .then(|| plantao_proto::public::v1::Text { id: format!("{obstacle_id:.100}"), ..Default::default() });
         let (expected, mut reports) = (self.pages.states(), self.reports());
         let before = reports.remove(&page).filter(|before| before.process.run == run);
         let restart =
@@ -93,6 +95,7 @@ impl Processes {
             version: format!("{version:.40}"),
             answers: true,
             outdated,
+            obstacle_text: if obstacle.is_empty() { before.obstacle_text } else { obstacle_text },
             obstacle: if obstacle.is_empty() { before.obstacle } else { format!("{obstacle:.1000}") },
             log: if log.is_empty() { before.log } else { tail(log) },
         };

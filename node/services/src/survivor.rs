@@ -9,6 +9,7 @@
 
 use plantao_domain::id::ActorId;
 use plantao_domain::rows;
+use plantao_message::{Phrase, code, text};
 use plantao_node_data::requests::{Error as RequestError, Requests};
 use plantao_node_raft::consensus::{Affiliation, Status, ask_programs};
 use plantao_node_raft::transport::PeerChannels;
@@ -74,7 +75,7 @@ pub struct Outlook {
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
     /// Nothing was lost, or it cannot be told.
-    #[error("{answering} of {voters} voters answer: a majority may elect a leader by itself")]
+    #[error("{}", text!("code-MAJORITY_MAY_LIVE.detail", answering, voters))]
     Majority {
         /// This node included.
         answering: usize,
@@ -82,7 +83,7 @@ pub enum Refusal {
         voters: usize,
     },
     /// It would be lost without need.
-    #[error("{name} (node {node}) answers and has applied up to entry {applied}, and this node's log ends at {last}")]
+    #[error("{}", text!("code-NEWER_SURVIVOR.detail", name, node, applied, last))]
     Behind {
         /// Who has more.
         node: u64,
@@ -93,10 +94,10 @@ pub enum Refusal {
         last: u64,
     },
     /// Another network or node was meant.
-    #[error("this is node {node} of the cluster {network}, but you confirmed another name")]
+    #[error("{}", text!("code-OTHER_CLUSTER_CONFIRMED.detail", node, network))]
     Other { node: u64, network: String },
     /// The order was given already.
-    #[error("this node is already restarting for a quorum recovery")]
+    #[error("{}", Phrase("code-ALREADY_RECOVERING.detail"))]
     UnderWay,
     /// The form of the request is wrong.
     #[error(transparent)]
@@ -105,25 +106,23 @@ pub enum Refusal {
 
 impl Refusal {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
-            Self::Majority { .. } => 2641,
-            Self::Behind { .. } => 2642,
-            Self::Other { .. } => 2643,
-            Self::UnderWay => 2644,
+            Self::Majority { .. } => code::MAJORITY_MAY_LIVE,
+            Self::Behind { .. } => code::NEWER_SURVIVOR,
+            Self::Other { .. } => code::OTHER_CLUSTER_CONFIRMED,
+            Self::UnderWay => code::ALREADY_RECOVERING,
             Self::Request(error) => error.code(),
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Majority { .. } => {
-                "wait for a leader, or check why they elect none: `plantao status --stale`, `plantao doctor`"
-            }
-            Self::Behind { .. } => "recover from that node instead",
-            Self::Other { .. } => "check which cluster and which node this is: `plantao status --stale`",
-            Self::UnderWay => "follow it with `plantao status --stale`",
+            Self::Majority { .. } => Phrase("code-MAJORITY_MAY_LIVE.advice"),
+            Self::Behind { .. } => Phrase("code-NEWER_SURVIVOR.advice"),
+            Self::Other { .. } => Phrase("code-OTHER_CLUSTER_CONFIRMED.advice"),
+            Self::UnderWay => Phrase("code-ALREADY_RECOVERING.advice"),
             Self::Request(error) => error.help(),
         }
     }
@@ -160,7 +159,7 @@ impl Survivors {
             return Err(Refusal::Other { node: self.us.node, network: self.network.clone() });
         }
         if !(1..=REASON_BYTES_MAX).contains(&wanted.reason.trim().len()) {
-            return Err(RequestError::Invalid { field: "reason", why: "must say why, in at most 400 bytes" }.into());
+            return Err(RequestError::Invalid { field: "reason", why: Phrase("service-must-say-why") }.into());
         }
         let mut found = BTreeMap::new();
         for round in 0..if wanted.trial { 1 } else { ROUNDS } {

@@ -15,11 +15,12 @@ use plantao_domain::cluster::NodeRow;
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::upgrade::{self, Capability, LEVEL_SERVED, LevelRow};
 use plantao_domain::{Actor, Command, NodeId, Outcome, Rejection, Role, rows};
+use plantao_message::{Phrase, code, text};
 use plantao_node_data::requests::{Consistency, Error, Requests, Written};
 use plantao_node_raft::consensus::{Affiliation, Consensus, Program, ask_programs};
-use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::PeerChannels;
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
+use plantao_proto::refusal::error_status;
 use plantao_text::Lang;
 use plantao_text::cases::Case;
 use plantao_text::warnings::{Kind, LEVEL_NOT_SERVED};
@@ -64,10 +65,10 @@ pub enum Refusal {
     #[error("{0}")]
     Rules(Rejection),
     /// It is not known what it runs, and what cannot be asked cannot be relied on.
-    #[error("{name} (node {node}) does not answer, so its version is unknown")]
+    #[error("{}", text!("code-VERSION_UNKNOWN.detail", name, node))]
     Silent { node: NodeId, name: String },
     /// It would stop at the first entry of the new level.
-    #[error("{name} (node {node}) runs plantaod {version}, which reads up to format level {newest}, not {to}")]
+    #[error("{}", text!("code-NODE_TOO_OLD.detail", name, node, version, newest, to))]
     TooOld {
         node: NodeId,
         name: String,
@@ -85,24 +86,22 @@ pub enum Refusal {
 
 impl Refusal {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
             Self::Rules(rejection) => rejection.code(),
-            Self::Silent { .. } => 2631,
-            Self::TooOld { .. } => 2632,
+            Self::Silent { .. } => code::VERSION_UNKNOWN,
+            Self::TooOld { .. } => code::NODE_TOO_OLD,
             Self::Request(error) => error.code(),
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
             Self::Rules(rejection) => rejection.help(),
-            Self::Silent { .. } => "start that node; if it is gone for good, remove it: `plantao member remove`",
-            Self::TooOld { .. } => {
-                "install the new version there and restart it, and check that `upgrade.level_max` is not set"
-            }
+            Self::TooOld { .. } => Phrase("code-NODE_TOO_OLD.advice"),
             Self::Request(error) => error.help(),
+            _ => code::fix(self.code()),
         }
     }
 }
@@ -247,5 +246,5 @@ pub(crate) fn unserved(consensus: &Consensus) -> Option<Case<Kind>> {
 pub fn unserved_status(consensus: &Consensus) -> Option<Status> {
     let Case { kind, values } = unserved(consensus)?;
     let (problem, remedy) = kind.lines(Lang::En, &values)?;
-    Some(error_status(Code::Unavailable, problem, kind.code.try_into().ok()?, &remedy, true))
+    Some(error_status(Code::Unavailable, problem, kind.code, &remedy, true))
 }

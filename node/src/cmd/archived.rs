@@ -4,6 +4,7 @@
 use super::console::Console;
 use super::{erasures, histories};
 use plantao_client::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_base::clock::{Clock as _, SystemClock};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_data::archive::{Loss, Secret, Sources};
@@ -20,29 +21,27 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(2);
 /// Which archives, which time.
 #[derive(Debug, Default, clap::Args)]
 pub(super) struct ArchiveArguments {
-    /// A backup disk, s3://BUCKET/PREFIX, or a node's data directory. Further copies supply files that are damaged.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-server-archived-archive-from")]
     pub(super) from: Vec<String>,
-    /// File with the recovery key. Without it, the command asks for the key, which needs a terminal.
-    #[arg(long, value_name = "FILE", required = !std::io::stdin().is_terminal())]
+    #[arg(long, value_name = "FILE", required = !std::io::stdin().is_terminal(), help = "help-server-archived-archive-recovery-file")]
     pub(super) recovery_file: Option<PathBuf>,
-    /// As '2026-12-22 17:55' in the zone of PLANTAO_ZONE or São Paulo, or with an offset. Default: the end of the backup.
-    #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time)]
+    #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time, help = "help-server-archived-archive-at")]
     pub(super) at: Option<i64>,
-    /// The timeline to read, if the backup holds several (each restore starts one). Default: the only one, or ask.
-    #[arg(long, value_name = "ID", requires = "from")]
+    #[arg(long, value_name = "ID", requires = "from", help = "help-server-archived-archive-history")]
     pub(super) history: Option<String>,
-    /// Continue without what is damaged in every copy, and list it.
-    #[arg(long)]
+    #[arg(long, help = "help-server-archived-archive-accept-loss")]
     pub(super) accept_loss: bool,
-    /// An erasure list from an e-mail or from `plantao erasure save-list`. The patients on it stay erased.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-archived-archive-erasures")]
     pub(super) erasures: Vec<PathBuf>,
 }
 
 impl ArchiveArguments {
     pub(super) fn paper(&self) -> anyhow::Result<RecoveryPhrase> {
-        super::unseal::paper(self.recovery_file.as_deref(), "add --recovery-file FILE", Console::current())
+        super::unseal::paper(
+            self.recovery_file.as_deref(),
+            Phrase("server-add-recovery-file-file").local(),
+            Console::current(),
+        )
     }
 
     pub(super) fn open(&self, paper: &RecoveryPhrase, runtime: &Handle) -> anyhow::Result<Sources> {
@@ -65,8 +64,7 @@ impl ArchiveArguments {
         if let Some(until_ms) = sources.rotated_until_ms().filter(|_| is_later) {
             let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             let paper = sources.newest_paper();
-            sources
-                .note_loss([format!("the changes from {from} to {until}, which need the newer recovery key: {paper}")]);
+            sources.note_loss([text!("server-changes-from", from, until, paper).to_string()]);
             // The replay would only say that the archive lacks this time.
             if self.at.is_some() {
                 sources.check_loss()?;
@@ -83,9 +81,9 @@ pub(super) fn zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
 
 pub(super) fn past_time(text: &str) -> Result<i64, String> {
     let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
-    let at_ms = parse_in_zone(text, &zone).ok_or("write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00")?;
+    let at_ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
     if at_ms > SystemClock.now().millis() {
-        return Err("this time is in the future: check it and this computer's clock, or leave --at out".to_owned());
+        return Err(Phrase("server-time-in-future").to_string());
     }
     Ok(at_ms)
 }
@@ -99,10 +97,10 @@ impl Progress {
     }
 
     #[expect(clippy::print_stderr, reason = "progress is no result")]
-    pub(super) fn show(&self, line: std::fmt::Arguments<'_>) {
+    pub(super) fn show(&self, line: Text) {
         if self.0.get().elapsed() >= PROGRESS_EVERY {
             self.0.set(Instant::now());
-            eprintln!("{}", Console::current().translate(line));
+            eprintln!("{}", Console::current().lang.say(line));
         }
     }
 }

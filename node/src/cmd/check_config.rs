@@ -1,6 +1,7 @@
 //! `plantaod check-config`: every fault at once, or the reference.
 
 use super::{ConfigArguments, exit};
+use plantao_message::text;
 use plantao_node_app::config::address;
 use std::io::{self, Write};
 use std::net::{SocketAddr, ToSocketAddrs};
@@ -16,8 +17,7 @@ const NAME_TIME_MAX: Duration = Duration::from_secs(3);
 pub struct CheckConfig {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Print the reference configuration instead.
-    #[arg(long)]
+    #[arg(long, help = "help-server-check-config-reference")]
     reference: bool,
 }
 
@@ -47,7 +47,7 @@ pub fn run(arguments: &CheckConfig) -> ExitCode {
         println!("{}: in order", arguments.config.config.display());
         return ExitCode::SUCCESS;
     }
-    eprintln!("the configuration has {} fault(s):\n  {}", faults.len(), faults.join("\n  "));
+    eprintln!("{}", text!("server-load-faults", count = faults.len(), faults = faults.join("\n  ")));
     ExitCode::from(exit::USAGE)
 }
 
@@ -72,30 +72,21 @@ impl Findings {
         let mut found = Self::default();
         let port = at.rsplit_once(':').map_or("7402", |(_, port)| port);
         if address::is_loopback(at) && !listen.ip().is_loopback() {
-            found.faults.push(format!(
-                "node.peer_address: {at:?} is a loopback address, which other servers cannot reach; give the name or the \
-                 address at which the others find this one. For a cluster on this server alone, set listen.peer = \
-                 \"127.0.0.1:{port}\" too"
-            ));
+            found
+                .faults
+                .push(text!("server-node-peer-address-loopback-address", at = format!("{at:?}"), port).to_string());
         } else if address::is_example(at) {
             found
                 .warnings
-                .push(format!("node.peer_address: {at:?} is an example; give this node's own name or address"));
+                .push(text!("server-node-peer-address-example-give-node", at = format!("{at:?}")).to_string());
         } else if !resolves(at) {
-            let text = format!(
-                "node.peer_address: this server finds no address for {at:?}; correct the name or its entry in the DNS, or \
-                 give a fixed address, as \"10.0.0.2:{port}\""
-            );
+            let text = text!("server-node-peer-address", at = format!("{at:?}"), port).to_string();
             // A container has its name only while it runs.
             let list = if address::is_bare_name(at) { &mut found.warnings } else { &mut found.faults };
             list.push(text);
         }
         if listen.port() == 0 {
-            found.warnings.push(format!(
-                "listen.peer: port 0 picks a different port at each start, and node.peer_address names {port}; write \
-                 \"{}:{port}\"",
-                listen.ip()
-            ));
+            found.warnings.push(text!("server-listen-peer", port, ip = listen.ip()).to_string());
         }
         found
     }

@@ -3,6 +3,7 @@
 
 use anyhow::ensure;
 use plantao_client::time::format_rfc3339;
+use plantao_message::{Phrase, text};
 use std::io::{BufRead, IsTerminal, Write};
 
 /// This program was written after this day, Unix seconds: 2026-12-01.
@@ -15,11 +16,11 @@ fn doubt(now: i64, certificate_not_before: i64) -> Option<String> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string());
     let of = moment(certificate_not_before);
     if now < WRITTEN {
-        Some("this program is newer than that".to_owned())
+        Some(Phrase("server-program-newer").to_string())
     } else if now < certificate_not_before {
-        Some(format!("this node's certificate is valid only from {of} on"))
+        Some(text!("server-node-certificate-valid", of).to_string())
     } else if now - certificate_not_before > SINCE_ISSUED_SECONDS_MAX {
-        Some(format!("this node's certificate was issued at {of}, days before"))
+        Some(text!("server-node-certificate-issued", of).to_string())
     } else {
         None
     }
@@ -33,20 +34,18 @@ pub(super) fn question(now: i64, certificate_not_before: i64) -> anyhow::Result<
     let Some(why) = doubt(now, certificate_not_before) else { return Ok(()) };
     let date = format_rfc3339(now.saturating_mul(1_000)).unwrap_or_else(|| now.to_string());
     let mut stderr = std::io::stderr().lock();
-    let console = super::console::Console::current();
-    writeln!(stderr, "{}", console.translate(format!("the clock of this server says {date}, but {why}.")))?;
-    let advice =
-        "The cluster takes its time from this clock, and cluster time never goes back: compare with `timedatectl`.";
-    writeln!(stderr, "{}", console.translate(advice))?;
+    writeln!(stderr, "{}", text!("server-clock-of-server-says", date, why))?;
+    let advice = Phrase("server-cluster-takes-time-from-clock").local();
+    writeln!(stderr, "{}", advice)?;
     if !std::io::stdin().is_terminal() {
         return Ok(());
     }
-    write!(stderr, "{} ", console.translate("Is the date right? [y/N]"))?;
+    write!(stderr, "{} ", Phrase("server-date-right-y-n"))?;
     stderr.flush()?;
     let mut answer = String::new();
     std::io::stdin().lock().read_line(&mut answer)?;
     let is_right = matches!(answer.trim().to_lowercase().as_str(), "y" | "yes" | "s" | "sim");
-    ensure!(is_right, "nothing was created: set the clock, then run init again");
+    ensure!(is_right, Phrase("server-nothing-created"));
     Ok(())
 }
 

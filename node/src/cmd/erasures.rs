@@ -1,10 +1,10 @@
 //! The erasure lists of `restore` and `extract`: reading `--erasures`, and saying what the lists did and how far they reach.
 
-use super::console::Translated;
 use anyhow::Context;
 use plantao_client::archive::{ErasureList, PublicKey};
 use plantao_client::time::format_rfc3339;
 use plantao_domain::ClusterId;
+use plantao_message::text;
 use plantao_node_data::archive::Erasures;
 use plantao_node_store::storage::fs::read_bounded;
 use std::io::Write;
@@ -32,18 +32,12 @@ pub(super) fn add_files(
 /// # Errors
 /// The standard output fails.
 pub(super) fn describe(erasures: &Erasures, erased: u64, hidden: u64) -> std::io::Result<()> {
-    let (mut out, until) = (Translated::default(), format_rfc3339(erasures.until_ms).unwrap_or_default());
+    let (mut out, until) = (std::io::stdout(), format_rfc3339(erasures.until_ms).unwrap_or_default());
     if erased > 0 {
-        writeln!(out, "{erased} patients who were erased later stay erased")?;
+        writeln!(out, "{}", text!("server-patients-who-erased-later-stay", erased))?;
     }
     if hidden > 0 {
-        writeln!(
-            out,
-            "{hidden} patients are hidden, because they are on an erasure list that this recovery key cannot verify"
-        )?;
+        writeln!(out, "{}", text!("server-patients-hidden", hidden))?;
     }
-    writeln!(
-        out,
-        "erasures are known up to {until}; if the clinic erased patients later, add the newest list with --erasures"
-    )
+    writeln!(out, "{}", text!("server-erasures-known-up", until))
 }

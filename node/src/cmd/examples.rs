@@ -1,152 +1,152 @@
 //! Two examples and the exit codes of each command, for its help page. A test beside `main` walks the tree and parses each.
 
 /// Of `plantaod`.
-pub const ROOT: &str = "Examples:
-  plantaod demo                                     # a demo cluster, until Ctrl-C
-  plantaod run --config /etc/plantao/plantaod.toml  # one node
-Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 damage found, 10 a goal was not met";
+pub const ROOT: &str = "help-examples-heading
+  help-server-example-root
+  help-server-example-root-2
+help-server-exits-root";
 
 /// Of `plantaod run`.
-pub const RUN: &str = "Examples:
+pub const RUN: &str = "help-examples-heading
   plantaod run --config /etc/plantao/plantaod.toml
   plantaod run --config centro/plantaod.toml --set raft.timers=lan --set log.level=debug
-Exit codes: 0 stopped on request; 1 cannot continue safely, and needs a restart; 2 usage or configuration";
+help-server-exits-run";
 
 /// Of `setup`.
-pub const SETUP: &str = "Examples:
+pub const SETUP: &str = "help-examples-heading
   plantaod setup
   plantaod setup --network estetica-sul --name centro --host centro.example --authority /media/autoridade
 
-Exit codes: 0 done, 1 refused or failed, 2 usage";
+help-server-exits-setup";
 
 /// Of `plantaod init`.
-pub const INIT: &str = "Examples:
+pub const INIT: &str = "help-examples-heading
   plantaod init --cluster estetica-sul --recovery-file papel.txt
   plantaod init --config centro/plantaod.toml --cluster estetica-sul --recovery-file /run/papel.txt
-Exit codes: 0 done, 1 failed, 2 usage or configuration";
+help-server-exits-init";
 
 /// Of `plantaod join`.
-pub const JOIN: &str = "Examples:
+pub const JOIN: &str = "help-examples-heading
   plantaod join jardins@centro.example:7402/MZXW6YTBOI --host jardins.example
   plantaod join --peer cofre.example:7402 --token-file token --certificate new.crt --key new.key --no-lock
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod relay`.
-pub const RELAY: &str = "Examples:
+pub const RELAY: &str = "help-examples-heading
   plantaod relay relay/node-3.crt --host cofre.example
   plantaod relay relay/node-3.crt --host cofre.example --port 7500 --country BR
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod lock`.
-pub const LOCK: &str = "Examples:
+pub const LOCK: &str = "help-examples-heading
   plantaod lock --authority /media/autoridade
   plantaod lock --new-card
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod lock card`.
-pub const LOCK_CARD: &str = "Examples:
+pub const LOCK_CARD: &str = "help-examples-heading
   plantaod lock card
   plantaod lock card --card-file /media/pendrive/codigo.txt
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod lock add`.
-pub const LOCK_ADD: &str = "Examples:
+pub const LOCK_ADD: &str = "help-examples-heading
   plantaod lock add /etc/plantao/noturna/noturna.key
   plantaod lock add /etc/plantao/bucket.env
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod move`.
-pub const MOVE: &str = "Examples:
+pub const MOVE: &str = "help-examples-heading
   plantaod move 192.168.15.10
   plantaod move 127.0.0.9 --config ensaio/plantaod.toml
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod unlock`.
-pub const UNLOCK: &str = "Examples:
+pub const UNLOCK: &str = "help-examples-heading
   plantaod unlock
   plantaod unlock --config ensaio/plantaod.toml
-Exit codes: 0 done, 1 refused or failed, 2 usage or configuration";
+help-server-exits-join";
 
 /// Of `plantaod check-config`.
-pub const CHECK_CONFIG: &str = "Examples:
+pub const CHECK_CONFIG: &str = "help-examples-heading
   plantaod check-config --config /etc/plantao/plantaod.toml
   plantaod check-config --reference
-Exit codes: 0 valid, 1 cannot write the output, 2 invalid (all errors are listed)";
+help-server-exits-check-config";
 
 /// Of `plantaod probe`.
-pub const PROBE: &str = "Examples:
+pub const PROBE: &str = "help-examples-heading
   plantaod probe --config /etc/plantao/plantaod.toml
   plantaod probe --leader --set listen.metrics=127.0.0.1:7403
-Exit codes: 0 healthy, 1 unhealthy or no answer, 2 usage or configuration";
+help-server-exits-probe";
 
 /// Of `plantaod inspect`.
-pub const INSPECT: &str = "Examples:
+pub const INSPECT: &str = "help-examples-heading
   plantaod inspect --config /etc/plantao/plantaod.toml
   plantaod inspect --config cofre/plantaod.toml -o json
-Exit codes: 0 done, 1 failed, 2 usage or configuration";
+help-server-exits-init";
 
 /// Of `plantaod verify`.
-pub const VERIFY: &str = "Examples:
+pub const VERIFY: &str = "help-examples-heading
   plantaod verify --config /etc/plantao/plantaod.toml
   plantaod verify --from /media/backup --recovery-file papel.txt -o json
-Exit codes: 0 intact, 1 failed, 2 usage or configuration, 9 damage found";
+help-server-exits-verify";
 
 /// Of `plantaod log-copies`.
-pub const LOG_COPIES: &str = "Examples:
+pub const LOG_COPIES: &str = "help-examples-heading
   plantaod log-copies centro.json jardins.json cofre.json
   plantaod log-copies -o json centro.json jardins.json cofre.json
-Exit codes: 0 each entry is intact on some node, 1 failed, 2 usage, 9 an entry is intact on no node";
+help-server-exits-log-copies";
 
 /// Of `plantaod extract`.
-pub const EXTRACT: &str = "Examples:
+pub const EXTRACT: &str = "help-examples-heading
   plantaod extract --config cofre/plantaod.toml --recovery-file papel.txt --versions --out documentos
   plantaod extract --from /media/backup --recovery-file papel.txt --affected --identity julia --since 2026-12-01 --out lista
-Exit codes: 0 done, 1 failed, 2 usage or configuration, 9 something is damaged or missing";
+help-server-exits-extract";
 
 /// Of `plantaod restore`.
-pub const RESTORE: &str = "Examples:
+pub const RESTORE: &str = "help-examples-heading
   plantaod restore --from /media/backup --recovery-file papel.txt
   plantaod restore --from /media/backup --from s3://clinica/plantao --recovery-file papel.txt --at \"2026-12-22 17:55\"
-Exit codes: 0 done, 1 failed, 2 usage, configuration or a time outside the backup, 9 damaged or another cluster's files";
+help-server-exits-restore";
 
 /// Of `plantaod unseal`.
-pub const UNSEAL: &str = "Examples:
+pub const UNSEAL: &str = "help-examples-heading
   plantaod unseal
   plantaod unseal --config /etc/plantao/plantaod.toml --recovery-file /media/backup/papel.txt
-Exit codes: 0 done, 1 failed, 2 usage or configuration";
+help-server-exits-init";
 
 /// Of `plantaod quorum`.
-pub const QUORUM: &str = "Examples:
+pub const QUORUM: &str = "help-examples-heading
   plantaod quorum show --config cofre/plantaod.toml
   plantaod quorum recover --config cofre/plantaod.toml --keep cofre
-Exit codes: 0 done, 1 refused or failed, 2 not confirmed, usage or configuration";
+help-server-exits-quorum";
 
 /// Of `plantaod quorum show`.
-pub const QUORUM_SHOW: &str = "Examples:
+pub const QUORUM_SHOW: &str = "help-examples-heading
   plantaod quorum show --config cofre/plantaod.toml
   plantaod quorum show --config cofre/plantaod.toml --against jardins.json -o json
-Exit codes: 0 done, 1 failed, 2 usage or configuration";
+help-server-exits-init";
 
 /// Of `plantaod quorum recover`.
-pub const QUORUM_RECOVER: &str = "Examples:
+pub const QUORUM_RECOVER: &str = "help-examples-heading
   plantaod quorum recover --config cofre/plantaod.toml --keep cofre
   plantaod quorum recover --config cofre/plantaod.toml --keep cofre --confirm estetica-sul --reason \"fire in both units\"
-Exit codes: 0 done, 1 refused or failed, 2 not confirmed, usage or configuration";
+help-server-exits-quorum";
 
 /// Of `plantaod demo`.
-pub const DEMO: &str = "Examples:
+pub const DEMO: &str = "help-examples-heading
   plantaod demo --dir demonstracao
   plantaod demo --once --json figures.json
-Exit codes: 0 all checks passed, 1 failed, 2 usage, 10 a goal was not met, 130 interrupted";
+help-server-exits-demo";
 
 /// Of `plantaod completion`.
-pub const COMPLETION: &str = "Examples:
+pub const COMPLETION: &str = "help-examples-heading
   plantaod completion bash
   plantaod completion fish
-Exit codes: 0 done, 1 failed, 2 usage";
+help-server-exits-completion";
 
 /// Of `plantaod man`.
-pub const MAN: &str = "Examples:
+pub const MAN: &str = "help-examples-heading
   plantaod man --out /usr/local/share/man/man1
   plantaod man --out man --force
-Exit codes: 0 done, 1 failed, 2 usage";
+help-server-exits-completion";

@@ -3,20 +3,21 @@
 use super::exit;
 use clap::error::ErrorKind;
 use clap::{Command, Parser};
-use plantao_text::{Lang, help_groups as say};
+use plantao_message::Phrase;
+use plantao_text::Lang;
 use plantao_text_help::groups::{self, Group};
 use plantao_text_help::{asked_for, dress, in_words, misunderstood};
 use std::ffi::OsString;
 use std::io::Write as _;
 
-const COMMON: Group = (say::common, "demo setup join move lock check-config");
+const COMMON: Group = (Phrase("help-common"), "demo setup join move lock check-config");
 
 pub(super) const GROUPS: [Group; 5] = [
-    (say::install, "demo setup join move lock"),
-    (say::emergency, "restore relay quorum extract unseal"),
-    (say::diagnose, "check-config verify inspect log-copies probe"),
-    (say::services, "run unlock init"),
-    (say::tool, "completion man"),
+    (Phrase("help-install"), "demo setup join move lock"),
+    (Phrase("help-emergency"), "restore relay quorum extract unseal"),
+    (Phrase("help-diagnose"), "check-config verify inspect log-copies probe"),
+    (Phrase("help-services"), "run unlock init"),
+    (Phrase("help-tool"), "completion man"),
 ];
 
 /// Parses the command line, or prints help or an error and ends the process.
@@ -31,6 +32,7 @@ pub(super) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
     if lang == Lang::En && !is_help(&english) {
         english.exit();
     }
+    lang.make_local();
     let fail = |words: &[OsString]| {
         let mut command = pages(T::command(), lang);
         if !words.iter().any(|word| word == "--help") {
@@ -51,11 +53,11 @@ pub(super) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
     std::process::exit(exit::USAGE.into())
 }
 
-/// The tree in a language. Examples and exit codes are translated line by line.
+/// The tree in a language. A line of the examples may be the id of a message.
 pub(super) fn pages(command: Command, lang: Lang) -> Command {
-    let line = |english: &str| {
-        let text = english.trim_start();
-        english.replace(text, lang.translated(text).unwrap_or(text))
+    let line = |line: &str| {
+        let text = line.trim_start();
+        line.replace(text, lang.find(text).unwrap_or(text))
     };
     let mut command = dress(command, lang, &|_, command| {
         Some(command.get_after_help()?.to_string().lines().map(line).collect::<Vec<_>>().join("\n"))

@@ -3,9 +3,9 @@
 use super::console::Console;
 use plantao_client::archive::History;
 use plantao_client::time::format_rfc3339;
+use plantao_message::{Text, text};
 use plantao_node_data::archive::{ReadError, Sources};
-use plantao_text::Lang;
-use plantao_text::histories::{HistorySay, Summary};
+use plantao_text::{Lang, say};
 use std::io::{IsTerminal as _, Write as _};
 
 /// Calls `open` with the history that the flag names. If that leaves the choice open, it lists the histories and, at a
@@ -18,11 +18,11 @@ pub(super) fn choose(
     while let Some(ReadError::Forked(histories) | ReadError::NoSuchHistory(histories)) =
         opened.as_ref().err().and_then(anyhow::Error::downcast_ref)
     {
-        list(HistorySay::Several, histories, console.lang);
+        list(text!("backup-several"), histories, console.lang);
         if flag.is_some() || !std::io::stdin().is_terminal() {
             break;
         }
-        let answer: String = console.ask(("--history", None), &HistorySay::Which.say(console.lang), None)?;
+        let answer: String = console.ask(("--history", None), &say!(console.lang, "backup-which"), None)?;
         opened = open(Some(&answer));
     }
     opened
@@ -32,28 +32,25 @@ pub(super) fn choose(
 pub(super) fn describe(sources: &Sources) {
     if let Some(began) = sources.history().began_ms().map(time) {
         let before = sources.ancestors_end_ms().map(time);
-        let origin = HistorySay::Restored { began: &began, before: before.as_deref() };
-        let _ = writeln!(std::io::stderr(), "{}", origin.say(Console::current().lang));
+        let origin = text!("backup-restored-line", began, before = before.as_deref());
+        let _ = writeln!(std::io::stderr(), "{}", Console::current().lang.say(origin));
     }
     let others = sources.other_histories();
     if !others.is_empty() {
-        list(HistorySay::Others, others, Console::current().lang);
+        list(text!("backup-others"), others, Console::current().lang);
     }
 }
 
-fn list<'a>(title: HistorySay<'_>, histories: impl IntoIterator<Item = &'a History>, lang: Lang) {
+fn list<'a>(title: Text, histories: impl IntoIterator<Item = &'a History>, lang: Lang) {
     let mut out = std::io::stderr().lock();
-    let _ = writeln!(out, "{}", title.say(lang));
+    let _ = writeln!(out, "{}", lang.say(title));
     for one in histories {
-        let summary = Summary {
-            id: one.id.to_string(),
-            began: one.began_ms().map(time),
-            last_change: time(one.last_change_ms()),
-        };
-        let _ = writeln!(out, "{}", summary.say(lang));
+        let (began, last_change) = (one.began_ms().map(time), time(one.last_change_ms()));
+        let _ = writeln!(out, "{}", say!(lang, "backup-timeline", id = one.id, began, last_change));
     }
 }
 
 fn time(ms: i64) -> String {
-    Console::current().translate(format_rfc3339(ms).unwrap_or_default())
+    let utc = format_rfc3339(ms).unwrap_or_default();
+    plantao_text::time(Console::current().lang, &utc).unwrap_or(utc)
 }

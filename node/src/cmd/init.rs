@@ -10,6 +10,7 @@ use plantao_client::identity::Identity;
 use plantao_domain::cluster::NodeDescription;
 use plantao_domain::command::Sealed;
 use plantao_domain::{ClusterId, Command, NodeId, Outcome, codec};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
 use plantao_node_app::config::{Config, NodeSettings};
 use plantao_node_base::entropy::{Entropy, random};
@@ -35,11 +36,9 @@ const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a cl
 pub struct Init {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Name of the cluster: lowercase letters, digits, hyphens; the one in its certificates.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-server-init-cluster")]
     cluster: String,
-    /// Where the recovery key goes, outside the data directory; - prints it.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-init-recovery-file")]
     recovery_file: PathBuf,
 }
 
@@ -73,10 +72,7 @@ pub async fn begin(
     recovery_file: &Path,
     platform: &Platform,
 ) -> anyhow::Result<NodeIdentity> {
-    ensure!(
-        !recovery_file.starts_with(&config.node.data_dir),
-        "the recovery key must not lie inside the data directory: write it to another medium, print it, delete it"
-    );
+    ensure!(!recovery_file.starts_with(&config.node.data_dir), Phrase("server-recovery-key-must-not-lie"));
     let phrase = RecoveryPhrase::generate(&*platform.entropy);
     begin_with(config, cluster, (&phrase, Some(recovery_file)), platform).await
 }
@@ -93,14 +89,14 @@ pub(super) async fn begin_with(
     let tls = certificates(config, clock)?;
     match tls.identity() {
         Identity::Node { cluster: found, id: 1 } if found.as_str() == cluster => {}
-        other => bail!("the certificate says {other}, and the first node needs spiffe://{cluster}/node/1"),
+        other => bail!(text!("server-certificate-says", other, cluster)),
     }
     ensure!(config.slots.root.is_some(), NO_ROOT_SLOT);
     let data = DataDir::new(&config.node.data_dir);
-    data.create().context("the data directory cannot be made")?;
-    let lock = data.lock().context("the data directory is in use")?;
+    data.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
     ensure!(!data.identity().exists(), "{} is a node's directory already", config.node.data_dir.display());
-    ensure!(!data.restoring().exists(), "a restore was interrupted here: repeat `plantaod restore`");
+    ensure!(!data.restoring().exists(), Phrase("server-restore-interrupted-here"));
     let cost = passphrase_cost(config)?;
 
     let identity = NodeIdentity {
@@ -117,14 +113,14 @@ pub(super) async fn begin_with(
     let seal = make_slots(config, &identity, &keys.root, entropy)?;
     file.map_or(Ok(()), |file| write_phrase(file, phrase))?;
     platform.storage.create_log(&data, &identity, seal)?;
-    identity.create(&data.identity()).context("the identity cannot be written")?;
+    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
     drop(lock);
 
     let core = Core::open(config, tls, platform).await?;
     let (member, description) = first_node(config);
-    core.consensus.initialize(BTreeMap::from([(1, member)])).await.context("the Raft group cannot begin")?;
+    core.consensus.initialize(BTreeMap::from([(1, member)])).await.context(Phrase("server-raft-group-cannot-begin"))?;
     let deadline = Instant::now() + BEGIN_TIME_MAX;
-    core.consensus.wait_leader(deadline).await.context("the first node did not become leader")?;
+    core.consensus.wait_leader(deadline).await.context(Phrase("server-first-node-did-not-become"))?;
     let command = Command::CreateCluster {
         cluster_id: identity.cluster,
         name: cluster.to_owned(),
@@ -138,10 +134,10 @@ pub(super) async fn begin_with(
     let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
     let envelope = node_envelope(identity.node, actor, command, clock.now(), entropy);
     let proposal = Bytes::from(codec::encode_envelope(&envelope));
-    let applied = core.forwarder.propose(proposal, deadline).await.context("the cluster was not created")?;
+    let applied = core.forwarder.propose(proposal, deadline).await.context(Phrase("server-cluster-not-created-2"))?;
     match codec::decode_outcome(&applied.outcome)? {
         Outcome::Confirmed { .. } => {}
-        other => bail!("the cluster was not created: {other:?}"),
+        other => bail!(text!("server-cluster-not-created", other = format!("{other:?}"))),
     }
     core.stop().await;
     Ok(identity)
@@ -181,7 +177,7 @@ pub(super) fn write_phrase(path: &std::path::Path, phrase: &RecoveryPhrase) -> a
         .create_new(true)
         .mode(0o600)
         .open(path)
-        .with_context(|| format!("the recovery key cannot be written to {}", path.display()))?;
+        .with_context(|| text!("server-recovery-key-cannot-written", path))?;
     writeln!(file, "{}", text.as_str())?;
-    file.sync_all().context("the recovery key cannot be synced to disk")
+    file.sync_all().context(Phrase("server-recovery-key-cannot-synced"))
 }

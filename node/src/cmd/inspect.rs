@@ -4,10 +4,10 @@ use super::log_copies::Entries;
 use super::ownership::KeepOwner;
 use super::replay_check::ReplayArguments;
 use super::{ConfigArguments, exit};
-use crate::cmd::console::{Console, Translated};
 use anyhow::Context;
 use plantao_client::archive::{self, Place, Recheck};
 use plantao_domain::{JournalId, rows};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{log_identity, owner, storage_key};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{JournalSeal, StorageSeal};
@@ -37,8 +37,7 @@ pub enum Output {
 pub struct Inspect {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
 }
 
@@ -49,8 +48,7 @@ pub struct Verify {
     config: ConfigArguments,
     #[command(flatten)]
     copy: ReplayArguments,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
 }
 
@@ -87,9 +85,11 @@ fn check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (Check, Option<T
 fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
     let (runtime, place) = (tokio::runtime::Builder::new_current_thread().build()?, Place::private(data.root())?);
     match runtime.block_on(archive::verify(&place, Recheck::Content, &|_, _| ())) {
-        Ok(verified) if verified.damaged.is_empty() => Ok(format!("{} intact files", verified.files)),
-        Ok(verified) => anyhow::bail!("missing or damaged: {}", verified.damaged.join(", ")),
-        Err(archive::Error::Empty { .. }) => Ok("none yet".to_owned()),
+        Ok(verified) if verified.damaged.is_empty() => {
+            Ok(text!("server-intact-files", files = verified.files).to_string())
+        }
+        Ok(verified) => anyhow::bail!(text!("server-missing-or-damaged", damaged = verified.damaged.join(", "))),
+        Err(archive::Error::Empty { .. }) => Ok(Phrase("server-none-yet").to_string()),
         Err(error) => Err(error.into()),
     }
 }
@@ -98,8 +98,8 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
     let config = config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = KeepOwner::of(&data);
-    let _lock = data.lock().context("the directory is in use: stop the node first")?;
-    let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
+    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
     let key = storage_key(&config, &data, &identity)?;
     let seal = Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy));
     let mut checks = Vec::new();
@@ -108,10 +108,11 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         .map(|wal| {
             let state = wal.state();
             let index = |id: Option<plantao_node_store::storage::wal::EntryId>| id.map_or(0, |id| id.index);
-            let found = format!("entries {} to {}", index(state.purged) + 1, index(state.last));
+            let found =
+                text!("server-entries-to", purged = index(state.purged) + 1, last = index(state.last)).to_string();
             (index(state.last), found)
         })
-        .context("the log cannot be trusted");
+        .context(Phrase("server-log-cannot-trusted"));
     let (line, last) = check("log", wal);
     checks.push(line);
     let mark = Watermark::open(&data.watermark()).ok().map(|watermark| watermark.mark());
@@ -121,21 +122,25 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         && log.ok
         && !survey.lost().ranges().is_empty()
     {
-        *log = Check { part: "log".to_owned(), ok: false, found: format!("entries {} are unreadable", survey.lost()) };
+        *log = Check {
+            part: "log".to_owned(),
+            ok: false,
+            found: text!("server-entries-unreadable", lost = survey.lost()).to_string(),
+        };
     }
 
     let snapshots = Snapshots::open(&data.snapshots(), seal.clone())
         .map(|snapshots| {
             let found = match snapshots.current() {
                 Some(snapshot) => format!("index {}", snapshot.meta().applied.map_or(0, |id| id.index)),
-                None => "none yet".to_string(),
+                None => Phrase("server-none-yet").to_string(),
             };
             (snapshots, found)
         })
-        .context("the snapshots cannot be read");
+        .context(Phrase("server-snapshots-cannot-read"));
     let (mut line, snapshots) = check("snapshot", snapshots);
     if let Some(count) = snapshots.as_ref().map(Snapshots::set_aside).filter(|count| *count > 0) {
-        let found = format!("{count} newer ones are damaged and were moved aside; remaining: {}", line.found);
+        let found = text!("server-newer-ones-damaged-and-moved", count, found = line.found).to_string();
         line = Check { ok: false, found, ..line };
     }
     checks.push(line);
@@ -147,18 +152,19 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
             engine: config.storage.engine,
             seal: seal.clone(),
         };
-        let opened = rebuild::open(&options, &snapshots).context("the state cannot be opened");
+        let opened = rebuild::open(&options, &snapshots).context(Phrase("server-state-cannot-opened"));
         let state = opened.and_then(|opened| {
             if let Start::Rebuilt { reason, .. } = &opened.start {
-                anyhow::bail!("{reason}; it was set aside, and the log rebuilds it at the next start");
+                anyhow::bail!(text!("server-set-aside", reason));
             }
             let meta = opened.store.meta();
             let trail = rows::trail_head(&*opened.store)?;
             let index = meta.applied.map_or(0, |id| id.index);
-            let mut found = format!("{} rows at index {index}, {} audit entries", meta.rows, trail.sequence);
+            let mut found =
+                text!("server-rows-at-index", rows = meta.rows, index, sequence = trail.sequence).to_string();
             // Rows are synced at checkpoints only: a crash, or rot in what an engine wrote last, leaves them behind.
             if let Some(more) = last.and_then(|last| last.checked_sub(index)).filter(|more| *more > 0) {
-                found.push_str(&format!("; the log has {more} more entries, which a start applies"));
+                found.push_str(&text!("server-log-more-entries", more).to_string());
             }
             Ok(((), found))
         });
@@ -172,19 +178,14 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
         fresh_id: JournalId::from_bytes(plantao_node_base::entropy::random(&SystemEntropy)),
         seal: Box::new(move |id| JournalSeal::new(journal_seal, id)),
     });
-    let journal = journal.context("the read audit journal cannot be trusted").and_then(|journal| {
-        let notes = format!("{} reads recorded", journal.backlog().borrow().written);
+    let journal = journal.context(Phrase("server-read-audit-journal-cannot-trusted")).and_then(|journal| {
+        let notes = text!("server-reads-recorded", written = journal.backlog().borrow().written).to_string();
         match journal.cut() {
             None => Ok(((), notes)),
-            Some(cut) if cut.had_whole => anyhow::bail!(
-                "{notes}; {} bytes after entry {} were unreadable, including complete entries, and were removed",
-                cut.bytes,
-                cut.after
-            ),
-            Some(cut) => Ok((
-                (),
-                format!("{notes}; {} bytes at its end are an incomplete entry, as a crash leaves them", cut.bytes),
-            )),
+            Some(cut) if cut.had_whole => {
+                anyhow::bail!(text!("server-bytes-after-entry-unreadable", notes, bytes = cut.bytes, after = cut.after))
+            }
+            Some(cut) => Ok(((), text!("server-bytes-at-end-incomplete-entry", notes, bytes = cut.bytes).to_string())),
         }
     });
     checks.push(check("journal", journal).0);
@@ -205,26 +206,30 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
 }
 
 fn print(report: &Report, output: Output) -> anyhow::Result<()> {
-    let mut out = Translated::default();
+    let mut out = std::io::stdout();
     if output == Output::Json {
         writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(report)?)?;
         return Ok(());
     }
-    writeln!(out, "cluster {} ({}), incarnation {}", report.cluster, report.cluster_id, report.incarnation)?;
-    let keyed = if report.keyed { "keyed" } else { "keyless" };
-    writeln!(out, "node {} ({}), {keyed}", report.node, report.name)?;
+    writeln!(
+        out,
+        "{}",
+        text!(
+            "server-cluster-incarnation",
+            cluster = report.cluster,
+            cluster_id = report.cluster_id,
+            incarnation = report.incarnation
+        )
+    )?;
+    let keyed = if report.keyed { Phrase("server-keyed").local() } else { Phrase("server-keyless").local() };
+    writeln!(out, "{}", text!("server-inspected-node", node = report.node, name = report.name, keyed))?;
     for check in &report.checks {
-        let mark = if check.ok { "ok" } else { "DAMAGED" };
-        let [part, mark, found] =
-            [check.part.as_str(), mark, &check.found].map(|text| Console::current().translate(text));
-        writeln!(std::io::stdout(), "{part:<9} {mark:<8} {found}")?;
+        let mark = if check.ok { "ok" } else { Phrase("server-damaged").local() };
+        writeln!(out, "{:<9} {mark:<8} {}", text!("server-part-of-directory", part = check.part), check.found)?;
     }
     if let Some(entries) = report.log_entries.as_ref().filter(|entries| !entries.lost.is_empty()) {
-        writeln!(out, "log entries that are unreadable: {}", super::log_copies::ranges(&entries.lost))?;
-        writeln!(
-            out,
-            "to find them on other nodes: `plantaod verify -o json` on each stopped node, then `plantaod log-copies`"
-        )?;
+        writeln!(out, "{}", text!("server-log-entries-unreadable", lost = super::log_copies::ranges(&entries.lost)))?;
+        writeln!(out, "{}", Phrase("server-to-find-them-on-other"))?;
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use plantao_client::identity::Identity;
 use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
 use plantao_node_app::config::{Config, LoadError, address};
 use plantao_node_base::entropy::SystemEntropy;
@@ -31,31 +32,24 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 /// Joins a network with an invitation, or by hand with a one-use token.
 #[derive(Debug, clap::Args)]
 pub struct Join {
-    /// The invitation from `plantao member add NAME`. It is enough to create keys, configuration, certificate and service.
-    #[arg(required_unless_present_any = ["peer", "token_file"])]
+    #[arg(required_unless_present_any = ["peer", "token_file"], help = "help-server-join-invitation")]
     #[arg(conflicts_with_all = ["peer", "token_file", "certificate", "call_later"])]
     invitation: Option<String>,
     #[command(flatten)]
     machine: MachineArguments,
     #[command(flatten)]
     config: ConfigArguments,
-    /// Peer listener of any member, host:port.
-    #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with_all = ["lock", "card_file"])]
+    #[arg(long, value_name = "HOST:PORT", requires = "token_file", conflicts_with_all = ["lock", "card_file"], help = "help-server-join-peer")]
     peer: Option<String>,
-    /// File with the token; it is not an argument, because other users could read that.
-    #[arg(long, value_name = "FILE", requires = "peer")]
+    #[arg(long, value_name = "FILE", requires = "peer", help = "help-server-join-token-file")]
     token_file: Option<PathBuf>,
-    /// Certificate spiffe://<cluster>/node/new/<name>; default: the configured one.
-    #[arg(long, value_name = "FILE", requires = "key")]
+    #[arg(long, value_name = "FILE", requires = "key", help = "help-server-join-certificate")]
     certificate: Option<PathBuf>,
-    /// The private key of that certificate.
-    #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(long, value_name = "FILE", requires = "certificate", help = "help-server-join-key")]
     key: Option<PathBuf>,
-    /// Skip the member's test connection to this node, if this node's address does not work yet.
-    #[arg(long)]
+    #[arg(long, help = "help-server-join-call-later")]
     call_later: bool,
-    /// File with the recovery key; needed if no other unit is left to hand over the root key.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-join-recovery-file")]
     recovery_file: Option<PathBuf>,
 }
 
@@ -74,14 +68,14 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
         return Err(LoadError::Faults { faults: config.doubts }.into());
     }
     arguments.machine.check_for_token(&config, &arguments.config.config)?;
-    address::check(peer).context("--peer is not the address of a member's peer listener")?;
+    address::check(peer).context(Phrase("server-peer-not-address-of-member"))?;
     let paths = CredentialsPaths {
         certificate: arguments.certificate.clone().unwrap_or_else(|| config.tls.certificate.clone()),
         key: arguments.key.clone().unwrap_or_else(|| config.tls.key.clone()),
         roots: config.tls.roots.clone(),
     };
     let text = plantao_client::text_file::decode(&read_bounded(token_file, 4096)?)
-        .context("the token is not text")?
+        .context(Phrase("server-token-not-text"))?
         .to_string();
     let phrase = arguments.recovery_file.as_deref().map(read_phrase).transpose()?;
     if !arguments.call_later {
@@ -92,17 +86,16 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let identity = &joined.identity;
     writeln!(
         std::io::stdout().lock(),
-        "node {} ({}) of cluster {}; issue spiffe://{}/node/{} and start it with `plantaod run`",
-        identity.node,
-        identity.name,
-        identity.cluster_name,
-        identity.cluster_name,
-        identity.node
+        "{}",
+        text!(
+            "server-node-of-cluster-issue-spiffe",
+            node = identity.node,
+            name = identity.name,
+            cluster_name = identity.cluster_name
+        )
     )?;
     // The token is spent and the node is whole; only its root slot is missing.
-    joined.rooted.context(
-        "it joined, but the recovery key did not give it the root key: run it, stop it, and repeat with `plantaod unseal`",
-    )
+    joined.rooted.context(Phrase("server-joined-but-recovery-key-did"))
 }
 
 /// Whether the network reaches this node, as far as a member can say. What else is wrong is found when it joins.
@@ -119,28 +112,23 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
         {
             Found::Us => return Ok(()),
             Found::Unknown { why } => {
-                eprintln!("warning: the member at {peer} did not test whether it reaches this node at {at}: {why}");
+                eprintln!("{}", text!("server-warning-member-at-did", peer, at, why));
                 return Ok(());
             }
             Found::NoName { why } => (why, in_pod || address::is_bare_name(at)),
             Found::NotUs { why } => (why, in_pod),
         };
     if may_come {
-        eprintln!("warning: the member at {peer} does not reach this node at {at} yet: {why}");
+        eprintln!("{}", text!("server-warning-member-at-not-reach", peer, at, why));
         return Ok(());
     }
-    bail!(
-        "the member at {peer} does not reach this node at {at}: {why}. The token is still valid. Correct \
-         node.peer_address, or let its port through the firewall and to {}; `--call-later` joins all the same, as a \
-         server behind CGNAT must",
-        config.listen.peer
-    )
+    bail!(text!("server-member-at-not-reach-node", peer, at, why, peer2 = config.listen.peer))
 }
 
 /// `plantao token create` may have said more than the token.
 fn find_token(text: &str) -> anyhow::Result<&str> {
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-    words.find(|word| word.starts_with("plt-")).context("the file has no token: a token begins with plt-")
+    words.find(|word| word.starts_with("plt-")).context(Phrase("server-file-no-token"))
 }
 
 /// What joining takes beside a configuration.
@@ -169,16 +157,16 @@ pub struct Joined {
 /// As [`run`].
 pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyhow::Result<Joined> {
     let Ticket { paths, peer, token: text, phrase } = ticket;
-    let credentials =
-        Credentials::load(&paths, system_time(platform.clock.now())).context("the certificate cannot be used")?;
+    let credentials = Credentials::load(&paths, system_time(platform.clock.now()))
+        .context(Phrase("server-certificate-cannot-used"))?;
     match &credentials.leaf().identity {
         Identity::NewNode { name, .. } if name.as_str() == config.node.name => {}
-        other => bail!("the certificate says {other}, and joining needs one for node/new/{}", config.node.name),
+        other => bail!(text!("server-certificate-says-and-joining-needs-one", other, name = config.node.name)),
     }
     let token = find_token(&text)?;
     let data = DataDir::new(&config.node.data_dir);
-    data.create().context("the data directory cannot be made")?;
-    let _lock = data.lock().context("the data directory is in use")?;
+    data.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let _lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
     ensure!(!data.identity().exists(), "{} is a node's directory already", config.node.data_dir.display());
     // Everything that can be refused is looked at before the token is spent.
     slot_secret(config, &config.slots.storage)?;
@@ -186,21 +174,19 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
         slot_secret(config, root)?;
     }
     passphrase_cost(config)?;
-    ensure!(
-        phrase.is_none() || config.slots.root.is_some(),
-        "slots.root is not configured: only a unit takes the root key"
-    );
+    ensure!(phrase.is_none() || config.slots.root.is_some(), Phrase("server-slots-root-not-configured"));
 
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(platform.network.clone());
     let target = Target { address: peer.clone(), expected: ExpectedServer::AnyNode };
-    let channel = channel(&tls, &target, &ChannelOptions::default()).context("the member's address cannot be used")?;
+    let channel =
+        channel(&tls, &target, &ChannelOptions::default()).context(Phrase("service-member-address-cannot-used"))?;
     let request = convert::request(&config.node, config.upgrade.level_max, token);
     let answer = tokio::time::timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await;
     let joined = match answer {
         Ok(Ok(response)) => response,
         Ok(Err(status)) => bail!("the cluster refused: {}", status.message()),
         Err(_) => {
-            bail!("no answer from {peer} within {CALL_TIME_MAX:?}: the token may have been used up; make a new one")
+            bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
         }
     };
     make_directory(config, joined, phrase, platform)
@@ -217,7 +203,8 @@ pub(super) fn make_directory(
     let (secret, cost) = (slot_secret(config, &config.slots.storage)?, passphrase_cost(config)?);
     let recovery = Slot::decode(&joined.recovery_slot);
     seeds::write(&data, &joined.members)?;
-    let identity = convert::identity(joined, &config.node.name).context("the cluster answered without its id")?;
+    let identity =
+        convert::identity(joined, &config.node.name).context(Phrase("server-cluster-answered-without-id"))?;
     let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: 1 };
     let storage = StorageKey::generate(entropy);
     SlotFile::new(&data.slots(), "storage").store(&Slot::seal_storage(&storage, place, &secret, cost, entropy)?)?;
@@ -229,6 +216,6 @@ pub(super) fn make_directory(
         let slot = Slot::seal_root(&root, place, &slot_secret(config, source)?, cost, entropy)?;
         SlotFile::new(&data.slots(), "root").store(&slot).map_err(anyhow::Error::from)
     });
-    identity.create(&data.identity()).context("the identity cannot be written")?;
+    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
     Ok(Joined { identity, rooted })
 }

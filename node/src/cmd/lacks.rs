@@ -2,12 +2,12 @@
 //! another refuses.
 
 use super::archived::Progress;
-use super::console::{Console, Translated};
 use super::{histories, repositories};
 use anyhow::Result;
 use plantao_client::archive::chunk_path;
 use plantao_domain::rows::{self, ImageRow, prefix};
 use plantao_domain::{ChunkId, ImageId, View};
+use plantao_message::text;
 use plantao_node_data::archive::{Replayed, Sources, chunks_of_image};
 use plantao_node_store::storage::scan::scan;
 use serde_json::{Value, json};
@@ -51,10 +51,12 @@ impl Walked {
                 continue;
             }
             let lost = walked.offer(view, chunks_of_image(view, &row)?, take)?;
-            sources.note_loss(lost.iter().map(|chunk| format!("{} of image {id}", chunk_path(chunk.as_bytes()))));
+            sources.note_loss(
+                lost.iter().map(|chunk| text!("server-of-image", chunk = chunk_path(chunk.as_bytes()), id).to_string()),
+            );
             walked.lost_chunks.extend(lost);
             walked.bytes += row.bytes;
-            progress.show(format_args!("images: {} of {} MiB", walked.bytes >> 20, total >> 20));
+            progress.show(text!("server-images-of-mib", bytes = walked.bytes >> 20, total = total >> 20));
         }
         Ok(walked)
     }
@@ -103,20 +105,16 @@ impl Lacks {
     }
 
     pub(super) fn print(&self, sources: &Sources) -> std::io::Result<()> {
-        let mut out = Translated::default();
+        let mut out = std::io::stdout();
         histories::describe(sources);
-        self.damaged.iter().try_for_each(|path| writeln!(out, "damaged: {path}"))?;
-        self.lost.iter().try_for_each(|what| writeln!(out, "lost: {what}"))?;
+        self.damaged.iter().try_for_each(|path| writeln!(out, "{}", text!("server-damaged-path", path)))?;
+        self.lost.iter().try_for_each(|what| writeln!(out, "{}", text!("server-lost", what)))?;
         if self.lost_keys > 0 {
-            writeln!(out, "{} patients have no key and are unreadable", self.lost_keys)?;
+            writeln!(out, "{}", text!("server-patients-no-key-and-unreadable", lost_keys = self.lost_keys))?;
         }
         self.warn_of_files();
         for (place, count) in &self.outboxes {
-            writeln!(
-                out,
-                "warning: {count} requests of provisional work are only in the outbox of {place}, and are left out\n\
-                 keep that directory, and once a unit's node runs, deliver them with plantao outbox import {place}"
-            )?;
+            writeln!(out, "{}", text!("server-warning-requests-of-provisional-work", count, place))?;
         }
         Ok(())
     }
@@ -131,18 +129,15 @@ impl Lacks {
 
     fn warn_of_files(&self) {
         if self.given_up > 0 {
-            warn(format!("{} files are missing, whose loss was accepted earlier", self.given_up));
+            warn(text!("server-files-missing", count = self.given_up));
         }
         if self.unfinished > 0 {
-            warn(format!(
-                "{} files of computers' backups were not protected yet, and this copy lacks them",
-                self.unfinished
-            ));
+            warn(text!("server-files-of-computers-backups", unfinished = self.unfinished));
         }
     }
 }
 
 #[expect(clippy::print_stderr, reason = "the standard output may be JSON")]
 fn warn(warning: impl std::fmt::Display) {
-    eprintln!("{}", Console::current().translate(warning));
+    eprintln!("{}", super::console::Console::current().lang.say(warning));
 }

@@ -10,6 +10,7 @@
 //! open meanwhile, so `plantaod probe` says that no node runs.
 
 use plantao_client::lock::KeyFolder;
+use plantao_message::text;
 use plantao_node_app::config::Config;
 use plantao_node_store::crypto::SlotSource;
 use plantao_node_store::storage::fs::DataDir;
@@ -38,20 +39,14 @@ enum Late {
 impl fmt::Display for Late {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Address(key, address) => write!(
-                f,
-                "{key}: no interface of this server has the address {} yet; if it does not appear once the LAN or the VPN \
-                 is up, correct {key} (`ip address` lists them)",
-                address.ip()
-            ),
+            Self::Address(key, address) => {
+                write!(f, "{}", text!("server-no-interface-of-server-address", key, ip = address.ip()))
+            }
             Self::File(key, path) if KeyFolder::of(path).is_some() => {
-                write!(
-                    f,
-                    "{key}: this server is locked; `journalctl -u plantao-unlock` and its web app say how to unlock it"
-                )
+                write!(f, "{}", text!("server-server-locked-journalctl-u-plantao-unlock", key))
             }
             Self::File(key, path) => {
-                write!(f, "{key}: {} is not there yet; mount the medium that has it, or correct {key}", path.display())
+                write!(f, "{}", text!("server-not-there", key, path))
             }
         }
     }

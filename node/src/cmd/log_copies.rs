@@ -4,6 +4,7 @@
 use super::exit;
 use super::inspect::{Output, Report};
 use anyhow::Context;
+use plantao_message::text;
 use plantao_node_store::storage::wal::Survey;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,11 +19,9 @@ const REPORT_BYTES_MAX: u64 = 64 << 20;
 /// entries are. Exit code 9: an entry is whole nowhere.
 #[derive(Debug, clap::Args)]
 pub struct LogCopies {
-    /// A report of each node of the cluster.
-    #[arg(required = true, value_name = "REPORT")]
+    #[arg(required = true, value_name = "REPORT", help = "help-server-log-copies-reports")]
     reports: Vec<PathBuf>,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
 }
 
@@ -135,20 +134,21 @@ fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, Entries)>> {
     let mut nodes = Vec::new();
     let mut network = None;
     for path in paths {
-        let shown = path.display();
+        let file = path.display();
         let bytes = plantao_node_store::storage::fs::read_bounded(path, REPORT_BYTES_MAX)
-            .with_context(|| format!("cannot read {shown}"))?;
-        let report: Report = serde_json::from_slice(&bytes)
-            .with_context(|| format!("{shown} is not a report: make it with `plantaod verify -o json`"))?;
+            .with_context(|| text!("system-cannot-read", path = file))?;
+        let report: Report = serde_json::from_slice(&bytes).with_context(|| text!("server-not-report", file))?;
         let of = (report.cluster_id, report.incarnation);
         anyhow::ensure!(
             *network.get_or_insert_with(|| of.clone()) == of,
-            "{shown} is from another cluster or incarnation"
+            text!("server-from-another-cluster-or-incarnation", file)
         );
-        let Some(entries) = report.log_entries else { anyhow::bail!("{shown} says nothing of the log's entries") };
+        let Some(entries) = report.log_entries else {
+            anyhow::bail!(text!("server-says-nothing-of-log-entries", file))
+        };
         anyhow::ensure!(
             nodes.iter().all(|(node, _, _)| *node != report.node),
-            "{shown} is from the same node as another report"
+            text!("server-from-same-node-as-another", file)
         );
         nodes.push((report.node, report.name, entries));
     }
@@ -173,14 +173,14 @@ pub fn run(arguments: &LogCopies) -> anyhow::Result<ExitCode> {
             serde_json::to_string_pretty(&Found { schema_version: 1, kind: "log_copies", nodes, lost })?
         )?;
     } else if lost.is_empty() {
-        writeln!(out, "no entry of the log is lost on any of {} nodes", nodes.len())?;
+        writeln!(out, "{}", text!("server-no-entry-of-log-lost", count = nodes.len()))?;
     } else {
         for Lost { index, lost_on, whole_on } in &lost {
             let lost_on = lost_on.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
             let copy = |copy: &Copy| format!("node {} ({}), term {}", copy.node, copy.name, copy.term);
             let whole_on = whole_on.iter().map(copy).collect::<Vec<_>>().join("; ");
             let whole_on = if whole_on.is_empty() { "NOWHERE" } else { &whole_on };
-            writeln!(out, "entry {index}: lost on {lost_on}; intact on {whole_on}")?;
+            writeln!(out, "{}", text!("server-entry-lost-on-intact", index, lost_on, whole_on))?;
         }
     }
     Ok(if nowhere { ExitCode::from(exit::DAMAGED) } else { ExitCode::SUCCESS })

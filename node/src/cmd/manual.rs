@@ -4,25 +4,23 @@
 use anyhow::Context as _;
 use clap::Command;
 use clap_mangen::Man;
+use plantao_message::{Phrase, text};
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 
 /// Writes a manual page for each command.
 #[derive(Debug, clap::Args)]
 pub struct WriteManual {
-    /// Directory for the pages; created if it is missing.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-man-out")]
     out: PathBuf,
-    /// Overwrite existing pages.
-    #[arg(long)]
+    #[arg(long, help = "help-man-force")]
     force: bool,
 }
 
 /// Prints the completion of a shell.
 #[derive(Debug, clap::Args)]
 pub struct Completion {
-    /// The shell.
-    #[arg(value_enum)]
+    #[arg(value_enum, help = "help-completion-shell")]
     shell: Shell,
 }
 
@@ -43,14 +41,14 @@ pub enum Shell {
 /// A page is there and was not to be replaced (then nothing is written), or the disk refuses.
 pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
     let out = &arguments.out;
-    std::fs::create_dir_all(out).with_context(|| format!("cannot make {}", out.display()))?;
-    let pages = pages(command).context("cannot generate the man pages")?;
+    std::fs::create_dir_all(out).with_context(|| text!("server-cannot-make", folder = out.display()))?;
+    let pages = pages(command).context(Phrase("server-cannot-generate-man-pages"))?;
     let paths: Vec<PathBuf> = pages.iter().map(|page| out.join(&page.file)).collect();
     if let Some(path) = paths.iter().find(|path| !arguments.force && path.symlink_metadata().is_ok()) {
-        anyhow::bail!("{} already exists: nothing was written; --force replaces it", path.display());
+        anyhow::bail!(text!("server-already-exists-nothing-written-force-replaces", path));
     }
     for (page, path) in pages.iter().zip(&paths) {
-        std::fs::write(path, &page.text).with_context(|| format!("cannot write {}", path.display()))?;
+        std::fs::write(path, &page.text).with_context(|| text!("system-cannot-write", path))?;
     }
     Ok(())
 }
@@ -61,7 +59,9 @@ pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
 /// The output takes no more.
 pub fn completion(arguments: &Completion, command: Command) -> anyhow::Result<()> {
     match io::stdout().lock().write_all(&script(arguments.shell, command)) {
-        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error).context("cannot write the script"),
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+            Err(error).context(Phrase("server-cannot-write-script"))
+        }
         _ => Ok(()),
     }
 }

@@ -42,12 +42,16 @@ use std::path::PathBuf;
 /// Which configuration.
 #[derive(Clone, Debug, clap::Args)]
 pub struct ConfigArguments {
-    /// Configuration file.
-    #[arg(long, env = "PLANTAO_CONFIG_FILE", default_value = "/etc/plantao/plantaod.toml", value_name = "FILE")]
-    pub config: PathBuf,
-    /// Override a setting of the file and the environment, as raft.timers=lan; may be repeated.
-    #[arg(long = "set", value_name = "KEY=VALUE")]
-    pub set: Vec<String>,
+    #[arg(
+        long,
+        env = "PLANTAO_CONFIG_FILE",
+        default_value = "/etc/plantao/plantaod.toml",
+        value_name = "FILE",
+        help = "help-server-config"
+    )]
+    pub(crate) config: PathBuf,
+    #[arg(long = "set", value_name = "KEY=VALUE", help = "help-server-config-set")]
+    pub(crate) set: Vec<String>,
 }
 
 impl ConfigArguments {

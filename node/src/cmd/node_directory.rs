@@ -4,6 +4,7 @@
 use crate::cmd::ownership::KeepOwner;
 use anyhow::Context;
 use plantao_domain::{ClusterId, LogId, Overlay, apply, codec};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{owner, storage_key};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
@@ -52,7 +53,7 @@ impl NodeDirectory {
         let data = DataDir::new(&config.node.data_dir);
         let keep_owner = KeepOwner::of(&data);
         let lock = data.lock().context(in_use)?;
-        let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
+        let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
         let key = storage_key(config, &data, &identity)?;
         let seal = Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy));
         let snapshots = Snapshots::open(&data.snapshots(), seal.clone())?;
@@ -62,7 +63,7 @@ impl NodeDirectory {
             engine: config.storage.engine,
             seal: seal.clone(),
         };
-        let state = rebuild::open(&options, &snapshots).context("the state cannot be opened")?.store;
+        let state = rebuild::open(&options, &snapshots).context(Phrase("server-state-cannot-opened"))?.store;
         Ok(Self { cluster: identity.cluster, identity, state, data, seal, _lock: lock, _owner: keep_owner })
     }
 
@@ -70,7 +71,7 @@ impl NodeDirectory {
     pub(super) fn waiting_requests(&self) -> anyhow::Result<usize> {
         let files = match std::fs::read_dir(self.data.outbox()) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
-            files => files.context("the outbox cannot be read")?,
+            files => files.context(Phrase("server-outbox-cannot-read"))?,
         };
         let names = files.flatten().filter_map(|file| Name::parse(file.file_name().to_str()?));
         Ok(names.filter(|name| matches!(name, Name::Request { .. })).count())
@@ -80,17 +81,19 @@ impl NodeDirectory {
     pub(super) fn rows(&self, reach: Reach) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
         let (mut view, mut next) = (Overlay::new(&*self.state), self.state.meta().applied.map_or(0, |id| id.index + 1));
         let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.mark());
-        let log = Salvage::of(&self.data.log(), mark, next, &*self.seal).context("the log cannot be read")?;
+        let log = Salvage::of(&self.data.log(), mark, next, &*self.seal).context(Phrase("server-log-cannot-read"))?;
         while let Some(entry) = log.entries.get(&next).filter(|_| reach == Reach::WholeLog || next < log.committed_end)
         {
             if let Some(payload) = proposal_of(&entry.payload)? {
-                let envelope = codec::decode_envelope(&payload).context("an entry of the log cannot be decoded")?;
+                let envelope =
+                    codec::decode_envelope(&payload).context(Phrase("server-entry-of-log-cannot-decoded"))?;
                 let applied = apply(&view, LogId { term: entry.id.term, index: next }, &envelope);
-                view.write(applied.context("an entry of the log cannot be applied")?.changes);
+                view.write(applied.context(Phrase("server-entry-of-log-cannot-applied"))?.changes);
             }
             next += 1;
         }
-        let gap = (next < log.committed_end).then(|| format!("entries {next} to {} of the log", log.committed_end - 1));
+        let gap = (next < log.committed_end)
+            .then(|| text!("server-entries-to-of-log", next, committed_end = log.committed_end - 1).to_string());
         Ok((view, Tail { uncertain: log.end.saturating_sub(next.max(log.committed_end)), gap }))
     }
 }

@@ -3,6 +3,7 @@
 
 use super::ConfigArguments;
 use anyhow::{Context, bail, ensure};
+use plantao_message::{Phrase, text};
 use plantao_node_data::metrics::RAFT_LEADER_KNOWN;
 use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
@@ -18,8 +19,7 @@ const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 pub struct Probe {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Succeed only if the node knows a leader, and so can accept writes.
-    #[arg(long)]
+    #[arg(long, help = "help-server-probe-leader")]
     leader: bool,
 }
 
@@ -29,13 +29,10 @@ pub struct Probe {
 /// The configuration is wrong, no listener is configured, or the node does not answer as it must.
 pub fn run(arguments: &Probe) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
-    let listen = config
-        .listen
-        .metrics
-        .context("listen.metrics is not set, and it is the only port that answers without a certificate")?;
+    let listen = config.listen.metrics.context(Phrase("server-listen-metrics-not-set"))?;
     let answer = ask(reachable(listen))?;
     if arguments.leader && !knows_a_leader(&answer) {
-        bail!("the node knows no leader: nothing can be written through it");
+        bail!(Phrase("server-node-knows-no-leader"));
     }
     Ok(())
 }
@@ -51,22 +48,25 @@ fn ask(address: SocketAddr) -> anyhow::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, ANSWER_TIME_MAX)
         .with_context(|| format!("nothing answers on {address}"))?;
     let request = format!("GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-    stream.set_write_timeout(Some(ANSWER_TIME_MAX)).context("a time limit cannot be set")?;
-    stream.write_all(request.as_bytes()).context("the request cannot be sent")?;
+    stream.set_write_timeout(Some(ANSWER_TIME_MAX)).context(Phrase("server-time-limit-cannot-set"))?;
+    stream.write_all(request.as_bytes()).context(Phrase("server-request-cannot-sent"))?;
     let (mut answer, mut piece) = (Vec::new(), [0; 16 * 1024]);
     loop {
         let left = until.saturating_duration_since(Instant::now());
-        ensure!(!left.is_zero(), "no complete answer within {ANSWER_TIME_MAX:?}");
-        stream.set_read_timeout(Some(left)).context("a time limit cannot be set")?;
-        let count = stream.read(&mut piece).context("the answer cannot be read")?;
+        ensure!(
+            !left.is_zero(),
+            text!("server-no-complete-answer-within", answer_time_max = format!("{ANSWER_TIME_MAX:?}"))
+        );
+        stream.set_read_timeout(Some(left)).context(Phrase("server-time-limit-cannot-set"))?;
+        let count = stream.read(&mut piece).context(Phrase("server-answer-cannot-read"))?;
         if count == 0 {
             break;
         }
         answer.extend_from_slice(&piece[..count]);
-        ensure!(answer.len() <= ANSWER_BYTES_MAX, "the answer is longer than that of a node");
+        ensure!(answer.len() <= ANSWER_BYTES_MAX, Phrase("server-answer-longer-than-of-node"));
     }
     let answer = String::from_utf8_lossy(&answer).into_owned();
-    ensure!(answer.starts_with("HTTP/1.1 200 "), "the service on {address} is not a healthy node");
+    ensure!(answer.starts_with("HTTP/1.1 200 "), text!("server-service-on-not-healthy-node", address));
     Ok(answer)
 }
 

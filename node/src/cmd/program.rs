@@ -8,15 +8,15 @@ use super::{
     run, sandbox, unlock, unseal,
 };
 use clap::{CommandFactory as _, Parser, Subcommand};
+use plantao_message::Phrase;
 use plantao_node_data::archive::ReadError;
-use plantao_text::Lang;
+use plantao_text::{Lang, say};
 use plantao_text_help::{LangOption, language};
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// Keeps a clinic's agenda, records and images available when a server, an internet link or a unit fails.
 #[derive(Parser)]
-#[command(name = "plantaod", version, propagate_version = true, after_help = examples::ROOT)]
+#[command(name = "plantaod", version, propagate_version = true, after_help = examples::ROOT, about = "help-server-program")]
 struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -26,64 +26,45 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Install the first server of a cluster: keys, configuration, certificate, service and your access.
-    #[command(after_help = examples::SETUP)]
+    #[command(after_help = examples::SETUP, about = "help-server-program-setup")]
     Setup(install::Setup),
-    /// Run the node.
-    #[command(after_help = examples::RUN)]
+    #[command(after_help = examples::RUN, about = "help-server-program-run")]
     Run(run::Run),
-    /// Initialise the first node from a configuration that you wrote; `setup` does this for you.
-    #[command(after_help = examples::INIT)]
+    #[command(after_help = examples::INIT, about = "help-server-program-init")]
     Init(init::Init),
-    /// Add this server to a cluster, with an invitation or a token.
-    #[command(after_help = examples::JOIN)]
+    #[command(after_help = examples::JOIN, about = "help-server-program-join")]
     Join(join::Join),
-    /// Run a temporary relay for units behind NAT that lost theirs, then join as its replacement.
-    #[command(after_help = examples::RELAY)]
+    #[command(after_help = examples::RELAY, about = "help-server-program-relay")]
     Relay(install::Relay),
-    /// Lock an installed server: keep its keys in memory only. An expert may still recover old keys from the disk.
-    #[command(after_help = examples::LOCK)]
+    #[command(after_help = examples::LOCK, about = "help-server-program-lock")]
     Lock(lock::Lock),
-    /// Update the node and its web app after this server's address has changed.
-    #[command(after_help = examples::MOVE)]
+    #[command(after_help = examples::MOVE, about = "help-server-program-move")]
     Move(install::Move),
-    /// Run the service that unlocks a locked server after a restart.
-    #[command(after_help = examples::UNLOCK)]
+    #[command(after_help = examples::UNLOCK, about = "help-server-program-unlock")]
     Unlock(unlock::Unlock),
-    /// Check a configuration file, or print the reference configuration.
-    #[command(after_help = examples::CHECK_CONFIG)]
+    #[command(after_help = examples::CHECK_CONFIG, about = "help-server-program-check-config")]
     CheckConfig(check_config::CheckConfig),
-    /// Check that the node on this server is running, for containers and supervisors.
-    #[command(after_help = examples::PROBE)]
+    #[command(after_help = examples::PROBE, about = "help-server-program-probe")]
     Probe(probe::Probe),
-    /// Show what a stopped node's directory holds.
-    #[command(after_help = examples::INSPECT)]
+    #[command(after_help = examples::INSPECT, about = "help-server-program-inspect")]
     Inspect(inspect::Inspect),
-    /// Check every file of a stopped node.
-    #[command(after_help = examples::VERIFY)]
+    #[command(after_help = examples::VERIFY, about = "help-server-program-verify")]
     Verify(inspect::Verify),
-    /// Show which nodes have intact copies of log entries that are damaged on another node.
-    #[command(after_help = examples::LOG_COPIES)]
+    #[command(after_help = examples::LOG_COPIES, about = "help-server-program-log-copies")]
     LogCopies(log_copies::LogCopies),
-    /// Rebuild the first node from a backup and the recovery key, after all nodes are lost.
-    #[command(after_help = examples::RESTORE)]
+    #[command(after_help = examples::RESTORE, about = "help-server-program-restore")]
     Restore(restore::Restore),
-    /// Export all data unencrypted from a backup or a stopped node; needs the recovery key.
-    #[command(after_help = examples::EXTRACT)]
+    #[command(after_help = examples::EXTRACT, about = "help-server-program-extract")]
     Extract(extract::Extract),
-    /// Restore a stopped node's root key with the recovery key.
+    #[command(about = "help-server-program-unseal")]
     Unseal(unseal::Unseal),
-    /// Recover the cluster from a stopped node, after a majority is permanently lost.
-    #[command(after_help = examples::QUORUM)]
+    #[command(after_help = examples::QUORUM, about = "help-server-program-quorum")]
     Quorum(quorum::Quorum),
-    /// Run a demo cluster on this computer: two units and an off-site node.
-    #[command(after_help = examples::DEMO)]
+    #[command(after_help = examples::DEMO, about = "help-server-program-demo")]
     Demo(demo::DemoOptions),
-    /// Print a shell completion script.
-    #[command(after_help = examples::COMPLETION)]
+    #[command(after_help = examples::COMPLETION, about = "help-server-program-completion")]
     Completion(manual::Completion),
-    /// Write a manual page for each command.
-    #[command(after_help = examples::MAN)]
+    #[command(after_help = examples::MAN, about = "help-server-program-man")]
     Man(manual::WriteManual),
     /// The sandbox of a drill; a node starts it.
     #[command(hide = true)]
@@ -110,10 +91,15 @@ pub fn main() -> ExitCode {
     let words = Vec::from_iter(std::env::args_os());
     let console = Console::install(language(&words));
     let arguments: Arguments = super::help::parse(&words, console.lang);
+    // A service speaks English in its log and to other programs, and so does JSON.
+    let is_service = matches!(arguments.command, Command::Run(_) | Command::Unlock(_) | Command::DrillSandbox);
+    if !is_service && !plantao_text_help::wants_json(&words) {
+        console.lang.make_local();
+    }
     if matches!(arguments.command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
         && let Ok(zone) = super::archived::zone()
     {
-        Console::show_times_in(zone);
+        plantao_text::show_times_in(zone);
     }
     let report = |error: &anyhow::Error| report(error, &arguments.command, console);
     let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -123,7 +109,7 @@ pub fn main() -> ExitCode {
         .build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
-        Err(error) => return report(&anyhow::Error::new(error).context("the runtime does not start")),
+        Err(error) => return report(&anyhow::Error::new(error).context(Phrase("server-runtime-not-start"))),
     };
     let result = match &arguments.command {
         Command::CheckConfig(arguments) => return check_config::run(arguments),
@@ -145,8 +131,10 @@ pub fn main() -> ExitCode {
         Command::Thumbnail => plantao_node_store::chunks::thumbnail::serve().map_err(Into::into),
         Command::Unseal(arguments) => unseal::run(arguments),
         Command::Quorum(arguments) => return quorum::run(arguments).unwrap_or_else(|error| report(&error)),
-        Command::Completion(arguments) => manual::completion(arguments, Arguments::command()),
-        Command::Man(arguments) => manual::man(arguments, Arguments::command()),
+        Command::Completion(arguments) => {
+            manual::completion(arguments, super::help::pages(Arguments::command(), Lang::En))
+        }
+        Command::Man(arguments) => manual::man(arguments, super::help::pages(Arguments::command(), Lang::En)),
         Command::Demo(options) => {
             return runtime.block_on(demo::run(options.clone(), console.lang)).unwrap_or_else(|error| report(&error));
         }
@@ -161,16 +149,14 @@ pub fn main() -> ExitCode {
 
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
 fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCode {
-    let mut message = console.translate(error);
+    let mut message = console.lang.say(plantao_message::cause(error.as_ref()));
     // The reader of archives asks for another copy by the flag that all other commands have.
     if matches!(command, Command::Setup(_)) && error.is::<ReadError>() {
         message = message.replace(" --from", " --restore");
     }
     eprintln!("plantaod: {message}");
-    // Translated together, "because X is missing" would match the sentence "{} is missing".
-    let because = if console.lang == Lang::PtBr { "porque" } else { "because" };
-    for cause in error.chain().skip(1) {
-        eprintln!("  {because} {}", console.translate(cause));
+    for cause in error.chain().skip(1).map(plantao_message::cause) {
+        eprintln!("  {}", say!(console.lang, "server-because", cause));
     }
     ExitCode::from(match error.downcast_ref::<ReadError>() {
         Some(ReadError::NotCovered { .. } | ReadError::Forked(_) | ReadError::NoSuchHistory(_)) => exit::USAGE,
@@ -224,13 +210,13 @@ mod tests {
         }
     }
 
-    /// The texts of a command and of all below it that `text/src/help.txt` lacks.
+    /// The texts of a command and of all below it that are no id of the catalogue.
     fn untranslated(command: &clap::Command, found: &mut Vec<String>) {
         let helps = command.get_arguments().filter_map(clap::Arg::get_help);
         let mut texts: Vec<String> = command.get_about().into_iter().chain(helps).map(ToString::to_string).collect();
         let after = command.get_after_help().map(ToString::to_string).unwrap_or_default();
         texts.extend(after.lines().filter(|line| !line.is_empty() && !line.starts_with(' ')).map(str::to_owned));
-        found.extend(texts.into_iter().filter(|text| Lang::PtBr.translated(text).is_none()));
+        found.extend(texts.into_iter().filter(|text| Lang::PtBr.find(text).is_none()));
         command.get_subcommands().filter(|below| !below.is_hide_set()).for_each(|below| untranslated(below, found));
     }
 
@@ -238,7 +224,7 @@ mod tests {
     fn every_help_page_has_its_portuguese() {
         let mut found = Vec::new();
         untranslated(&Arguments::command(), &mut found);
-        assert!(found.is_empty(), "text/src/help.txt lacks:\n{}", found.join("\n"));
+        assert!(found.is_empty(), "help.ftl lacks:\n{}", found.join("\n"));
         let pages = crate::cmd::help::pages(Arguments::command(), Lang::PtBr);
         let page = pages.try_get_matches_from(["plantaod", "restore", "--help"]).unwrap_err().to_string();
         assert!(["Uso: plantaod restore", "recuperação", "Exemplos:"].iter().all(|it| page.contains(it)), "{page}");
@@ -259,7 +245,7 @@ mod tests {
     #[test]
     fn every_command_has_two_examples_that_are_understood_and_its_exit_codes() {
         let mut seen = 0;
-        walk(&Arguments::command(), "plantaod", &mut seen);
+        walk(&crate::cmd::help::pages(Arguments::command(), Lang::En), "plantaod", &mut seen);
         assert!(seen > 10, "{seen} commands were walked");
     }
 }

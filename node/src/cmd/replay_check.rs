@@ -1,12 +1,12 @@
 //! `plantaod verify --from`: does all that a restore does with a copy of the archive, and keeps nothing.
 
 use super::archived::{ArchiveArguments, Progress};
-use super::console::Translated;
 use super::erasures;
 use super::inspect::Output;
 use super::lacks::{Lacks, Walked};
 use plantao_client::import::intake::scratch_directory;
 use plantao_client::time::format_rfc3339;
+use plantao_message::text;
 use plantao_node_data::archive::{replay, scratch_state};
 use plantao_node_store::storage::scan::Counts;
 use serde_json::json;
@@ -18,17 +18,13 @@ use tokio::runtime::Handle;
 #[derive(Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("paper").args(["recovery_file", "ask_paper"])))]
 pub(super) struct ReplayArguments {
-    /// Check this backup by replaying it, instead of the node's directory; may be repeated.
-    #[arg(long, value_name = "DIR", requires = "paper")]
+    #[arg(long, value_name = "DIR", requires = "paper", help = "help-server-replay-check-from")]
     pub(super) from: Vec<String>,
-    /// File with the recovery key.
-    #[arg(long, value_name = "FILE", requires = "from")]
+    #[arg(long, value_name = "FILE", requires = "from", help = "help-server-replay-check-recovery-file")]
     recovery_file: Option<PathBuf>,
-    /// As --recovery-file, but ask for the recovery key on the terminal.
-    #[arg(long, requires = "from")]
+    #[arg(long, requires = "from", help = "help-server-replay-check-ask-paper")]
     ask_paper: bool,
-    /// The timeline to read, if the backup holds several (each restore starts one). Default: the only one, or ask.
-    #[arg(long, value_name = "ID", requires = "from")]
+    #[arg(long, value_name = "ID", requires = "from", help = "help-server-archived-archive-history")]
     history: Option<String>,
 }
 
@@ -41,7 +37,7 @@ impl ReplayArguments {
         let (scratch, progress) = (tempfile::tempdir_in(scratch_directory())?, Progress::new());
         let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let replayed =
-            replay(&sources, None, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
+            replay(&sources, None, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
         let walked = Walked::all(&sources, &state, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
         sources.revoked_certificates()?;
         let lacks = Lacks::of(&sources, &replayed, &walked)?;
@@ -56,9 +52,9 @@ impl ReplayArguments {
             lacks.add_to(&mut report);
             return Ok(writeln!(std::io::stdout(), "{report:#}")?);
         }
-        let mut out = Translated::default();
-        writeln!(out, "the recovery key opens the archive, and a restore would give\n{counts}")?;
-        writeln!(out, "this copy holds what happened up to {time}")?;
+        let mut out = std::io::stdout();
+        writeln!(out, "{}", text!("server-recovery-key-opens-archive", counts))?;
+        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = time))?;
         erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, 0)?;
         Ok(lacks.print(&sources)?)
     }

@@ -8,6 +8,7 @@ use plantao_client::archive::sha256;
 use plantao_domain::computers::{ComputerRow, Content, FileKind, FileName, FileRow, copied_below, rows};
 use plantao_domain::rows::{KeyOwner, PAGE_ROWS_MAX};
 use plantao_domain::{ChunkId, View};
+use plantao_message::text;
 use plantao_node_data::archive::{Sources, chunks_of_upload};
 use plantao_node_data::requests::Plaintext;
 
@@ -21,13 +22,15 @@ pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, wal
             for file in files {
                 let lost = walked.offer(view, chunks_of_upload(view, file.upload)?, take)?;
                 if !lost.is_empty() && file.number < copied_below {
-                    sources.note_loss([format!("{} of the backups of {}", path(file.file), computer.name)]);
+                    sources.note_loss([
+                        text!("server-of-backups", file = path(file.file), name = computer.name).to_string()
+                    ]);
                     walked.lost_chunks.extend(lost);
                 } else if !lost.is_empty() {
                     walked.unfinished += 1;
                 }
                 done += 1;
-                progress.show(format_args!("backups of computers: {done} files"));
+                progress.show(text!("server-backups-of-computers", written = done));
             }
             from = last.number + 1;
         }
@@ -53,7 +56,7 @@ pub(super) fn read(
         }
     }
     let is_right = file.kind == FileKind::Config || sha256(&bytes) == file.sha256;
-    ensure!(is_right, "{} of {} was restored with different content", path(file), computer.name);
+    ensure!(is_right, text!("server-of-restored-with-different-content", file = path(file), name = computer.name));
     Ok(Some(bytes))
 }
 

@@ -4,6 +4,7 @@ use super::{ConfigArguments, late, ownership, quorum, restart};
 use anyhow::Context;
 use plantao_client::lock::{KeyFolder, Request};
 use plantao_client::process::{program, recent_log};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{App, Platform, check_start};
 use plantao_node_app::config::Config;
 use plantao_node_services::monitoring::health::disk_fault;
@@ -24,8 +25,7 @@ pub(super) const REMOVED: &str = "removed";
 pub struct Run {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Only check that the settings, certificates and keys allow a start.
-    #[arg(long)]
+    #[arg(long, help = "help-server-run-check")]
     check: bool,
 }
 
@@ -34,9 +34,8 @@ pub struct Run {
 /// # Errors
 /// The node does not start, or stops by itself.
 pub async fn run(arguments: &Run) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
-    plantao_node_local::local_network::open_to_owner()
-        .context("the demo's relays cannot be allowed to see this node's sockets")?;
+    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
+    plantao_node_local::local_network::open_to_owner().context(Phrase("server-demo-relays-cannot-allowed"))?;
     let file = arguments.config.config.clone();
     let config = arguments.config.load().map_err(|error| ownership::explain(error, &file))?;
     ownership::check(&config, &file)?;
@@ -45,11 +44,7 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
         // The last run may have ended before it could. A closed box refuses.
         let _ = folder.call::<()>(&Request::Close);
     }
-    anyhow::ensure!(
-        !mark.exists(),
-        "this node was removed from its cluster, as {} records: keep its disk until `plantao compliance 321` finds no missing copy",
-        mark.display()
-    );
+    anyhow::ensure!(!mark.exists(), text!("server-node-removed-from-cluster", mark));
     if arguments.check {
         return check_start(&config, &Platform::default().clock);
     }
@@ -79,8 +74,8 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
 }
 
 async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()> {
-    let mut terminate = signal(SignalKind::terminate()).context("signals cannot be awaited")?;
-    let mut interrupt = signal(SignalKind::interrupt()).context("signals cannot be awaited")?;
+    let mut terminate = signal(SignalKind::terminate()).context(Phrase("server-signals-cannot-awaited"))?;
+    let mut interrupt = signal(SignalKind::interrupt()).context(Phrase("server-signals-cannot-awaited"))?;
     let waited = tokio::select! {
         waited = late::wait(&config) => waited,
         _ = terminate.recv() => return Ok(()),
@@ -117,7 +112,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         _ = terminate.recv() => info!(signal = "TERM", "stopping"),
         _ = interrupt.recv() => info!(signal = "INT", "stopping"),
         stopped = fatal => {
-            let stopped = stopped.context("the node's supervisor task panicked")?;
+            let stopped = stopped.context(Phrase("server-node-supervisor-task-panicked"))?;
             error!(reason = %stopped, "this node cannot go on safely and exits; its log says why");
             recent_log::save(&directory);
             return Err(stopped.into());
@@ -133,7 +128,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
             // A node survives any sudden end.
             let _ = tokio::time::timeout(STOP_TIME_MAX, app.stop()).await;
             recent_log::save(&directory);
-            return Err(program::start_anew()).context("the process could not restart itself: start it");
+            return Err(program::start_anew()).context(Phrase("server-process-could-not-restart-itself"));
         }
         order = app.ordered() => {
             app.stop().await;
@@ -148,8 +143,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
 /// cannot, it ends with a failure, and whoever supervises it starts it.
 async fn go_on_alone(config: Config, order: Order) -> anyhow::Result<()> {
     let recovering = tokio::task::spawn_blocking(move || quorum::recover_own(&config, &order));
-    let incarnation = recovering.await.context("the recovery was interrupted; repeat `plantaod quorum recover`")??;
+    let incarnation = recovering.await.context(Phrase("server-recovery-interrupted"))??;
     info!(incarnation, "the cluster continues with this node alone; the node restarts");
-    Err(anyhow::Error::new(program::start_anew())
-        .context("the directory is recovered, but the process could not restart itself: start it"))
+    Err(anyhow::Error::new(program::start_anew()).context(Phrase("server-directory-recovered")))
 }

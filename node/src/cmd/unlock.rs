@@ -12,6 +12,7 @@ use futures_util::{StreamExt as _, stream};
 use plantao_client::identity::Kind;
 use plantao_client::lock::{MESSAGE_BYTES_MAX, Request};
 use plantao_client::transport::{Leaf, TimeFloor};
+use plantao_message::Phrase;
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_base::work::may_block;
@@ -43,8 +44,7 @@ const CALLER_TIME_MAX: Duration = Duration::from_secs(5);
 pub(super) struct Unlock {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Only mount the in-memory folder for keys, so that the service needs no right to mount.
-    #[arg(long)]
+    #[arg(long, help = "help-server-unlock-mount")]
     mount: bool,
 }
 
@@ -56,7 +56,7 @@ struct Service {
 
 /// Runs until the lock is turned off.
 pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let key_box = KeyBox::find(&arguments.config.config)?.context(NOT_LOCKED)?;
     key_box.prepare_memory()?;
     if arguments.mount {
@@ -66,7 +66,7 @@ pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
     plantao_node_services::telemetry::start_logs(&config.log.level, config.log.format)?;
     let _only = DirectoryLock::acquire(&key_box.folder.0.join("service"))
         .ok()
-        .context("this service runs already; to type the unlock code, run plantaod lock card")?;
+        .context(Phrase("server-service-runs-already"))?;
     let socket = key_box.folder.socket();
     let _ = std::fs::remove_file(&socket);
     let listener = UnixListener::bind(&socket)?;
@@ -83,11 +83,11 @@ pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
         () = serving => {}
         () = service.keep_open() => {}
     }
-    ensure!(!service.key_box.exists(), "the folder in memory was removed");
+    ensure!(!service.key_box.exists(), Phrase("server-folder-in-memory-removed"));
     Ok(())
 }
 
-pub(super) const NOT_LOCKED: &str = "this server is not locked: see plantaod lock --help";
+pub(super) const NOT_LOCKED: Phrase = Phrase("server-server-not-locked");
 
 impl Service {
     async fn keep_open(&self) {
@@ -155,7 +155,7 @@ impl Service {
             Request::Keepers(_) | Request::Close
                 if user != DataDir::new(&self.config.node.data_dir).identity().metadata()?.uid() =>
             {
-                anyhow::bail!("only the node may ask for the unlock servers' secrets")
+                anyhow::bail!(Phrase("server-only-node-may-ask"))
             }
             Request::Close => self.key_box.opened()?.close().map(|()| Value::Null)?,
             Request::Keepers(keepers) => {
@@ -199,8 +199,8 @@ impl Service {
 
 /// Fails if a key may be on the disk.
 fn check(open: &OpenBox<'_>) -> anyhow::Result<()> {
-    ensure!(open.contents.stage == Stage::Done, "the locking of this server is not finished");
-    ensure!(open.escaped().is_empty(), "a key of this locked server lies on its disk");
+    ensure!(open.contents.stage == Stage::Done, Phrase("server-locking-of-server-not-finished-2"));
+    ensure!(open.escaped().is_empty(), Phrase("server-key-of-locked-server-lies"));
     check_active_swap()
 }
 

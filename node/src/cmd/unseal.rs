@@ -7,12 +7,13 @@ use super::node_directory::{NodeDirectory, Reach};
 use anyhow::{Context, ensure};
 use plantao_client::text_file;
 use plantao_domain::rows;
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{passphrase_cost, slot_secret};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::slots::SlotPlace;
 use plantao_node_store::crypto::{RecoveryPhrase, Slot, SlotFile};
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
-use plantao_text::install as say;
+use plantao_text::say;
 use std::io::{IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
@@ -26,8 +27,7 @@ const PHRASE_BYTES_MAX: u64 = 4096;
 pub struct Unseal {
     #[command(flatten)]
     config: ConfigArguments,
-    /// File with the recovery key. Without it, the command asks for the key, which needs a terminal.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-archived-archive-recovery-file")]
     recovery_file: Option<PathBuf>,
 }
 
@@ -37,7 +37,7 @@ pub struct Unseal {
 /// It cannot be read, or is none.
 pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
     let bytes = Zeroizing::new(read_bounded(path, PHRASE_BYTES_MAX)?);
-    let text = text_file::decode(&bytes).context("the recovery key is not text")?;
+    let text = text_file::decode(&bytes).context(Phrase("server-recovery-key-not-text"))?;
     parse_phrase(&text)
 }
 
@@ -46,7 +46,7 @@ pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
 /// # Errors
 /// It is none.
 pub(super) fn parse_phrase(text: &str) -> anyhow::Result<RecoveryPhrase> {
-    RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context("this is not a recovery key")
+    RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context(Phrase("server-not-recovery-key"))
 }
 
 /// `why` is the error if there is neither a file nor a terminal.
@@ -55,7 +55,7 @@ pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) ->
         return read_phrase(file);
     }
     ensure!(std::io::stdin().is_terminal(), why);
-    let typed = Zeroizing::new(rpassword::prompt_password(say::ask_paper(console.lang))?);
+    let typed = Zeroizing::new(rpassword::prompt_password(say!(console.lang, "install-ask-paper"))?);
     parse_phrase(&typed)
 }
 
@@ -65,28 +65,21 @@ pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) ->
 /// The directory is in use or is no unit's, or the passphrase is another network's; the slot is as before then.
 pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
-    let node = NodeDirectory::open(&config, "the directory is in use: stop the node first")?;
+    let node = NodeDirectory::open(&config, Phrase("server-directory-in-use-stop-node-first").local())?;
     let identity = &node.identity;
-    ensure!(identity.keyed, "node {} is off-site: it never holds the root key", identity.node);
-    let source = config
-        .slots
-        .root
-        .as_ref()
-        .context("slots.root is not configured: it names the secret that encrypts the root key")?;
+    ensure!(identity.keyed, text!("server-node-off-site", node = identity.node));
+    let source = config.slots.root.as_ref().context(Phrase("server-slots-root-not-configured-names-secret"))?;
     let (secret, cost) = (slot_secret(&config, source)?, passphrase_cost(&config)?);
-    let phrase = paper(arguments.recovery_file.as_deref(), "add --recovery-file FILE", Console::current())?;
+    let phrase =
+        paper(arguments.recovery_file.as_deref(), Phrase("server-add-recovery-file-file").local(), Console::current())?;
     let (view, _) = node.rows(Reach::WholeLog)?;
-    let slot = rows::recovery_slot(&view)?.context(
-        "this node has not received the encrypted root key yet: run it until it has caught up, then stop it",
-    )?;
-    let root = Slot::decode(&slot.0)?.open_recovery(identity.cluster, &phrase).context(
-        "the recovery key does not belong to this cluster; use the newest recovery key, and if this is the newest, let \
-         this node run until it has caught up",
-    )?;
+    let slot = rows::recovery_slot(&view)?.context(Phrase("server-node-not-received-encrypted-root"))?;
+    let root = Slot::decode(&slot.0)?
+        .open_recovery(identity.cluster, &phrase)
+        .context(Phrase("server-recovery-key-not-belong-to-cluster"))?;
     let epoch = rows::cluster(&view)?.map_or(1, |row| row.epoch);
-    let frame = rows::epoch_key(&view, epoch)?.context("this node has no keys yet: run it until it has caught up")?;
-    root.unwrap_epoch(identity.cluster, epoch, &frame)
-        .context("this recovery key does not decrypt the cluster's data")?;
+    let frame = rows::epoch_key(&view, epoch)?.context(Phrase("server-node-no-keys"))?;
+    root.unwrap_epoch(identity.cluster, epoch, &frame).context(Phrase("server-recovery-key-not-decrypt-cluster"))?;
 
     let slots = DataDir::new(&config.node.data_dir).slots();
     let held = SlotFile::new(&slots, "root").load().ok();
@@ -100,9 +93,8 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     file.store(&Slot::seal_root(&root, place, &secret, cost, &SystemEntropy)?)?;
     writeln!(
         std::io::stdout().lock(),
-        "node {} ({}) has its root key again; start it with `plantaod run`",
-        identity.node,
-        identity.name
+        "{}",
+        text!("server-node-root-key-again-start", node = identity.node, name = identity.name)
     )?;
     Ok(())
 }

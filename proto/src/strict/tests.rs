@@ -1,6 +1,7 @@
 //! The walk against a naive model, and against prost on bytes that are not as they should be.
 
 use super::*;
+use crate::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 use crate::{DESCRIPTORS, admin, peer, public};
 use proptest::prelude::*;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, encode_key, encode_varint, skip_field};
@@ -137,17 +138,21 @@ fn a_refusal_says_what_and_what_to_do_and_nothing_of_the_content() {
         (
             refused::<public::v1::BookRequest>(&[&good[..], &field(1007, WireType::LengthDelimited, secret)].concat()),
             "1402",
-            "field 1007 of BookRequest is not known to this node, which refuses to ignore it",
+            "unknown-field (number: 1007, message: BookRequest)",
         ),
-        (refused::<public::v1::BookRequest>(&nested), "1402", "field 9 of Slot is not known to this node"),
+        (refused::<public::v1::BookRequest>(&nested), "1402", "unknown-field (number: 9, message: Slot)"),
         (
             refused::<public::v1::ChangeAppointmentStateRequest>(&state),
             "1402",
-            "field 4 of ChangeAppointmentStateRequest has a value that is not known to this node",
+            "unknown-value (number: 4, message: ChangeAppointmentStateRequest)",
         ),
-        (refused::<public::v1::BookRequest>(&good[..good.len() - 1]), "1403", "BookRequest cannot be read: it is cut"),
+        (refused::<public::v1::BookRequest>(&good[..good.len() - 1]), "1403", "message: BookRequest, why: it is cut"),
         (refused::<public::v1::BookRequest>(&text), "1403", "BookRequest.encaixe_reason: invalid string"),
-        (refused::<admin::v1::GetStatusRequest>(&field(1, WireType::Varint, &[1])), "1402", "field 1 of GetStatus"),
+        (
+            refused::<admin::v1::GetStatusRequest>(&field(1, WireType::Varint, &[1])),
+            "1402",
+            "number: 1, message: GetStatus",
+        ),
     ] {
         assert_eq!(status.code(), Code::InvalidArgument, "{status}");
         assert!(status.message().contains(words), "{status}");

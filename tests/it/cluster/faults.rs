@@ -10,7 +10,7 @@ use plantao_node_local::local_network::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
 use plantao_tests::network::text;
-use plantao_tests::wait::{PATIENCE, until};
+use plantao_tests::wait::{PATIENCE, until, until_within};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -106,7 +106,8 @@ pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut 
     let network = &world.network;
     let away_since = network.status("centro").await.unwrap().applied_index;
     let centro = network.client(crate::support::world::SOFTWARE, &["centro", "cofre"]);
-    let kept = until("the log to be purged past it", || async {
+    // Raft purges 1,024 entries at once, and a loaded machine writes them slowly.
+    let kept = until_within(PATIENCE * 4, "the log to be purged past it", || async {
         for _ in 0..100 {
             let record = world.record(id(), world.patients[2]);
             centro.add_record(record).await.map_err(|error| error.to_string())?;

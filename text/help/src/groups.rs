@@ -2,22 +2,24 @@
 
 use super::footer;
 use clap::Command;
-use plantao_text::help::Frame;
-use plantao_text::{Lang, help_groups as say};
+use plantao_message::Phrase;
+use plantao_text::{Lang, say};
 
 const WIDTH: usize = 100;
 /// Of the column of names, with its margins.
 const INDENT: usize = 16;
 
 /// A heading, and the names of its commands with spaces between them.
-pub type Group = (fn(Lang) -> String, &'static str);
+pub type Group = (Phrase, &'static str);
 
 /// The template of `--help`. Scripts read the commands from their heading to the next empty line, so no such line parts the groups.
 pub fn template(root: &Command, groups: &[Group], lang: Lang) -> String {
-    let Frame { usage, commands, global, .. } = Frame::of(lang);
+    let [usage, commands, global] =
+        [Phrase("help-page-usage"), Phrase("help-page-commands"), Phrase("help-page-global")]
+            .map(|phrase| lang.word(phrase));
     let mut text = format!("{{about-with-newline}}\n{usage}: {{usage}}\n\n{commands}:\n");
     for (heading, names) in groups {
-        text += &format!("── {} ──\n", heading(lang));
+        text += &format!("── {} ──\n", lang.word(*heading));
         for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
             text += &entry(command);
         }
@@ -30,7 +32,11 @@ pub fn short_page(root: &Command, (heading, names): Group, lang: Lang) -> String
     let about = root.get_about().map(ToString::to_string).unwrap_or_default();
     let commands = names.split(' ').filter_map(|name| root.find_subcommand(name));
     let entries = String::from_iter(commands.map(entry));
-    format!("{about}\n\n{}:\n{entries}\n{}\n", heading(lang), say::more(lang).replace("plantao", root.get_name()))
+    format!(
+        "{about}\n\n{}:\n{entries}\n{}\n",
+        lang.word(heading),
+        say!(lang, "help-more").replace("plantao", root.get_name())
+    )
 }
 
 fn entry(command: &Command) -> String {

@@ -12,9 +12,8 @@ const LOCALE_VARIABLES: [&str; 3] = ["LC_ALL", "LC_MESSAGES", "LANG"];
 /// Makes the parser accept, check and describe `--lang`. Programs get its value from [`language`].
 #[derive(Clone, Debug, clap::Args)]
 pub struct LangOption {
-    /// Language of messages; default: Portuguese in a Portuguese locale, else English
     #[arg(long, global = true, env = VARIABLE, value_name = "LANGUAGE",
-        value_parser = [PossibleValue::new("pt-br").alias("pt"), PossibleValue::new("en")])]
+        value_parser = [PossibleValue::new("pt-br").alias("pt"), PossibleValue::new("en")], help = "help-language-lang-option-lang")]
     lang: Option<String>,
 }
 
@@ -39,4 +38,22 @@ fn of_flag(arguments: &[OsString]) -> Option<Lang> {
         lang = value.and_then(Lang::named).or(lang);
     }
     lang
+}
+
+/// Whether a program is to read the answer, before the command line is understood: flag, then environment.
+pub fn wants_json(arguments: &[OsString]) -> bool {
+    let mut texts = arguments.iter().filter_map(|argument| argument.to_str());
+    while let Some(text) = texts.next() {
+        let value = match text {
+            "-o" | "--output" => texts.next(),
+            _ => text
+                .strip_prefix("--output=")
+                .or_else(|| text.strip_prefix("-o"))
+                .map(|value| value.trim_start_matches('=')),
+        };
+        if let Some(value) = value {
+            return matches!(value, "json" | "jsonl");
+        }
+    }
+    matches!(std::env::var("PLANTAO_OUTPUT").as_deref(), Ok("json" | "jsonl"))
 }

@@ -1,5 +1,5 @@
 //! The choice of the reader's language, and the help pages and usage errors of `plantao` and `plantaod` in that language. The
-//! English stands with each command, and its Portuguese in `text/src/help.txt`.
+//! `about` of a command and the `help` of an option are ids of `help.ftl`.
 //!
 //! ```text
 //! language ─► dress ─► build ─► in_words ─► parse ─► an error? asked_for, else misunderstood
@@ -8,19 +8,19 @@
 pub mod groups;
 mod language;
 
-pub use language::{LangOption, language};
+pub use language::{LangOption, language, wants_json};
 
 use clap::builder::{Str, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
-use plantao_text::Lang;
-use plantao_text::help::{Frame, Misunderstood};
+use plantao_message::Phrase;
+use plantao_text::{Lang, say};
 use std::ffi::OsString;
 
 /// Gives the text below the options of a command, from its words (`agenda list`; empty for the program) and the command itself.
 pub type After<'a> = &'a dyn Fn(&str, &Command) -> Option<String>;
 
-/// Puts a command and all below it into a language. A text without a translation stays English.
+/// Puts a command and all below it into a language.
 ///
 /// The parser's own command `help` cannot be translated, so it goes: see [`asked_for`].
 pub fn dress(command: Command, lang: Lang, after: After<'_>) -> Command {
@@ -30,8 +30,8 @@ pub fn dress(command: Command, lang: Lang, after: After<'_>) -> Command {
         .long("version")
         .action(ArgAction::Version)
         .global(is_version_everywhere)
-        .help(lang.help("Print version").unwrap_or_default().to_owned())
-        .help_heading(Frame::of(lang).options);
+        .help(lang.word(Phrase("help-print-version")))
+        .help_heading(lang.word(Phrase("help-page-options")));
     dress_below(command, lang, after, &mut Vec::new())
         .disable_help_subcommand(true)
         .disable_version_flag(true)
@@ -39,16 +39,11 @@ pub fn dress(command: Command, lang: Lang, after: After<'_>) -> Command {
 }
 
 fn dress_below(command: Command, lang: Lang, after: After<'_>, path: &mut Vec<String>) -> Command {
-    let translated = |text: &StyledStr| {
-        let text = text.to_string();
-        lang.help(&text).unwrap_or(&text).to_owned()
-    };
-    let words = Frame::of(lang);
-    let about = command.get_about().map(translated).unwrap_or_default();
+    let about = worded(command.get_about(), lang);
     let mut command = command
         .about(about)
-        .subcommand_help_heading(words.commands)
-        .subcommand_value_name(words.command)
+        .subcommand_help_heading(lang.word(Phrase("help-page-commands")))
+        .subcommand_value_name(lang.word(Phrase("help-page-command")))
         .disable_help_flag(true)
         .mut_args(|arg| dress_arg(arg, lang))
         .arg(
@@ -56,13 +51,17 @@ fn dress_below(command: Command, lang: Lang, after: After<'_>, path: &mut Vec<St
                 .short('h')
                 .long("help")
                 .action(ArgAction::Help)
-                .help(lang.help("Print help").unwrap_or_default().to_owned())
-                .help_heading(words.options),
+                .help(lang.word(Phrase("help-print-help")))
+                .help_heading(lang.word(Phrase("help-page-options"))),
         );
     if let Some(text) = after(&path.join(" "), &command) {
         command = command.after_help(text);
     }
-    let template = format!("{{about-with-newline}}\n{}: {{usage}}\n\n{{all-args}}{}", words.usage, footer(&command));
+    let template = format!(
+        "{{about-with-newline}}\n{}: {{usage}}\n\n{{all-args}}{}",
+        lang.word(Phrase("help-page-usage")),
+        footer(&command)
+    );
     command.help_template(template).mut_subcommands(|sub| {
         path.push(sub.get_name().to_owned());
         let sub = dress_below(sub, lang, after, path);
@@ -78,43 +77,35 @@ fn footer(command: &Command) -> String {
 }
 
 fn dress_arg(arg: Arg, lang: Lang) -> Arg {
-    let words = Frame::of(lang);
-    let mut help = arg.get_help().map(StyledStr::to_string).unwrap_or_default();
-    if let Some(translated) = lang.help(&help) {
-        help = translated.to_owned();
-    }
+    let mut help = worded(arg.get_help(), lang);
     if let Some(name) = arg.get_env() {
         help.push_str(&format!(" [env: {}]", name.to_string_lossy()));
     }
     let takes_value = matches!(arg.get_action(), ArgAction::Set | ArgAction::Append);
     let defaults: Vec<_> = arg.get_default_values().iter().map(|value| value.to_string_lossy()).collect();
     if takes_value && !defaults.is_empty() && !arg.is_hide_default_value_set() {
-        help.push_str(&format!(" [{}: {}]", words.default, defaults.join(", ")));
+        help.push_str(&format!(" [{}: {}]", lang.word(Phrase("help-page-default")), defaults.join(", ")));
     }
     let values: Vec<_> = arg.get_possible_values().iter().map(|value| value.get_name().to_owned()).collect();
     if takes_value && !values.is_empty() {
-        help.push_str(&format!(" [{}: {}]", words.values, values.join(", ")));
+        help.push_str(&format!(" [{}: {}]", lang.word(Phrase("help-page-values")), values.join(", ")));
     }
-    let names: Vec<Str> = arg
-        .get_value_names()
-        .unwrap_or_default()
-        .iter()
-        .map(|name| lang.translated(name).map_or_else(|| name.clone(), Str::from))
-        .collect();
-    // One that is not given a name takes it from the code.
-    let id = arg.get_id().as_str().to_uppercase();
-    let names = match lang.translated(&id) {
-        Some(name) if names.is_empty() => vec![Str::from(name)],
-        _ => names,
-    };
+    // The parser takes only static names, and a process dresses its commands a few times at most.
+    let name = |name: &Str| Str::from(&*say!(lang, "help-value-name", key = name).leak());
+    let names = Vec::from_iter(arg.get_value_names().unwrap_or_default().iter().map(name));
     let heading = match arg.get_help_heading() {
-        Some(_) => words.global,
-        None if arg.is_positional() => words.arguments,
-        None => words.options,
+        Some(_) => lang.word(Phrase("help-page-global")),
+        None if arg.is_positional() => lang.word(Phrase("help-page-arguments")),
+        None => lang.word(Phrase("help-page-options")),
     };
     let arg = arg.help(help).help_heading(heading).hide_env(true);
     let arg = if takes_value { arg.hide_default_value(true).hide_possible_values(true) } else { arg };
     if takes_value && !names.is_empty() { arg.value_names(names) } else { arg }
+}
+
+fn worded(id: Option<&StyledStr>, lang: Lang) -> String {
+    let id = id.map(StyledStr::to_string).unwrap_or_default();
+    lang.find(&id).map_or(id, str::to_owned)
 }
 
 /// The parser writes `[OPTIONS]` in English only. `command` is built.
@@ -123,7 +114,10 @@ pub fn in_words(mut command: Command, lang: Lang) -> Command {
         return command;
     }
     let usage = command.render_usage().to_string();
-    let usage = usage.trim_start_matches("Usage: ").replace("[OPTIONS]", "[OPÇÕES]").replace("\n       ", "\n     ");
+    let usage = usage
+        .trim_start_matches("Usage: ")
+        .replace("[OPTIONS]", lang.word(Phrase("help-page-options-in-usage")))
+        .replace("\n       ", "\n     ");
     command.override_usage(usage).mut_subcommands(|sub| in_words(sub, lang))
 }
 
@@ -148,33 +142,33 @@ pub fn misunderstood(error: &clap::Error) -> String {
     };
     let argument = context(ContextKind::InvalidArg);
     let value = context(ContextKind::InvalidValue);
-    let said = match error.kind() {
-        ErrorKind::UnknownArgument => Misunderstood::UnknownArgument { argument },
+    let lang = Lang::PtBr;
+    let mut lines = vec![match error.kind() {
+        ErrorKind::UnknownArgument => say!(lang, "help-page-unknown-argument", argument),
         ErrorKind::InvalidSubcommand => {
-            Misunderstood::UnknownCommand { command: context(ContextKind::InvalidSubcommand) }
+            say!(lang, "help-page-unknown-command", command = context(ContextKind::InvalidSubcommand))
         }
-        ErrorKind::MissingRequiredArgument => Misunderstood::Missing { argument },
+        ErrorKind::MissingRequiredArgument => say!(lang, "help-page-missing", argument),
         ErrorKind::MissingSubcommand | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            Misunderstood::MissingCommand
+            say!(lang, "help-page-missing-command")
         }
-        ErrorKind::InvalidValue if value.is_empty() => Misunderstood::MissingValue { argument },
+        ErrorKind::InvalidValue if value.is_empty() => say!(lang, "help-page-missing-value", argument),
         ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
-            let why = std::error::Error::source(error).map(ToString::to_string);
-            Misunderstood::BadValue { argument, value, why }
+            say!(lang, "help-page-bad-value", argument, value, why = std::error::Error::source(error))
         }
-        ErrorKind::ArgumentConflict => Misunderstood::Conflict { argument, other: context(ContextKind::PriorArg) },
-        ErrorKind::InvalidUtf8 => Misunderstood::NotUtf8,
-        _ => Misunderstood::Otherwise { english: error.to_string().trim_end().to_owned() },
-    };
-    let mut text = said.told();
+        ErrorKind::ArgumentConflict => {
+            say!(lang, "help-page-conflict", argument, other = context(ContextKind::PriorArg))
+        }
+        ErrorKind::InvalidUtf8 => say!(lang, "help-page-not-utf8"),
+        _ => error.to_string().trim_end().to_owned(),
+    }];
     let valid = context(ContextKind::ValidValue);
     if !valid.is_empty() && error.kind() == ErrorKind::InvalidValue {
-        text.push_str(&format!("\n  valores: {valid}"));
+        lines.push(format!("{}: {valid}", lang.word(Phrase("help-page-values"))));
     }
     let meant = [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::SuggestedValue];
-    if let Some(meant) = meant.into_iter().map(context).find(|text| !text.is_empty()) {
-        text.push_str(&format!("\n  você quis dizer: {meant}"));
-    }
-    text.push_str("\n  o que fazer: veja a ajuda do comando: --help");
-    text
+    let meant = meant.into_iter().map(context).find(|text| !text.is_empty());
+    lines.extend(meant.map(|meant| say!(lang, "help-page-did-you-mean", meant)));
+    lines.push(say!(lang, "help-page-see-help"));
+    lines.join("\n  ")
 }

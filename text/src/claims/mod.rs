@@ -2,7 +2,7 @@
 
 pub mod causes;
 
-use crate::{Lang, span};
+use crate::{Lang, say, span};
 
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 1_440 * MINUTE_MS;
@@ -81,36 +81,13 @@ pub fn answer(
 ) -> String {
     let age = span(age_ms);
     let text = match standing {
-        "holds" => read_age_ms.map_or_else(|| holds(lang, &age), |read_ms| restored(lang, &age, span(read_ms))),
-        "limit" => limit(lang, why),
-        "fails" => fails(lang, age, why),
-        _ => unknown(lang, age, why),
+        "holds" => read_age_ms.map_or_else(
+            || say!(lang, "claim-holds", age),
+            |read_ms| say!(lang, "claim-restored", age, read = span(read_ms)),
+        ),
+        "limit" => say!(lang, "claim-limit", why),
+        "fails" => say!(lang, "claim-fails", age, why),
+        _ => say!(lang, "claim-unknown", age, why),
     };
-    if left_ms == 0 { text } else { with_deadline(lang, text, span(left_ms)) }
-}
-
-crate::sentences::sentences! {
-    heads() = "AFIRMAÇÃO\nSOBRE\nEVIDÊNCIA", "CLAIM\nABOUT\nEVIDENCE";
-    network() = "cluster", "cluster";
-    many(count) = "{count} ao todo", "{count} in all";
-    holds(age) = "sim, conferido há {age}", "yes, checked {age} ago";
-    restored(age, read) =
-        "sim, restaurado em teste há {age}; leitura mais antiga há {read}", "yes, restored on trial {age} ago; oldest read {read} ago";
-    fails(age, why) = "NÃO, há {age}: {why}", "NO, for {age}: {why}";
-    unknown(age, why) = "não se sabe, há {age}: {why}", "unknown, for {age}: {why}";
-    limit(why) = "sem garantia: {why}", "not assured: {why}";
-    with_deadline(text, left) = "{text}; vale por mais {left}", "{text}; ends in {left}";
-    unready_device(kind, person) =
-        "o navegador de {person} ({kind}) não continua se o computador da unidade parar\n\
-         nele, instale o certificado da unidade e abra Posso atender?, que diz o que falta; um gestor pode \
-         dispensá-lo na página Proteção",
-        "the browser of {person} ({kind}) could not keep working if the unit's server stopped\n\
-         in it, install the unit's certificate and open Posso atender?, which says what is missing; a manager can \
-         mark it as not needed on the page Proteção";
-    somebody() = "alguém da equipe", "a member of staff";
-    monitor(address) = "Monitor externo: {address}", "Outside monitor: {address}";
-    test_failed(node) = "{node} NÃO enviou o e-mail de teste.", "{node} did NOT send the test e-mail.";
-    untested(node) =
-        "{node} não responde, e o envio de lá não foi testado → plantao status",
-        "{node} does not answer, so its e-mail was not tested → plantao status";
+    if left_ms == 0 { text } else { say!(lang, "claim-with-deadline", text, left = span(left_ms)) }
 }

@@ -1,9 +1,6 @@
-//! Sentences about locked computers: why a box stays closed, the commands of `plantaod` and `plantao`, and the keepers' e-mails.
+//! Why a locked server stays closed, and the unlock servers' e-mails.
 
 mod closure;
-pub mod machine;
 pub mod mail;
-pub mod theft;
-pub mod tool;
 
 pub use closure::Closure;

@@ -6,9 +6,9 @@ pub mod tasks;
 
 pub use table::*;
 
+use crate::Lang;
 use crate::cases::Wording;
 use crate::claims::Claim;
-use crate::{Lang, faults};
 
 /// One row of the table.
 #[derive(Clone, Debug)]
@@ -120,7 +120,10 @@ pub fn without_counts(message: &str) -> String {
 #[must_use]
 pub fn lines(lang: Lang, code: u32, (name, values): (&str, &[String]), [message, help]: [&str; 2]) -> (String, String) {
     let declared = Kind::named(name).and_then(|kind| kind.lines(lang, values));
-    declared.unwrap_or_else(|| (faults::what(lang, code, message), faults::help(lang, code, help)))
+    declared.unwrap_or_else(|| match crate::codes::find(code).filter(|_| lang != Lang::En) {
+        Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
+        None => (message.to_owned(), help.to_owned()),
+    })
 }
 
 #[cfg(test)]

@@ -6,26 +6,33 @@ use axum::response::{IntoResponse, Response};
 use plantao_client::Error;
 use plantao_client::images::PutError;
 use plantao_client::import::intake::fhir::Malformed;
+use plantao_message::code;
 use serde_json::{Value, json};
 
 const CODE_SYSTEM: &str = "urn:plantao:error";
 /// The status of each PLT code that has its own. The first code of a status also stands for this module's refusals.
 const STATUSES: [(u16, &[u32]); 9] = [
-    (401, &[1803]),
-    (403, &[DENIED]),
-    (404, &[1201]),
-    (409, &[1202, 1204, 1211]),
-    (410, &[1212, 1240, 1241, 1310]),
-    (412, &[1203]),
-    (429, &[2103]),
-    (503, &[2101, 1101, 1103, 1605, 1608]),
-    (504, &[2104]),
+    (401, &[code::NO_SESSION]),
+    (403, &[code::DENIED]),
+    (404, &[code::UNKNOWN_OBJECT]),
+    (409, &[code::ALREADY_EXISTS, code::SLOT_TAKEN, code::DUPLICATE_PATIENT]),
+    (410, &[code::CONTENT_ERASED, code::PATIENT_WITHDRAWN, code::PATIENT_ERASED, code::FILE_WITHDRAWN]),
+    (412, &[code::STALE_VERSION]),
+    (429, &[code::BUSY]),
+    (
+        503,
+        &[
+            code::UNAVAILABLE,
+            code::REQUEST_EXPIRED,
+            code::LIFETIME_TOO_LONG,
+            code::NO_SECOND_SITE,
+            code::TOO_MANY_UPLOADS,
+        ],
+    ),
+    (504, &[code::WRITE_UNKNOWN]),
 ];
-const DENIED: u32 = 1001;
-const ERASED: u32 = 1212;
 pub(super) const ERASED_FIX: &str =
     "delete your copy; if the person has returned, register them with a PUT and a new UUID";
-pub(super) const NOT_ACCEPTED: u32 = 1401;
 
 #[derive(Clone, Debug)]
 pub(super) struct Issue {
@@ -40,7 +47,8 @@ pub(super) struct Issue {
 
 impl Issue {
     pub(super) fn new(status: u16, what: impl Into<String>, fix: impl Into<String>) -> Self {
-        let code = STATUSES.iter().find(|(known, _)| *known == status).map_or(NOT_ACCEPTED, |(_, codes)| codes[0]);
+        let code =
+            STATUSES.iter().find(|(known, _)| *known == status).map_or(code::INVALID_VALUE, |(_, codes)| codes[0]);
         Self { status, code, what: what.into(), fix: fix.into(), path: String::new() }
     }
 
@@ -121,7 +129,7 @@ impl From<Error> for Issue {
     fn from(error: Error) -> Self {
         let (usual, what) = match &error {
             Error::Unknown { .. } => return unknown_outcome(),
-            Error::Invalid(answer) if answer.message.contains("too large") => {
+            Error::Invalid(answer) if answer.is_too_large() => {
                 return Self::new(
                     413,
                     "the write is larger than 64 KiB once it is encrypted",
@@ -140,9 +148,9 @@ impl From<Error> for Issue {
         let status = STATUSES.iter().find(|(_, codes)| codes.contains(&code)).map_or(usual, |(status, _)| *status);
         let fix = match status {
             401 => return Self::no_token(),
-            403 if code == DENIED => "ask the clinic for this program's role and unit, and whether it may write",
+            403 if code == code::DENIED => "ask the clinic for this program's role and unit, and whether it may write",
             404 => "check the id",
-            410 if code == ERASED => ERASED_FIX,
+            410 if code == code::CONTENT_ERASED => ERASED_FIX,
             429 | 503 => "repeat the request",
             _ if code == plantao_client::error::CODE_SLOT_TAKEN => "choose another time",
             _ => error.help(),
@@ -193,6 +201,7 @@ mod tests {
     fn a_file_that_the_cluster_cannot_take_yet_is_not_called_wrong() {
         let status = |code| {
             let refusal = Refusal {
+                text: Default::default(),
                 code,
                 message: String::new(),
                 help: String::new(),

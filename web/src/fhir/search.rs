@@ -1,7 +1,7 @@
 //! Searches, `$everything` and `_history`: one page of a node's selection as a Bundle.
 
 use super::directory;
-use super::issue::{Issue, NOT_ACCEPTED};
+use super::issue::Issue;
 use super::metadata::{Family, Type};
 use super::program::{Program, Stored};
 use super::query::Query;
@@ -11,6 +11,7 @@ use plantao_client::Id;
 use plantao_client::id::LabelKind;
 use plantao_client::readable::gap_sentences;
 use plantao_client::time::{format_rfc3339, parse_rfc3339};
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState;
 use plantao_proto::public::v1::select_request::Selection;
@@ -150,7 +151,9 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     }
     if page.recovered_since {
         let what = "the cluster was restored after _since, so some changes may have been undone";
-        return Err(Issue::new(410, what, "copy the clinic again, and compare it with your copy").coded(NOT_ACCEPTED));
+        return Err(
+            Issue::new(410, what, "copy the clinic again, and compare it with your copy").coded(code::INVALID_VALUE)
+        );
     }
     if size == 0 && page.total.is_none() {
         return Err(Issue::new(400, "this search has too many candidates to count", "narrow it, or count its pages"));

@@ -165,7 +165,7 @@ fn of_blocks(name: &str) -> Row {
 
 /// The list holds no clinical text, because it is printed and lies on a desk.
 fn of_chart(last: &v1::Change, visit: &Visit) -> Row {
-    let action = if last.action == "commit" { "criou" } else { words::told(&last.action) };
+    let action = if last.action == "commit" { "criou".to_owned() } else { words::told(&last.action) };
     let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
     let href = if visit.is_clinician() { chart } else { String::new() };
     Row { href, deed: format!("{action}: {}", words::told(&last.object_kind)), ..Row::default() }

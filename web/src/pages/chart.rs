@@ -16,7 +16,7 @@ use super::record::{self, Entry};
 use super::separation;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{ID_IN_USE, Problem};
+use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
@@ -27,6 +27,7 @@ use data_encoding::HEXLOWER;
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
 use plantao_client::time::format_rfc3339;
+use plantao_message::code;
 use plantao_proto::public::v1;
 
 const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
@@ -126,7 +127,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     let is_note = visit.call.fields.all("texto").next().is_some() || visit.call.fields.has("nega");
     let changed = if is_note { visit.change(write(&visit)).await } else { visit.change(declare(&visit)).await };
     match changed {
-        Err(problem) if problem.code == Some(ID_IN_USE) => {
+        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => {
             visit.call.fields.remove("novo");
             let what = "Esta evolução já tinha sido salva, com outro texto.";
             let fix = "Confira abaixo. Para mudá-la, use Corrigir. Salvar de novo acrescenta uma segunda evolução.";
@@ -184,7 +185,7 @@ async fn add_denial(visit: &Visit) -> Result<(), Problem> {
         .await
     {
         // The button was pressed twice.
-        Err(error) if error.code() == Some(ID_IN_USE) => visit.catch_up().await,
+        Err(error) if error.code() == Some(code::ALREADY_EXISTS) => visit.catch_up().await,
         written => _ = visit.note(written?),
     }
     Ok(())
@@ -198,7 +199,7 @@ async fn add_note(visit: &Visit) -> Result<(), Problem> {
     let written = notes::text_of(&request.document);
     match visit.cluster.add_record(request).await.map(|written| visit.note(written)) {
         Ok(done) if done.changed => return Ok(()),
-        Err(error) if error.code() != Some(ID_IN_USE) => return Err(error.into()),
+        Err(error) if error.code() != Some(code::ALREADY_EXISTS) => return Err(error.into()),
         _ => {}
     }
     // The form was sent before. That is a success only if the chart has this very text.

@@ -6,7 +6,7 @@ use super::patient_header::{Header, Tab};
 use super::patients;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{ID_IN_USE, Problem};
+use crate::problem::Problem;
 use crate::upload::{self, Files, Received, Upload};
 use crate::visit::Visit;
 use crate::when::{add_days, now_ms};
@@ -22,6 +22,7 @@ use plantao_client::identity::Kind;
 use plantao_client::images::{KIND_OF_TERM, NewDocument};
 use plantao_client::readable::Summary;
 use plantao_client::services::{FRESHEST, LOCAL};
+use plantao_message::code;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
 use std::collections::BTreeSet;
@@ -210,7 +211,7 @@ pub(super) async fn with_what_was_saved(visit: &Visit, consent: Id, problem: Pro
         captions(&stored)
     );
     match problem.code {
-        Some(ID_IN_USE) => Problem::new(problem.status, "As novas opções não foram salvas.", &saved),
+        Some(code::ALREADY_EXISTS) => Problem::new(problem.status, "As novas opções não foram salvas.", &saved),
         _ => Problem { fix: format!("{} {saved}", problem.fix), ..problem },
     }
 }

@@ -15,12 +15,12 @@ use plantao_client::identity::Kind;
 use plantao_client::images::document_ending;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, Id};
+use plantao_message::code;
 use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
 use plantao_text::Lang;
 
 /// Two photographs can be compared only if one page shows both, and thumbnails load when they come into view.
 const PAGE_SIZE: u32 = 200;
-const CONSENT_REVOKED: u32 = 1301;
 
 /// A file as the templates show it.
 pub(super) struct Shown {
@@ -49,7 +49,8 @@ impl Shown {
             }
             (false, Some(_)) => visit.is_clinician(),
         };
-        let mut kind = words::told(&stored.kind).chars();
+        let kind = words::told(&stored.kind);
+        let mut kind = kind.chars();
         Self {
             id: id_text(&stored.id),
             kind: kind.next().into_iter().flat_map(char::to_uppercase).chain(kind).collect(),
@@ -57,7 +58,7 @@ impl Shown {
             sender: file.sender_name,
             size: plantao_text::size(Lang::PtBr, stored.bytes),
             may_open: file.closed_code == 0,
-            is_revoked: file.closed_code == CONSENT_REVOKED,
+            is_revoked: file.closed_code == code::CONSENT_REVOKED,
             may_change: is_allowed
                 && visit.works_fully()
                 && !stored.provisional

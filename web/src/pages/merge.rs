@@ -9,10 +9,9 @@ use crate::visit::Visit;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::identity::Kind;
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
-
-pub(super) const CPF_TAKEN: u32 = 1211;
 
 #[derive(Template)]
 #[template(path = "merge_search.html")]
@@ -116,7 +115,7 @@ async fn merge(visit: &Visit) -> Result<String, Problem> {
             }
             Ok(format!("/paciente?id={}&salvo=1", main.id))
         }
-        Err(error) if error.code() == Some(CPF_TAKEN) => {
+        Err(error) if error.code() == Some(code::DUPLICATE_PATIENT) => {
             Err(refused("Os dois cadastros têm o mesmo CPF.", "Apague o CPF do cadastro errado e separe de novo."))
         }
         Err(error) => Err(match Problem::from(error) {

@@ -6,9 +6,8 @@ use crate::visit::Visit;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::words::compose;
+use plantao_message::code;
 use plantao_proto::public::v1;
-
-const SIGN_IN_REFUSED: u32 = 1801;
 
 #[derive(Template)]
 #[template(path = "password.html")]
@@ -42,7 +41,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     };
     match visit.call.sight.cluster().change_password(request).await {
         Ok(_) => Ok("/senha?trocada=1".to_owned()),
-        Err(error) if error.code() == Some(SIGN_IN_REFUSED) => Err(Problem::new(
+        Err(error) if error.code() == Some(code::SIGN_IN_REFUSED) => Err(Problem::new(
             StatusCode::UNPROCESSABLE_ENTITY,
             "A senha atual não confere.",
             "Digite de novo. Após dez erros, espere 15 minutos ou fale com o gestor.",

@@ -17,12 +17,12 @@ use duties::DutiesForm;
 use plantao_client::identity::Kind;
 use plantao_client::services::{Invited, LOCAL};
 use plantao_client::{Error, Written};
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{PersonChange, PersonState};
 
 /// More appear as these are reviewed.
 const EMERGENCIES_MAX: usize = 20;
-const EXISTS: u32 = 1202;
 
 #[derive(Template)]
 #[template(path = "people.html")]
@@ -136,7 +136,7 @@ async fn invite(visit: &Visit) -> Answer {
     let role = other_roles.pop().unwrap_or_default();
     let request = v1::InvitePersonRequest { login, name, role, other_roles, unit_ids, ..Default::default() };
     let invited = visit.cluster.invite(request).await.map_err(|error| match error.code() {
-        Some(EXISTS) => Problem::invalid("Este usuário já é, ou já foi, de outra pessoa."),
+        Some(code::ALREADY_EXISTS) => Problem::invalid("Este usuário já é, ou já foi, de outra pessoa."),
         _ => error.into(),
     })?;
     // The link is shown only once, so it must appear even if this fails.

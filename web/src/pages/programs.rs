@@ -9,13 +9,12 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use plantao_client::identity::Kind;
 use plantao_client::services::{LINEARIZABLE, LOCAL, secret};
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::manage_program_request::Step;
 
 const ROLES: [(&str, &str); 2] =
     [("reception", "Cadastros e agenda"), ("integration", "Cadastros, agenda e prontuários")];
-const EXISTS: u32 = 1202;
-const NO_BASIS: u32 = 1851;
 
 #[derive(Template)]
 #[template(path = "programs.html")]
@@ -88,11 +87,11 @@ async fn manage(visit: &Visit, name: &str, step: Step) -> Result<(), Problem> {
     let request = v1::ManageProgramRequest { header: None, name: name.to_owned(), step: Some(step) };
     let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     visit.cluster.manage_program(request).await.map(drop).map_err(|error| match error.code() {
-        Some(EXISTS) => refused(
+        Some(code::ALREADY_EXISTS) => refused(
             "Já existe um programa com este nome.",
             "Se o segredo dele se perdeu, clique em Alterar e crie outro.",
         ),
-        Some(NO_BASIS) => refused(
+        Some(code::NO_LEGAL_BASIS) => refused(
             "Enviar dados a outro país exige uma base legal.",
             "Peça ao encarregado de dados para registrá-la em Privacidade, na parte Países.",
         ),

@@ -6,7 +6,7 @@ use super::patients;
 use super::places::Places;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{Problem, STALE_VERSION};
+use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
 use axum::body::Bytes;
@@ -16,6 +16,7 @@ use plantao_client::readable::Summary;
 pub(super) use plantao_client::readable::author;
 use plantao_client::services::LOCAL;
 use plantao_client::time::TIME_MS_MIN;
+use plantao_message::code;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 
@@ -166,7 +167,7 @@ async fn version(visit: &Visit, version: u32) -> Result<v1::GetRecordResponse, P
 
 pub(super) async fn save(mut visit: Visit) -> Answer {
     match visit.change(write(&visit)).await {
-        Err(problem) if problem.code == Some(STALE_VERSION) => {
+        Err(problem) if problem.code == Some(code::STALE_VERSION) => {
             visit.catch_up().await;
             visit.call.fields.remove("versao");
             let fix =

@@ -7,7 +7,7 @@ use super::places::Places;
 use super::words;
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{ID_IN_USE, Problem, STALE_VERSION};
+use crate::problem::Problem;
 use crate::standing::Standing;
 use crate::visit::Visit;
 use askama::Template;
@@ -16,6 +16,7 @@ use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::identity::Kind;
 use plantao_client::readable::Fact;
+use plantao_message::code;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
@@ -129,7 +130,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
         }
     }
     match visit.change(register(&visit)).await {
-        Err(problem) if problem.code == Some(ID_IN_USE) => already_registered(visit).await,
+        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => already_registered(visit).await,
         Err(problem) => form(visit.with(problem)).await,
         done => done,
     }
@@ -165,7 +166,7 @@ async fn register(visit: &Visit) -> Result<String, Problem> {
 
 async fn correct(mut visit: Visit) -> Answer {
     match visit.change(amend(&visit)).await {
-        Err(problem) if problem.code == Some(STALE_VERSION) => {
+        Err(problem) if problem.code == Some(code::STALE_VERSION) => {
             let problem = take_in_other_change(&mut visit).await?;
             form(visit.with(problem)).await
         }
@@ -189,7 +190,7 @@ async fn amend(visit: &Visit) -> Result<String, Problem> {
         v1::AmendPatientRequest { header: None, patient_id, seen_version: fields.parsed("versao")?, demographics };
     match visit.cluster.amend_patient(request).await {
         // The form was sent twice.
-        Err(error) if error.code() == Some(STALE_VERSION) && is_as_stored => {}
+        Err(error) if error.code() == Some(code::STALE_VERSION) && is_as_stored => {}
         other => _ = visit.note(other?),
     }
     Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")

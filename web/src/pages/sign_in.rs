@@ -11,10 +11,9 @@ use axum::response::AppendHeaders;
 use axum::response::{IntoResponse as _, Redirect};
 use plantao_client::identity::Kind;
 use plantao_client::services::secret;
+use plantao_message::code;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
-
-const AWAITS_READMISSION: u32 = 1813;
 
 const PEOPLE_MAX: usize = 8;
 
@@ -36,7 +35,7 @@ pub(super) async fn form(call: Call) -> Answer {
 pub(super) async fn enter(mut call: Call) -> Answer {
     match open_desk(&call).await {
         Err(mut problem) => {
-            if problem.code == Some(AWAITS_READMISSION) {
+            if problem.code == Some(code::NEEDS_MANAGER) {
                 "Os dados vieram de um backup, e o seu acesso ainda não foi liberado.".clone_into(&mut problem.what);
                 "Peça a um gestor que o confirme na página Pessoas. A senha continua a mesma."
                     .clone_into(&mut problem.fix);

@@ -9,12 +9,12 @@ use crate::visit::Visit;
 use axum::http::StatusCode;
 use plantao_client::services::{FRESHEST, RestorePlan};
 use plantao_client::{Error, Id};
+use plantao_message::code;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::RestoreObstacle;
 
 const REASON: &str = "Desfeito na página";
-const OTHER_PLAN: u32 = 2654;
 
 pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
     let receipt = agenda_view::receipt(visit);
@@ -140,7 +140,7 @@ pub(super) async fn apply(visit: &Visit, request: v1::ApplyRestoreRequest) -> Re
     let mut count = 0;
     match visit.cluster.apply_restore(request, |done| count += done.ids.len()).await {
         Ok(left) => Ok((count, left)),
-        Err(error) if error.code() == Some(OTHER_PLAN) => Err(other_plan()),
+        Err(error) if error.code() == Some(code::OTHER_PLAN) => Err(other_plan()),
         // The stream may have broken after a write.
         Err(Error::Unavailable(_)) => Err(Problem::new(
             StatusCode::GATEWAY_TIMEOUT,

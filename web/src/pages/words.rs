@@ -2,16 +2,16 @@
 
 pub(super) use plantao_client::readable::{cpf, phone};
 use plantao_proto::public::v1::{AppointmentState, Demographics, Person};
-use plantao_text::Lang;
+use plantao_text::{Lang, say};
 
 /// A role, an action or a kind of thing.
-pub(crate) fn told(key: &str) -> &str {
-    plantao_text::audit::told(Lang::PtBr, key)
+pub(crate) fn told(key: &str) -> String {
+    say!(Lang::PtBr, "audit-key", key)
 }
 
 /// "gestor, recepção e financeiro"
 pub(super) fn roles(roles: &[String]) -> String {
-    let mut words: Vec<&str> = roles.iter().map(|role| told(role)).collect();
+    let mut words: Vec<String> = roles.iter().map(|role| told(role)).collect();
     let last = words.pop().unwrap_or_default();
     if words.is_empty() { last.to_owned() } else { format!("{} e {last}", words.join(", ")) }
 }

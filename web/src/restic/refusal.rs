@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use plantao_client::Error;
+use plantao_message::code;
 use std::borrow::Cow;
 
 /// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and repeats a request after any other status.
@@ -48,11 +49,18 @@ impl From<Error> for Refusal {
     fn from(error: Error) -> Self {
         // Only the node's word makes a 404: restic takes it to mean that the file, or the repository, does not exist.
         let status = match error.code() {
-            Some(1901 | 1907) => StatusCode::UNAUTHORIZED,
-            Some(1902 | 1904 | 1906 | 1908 | 1912 | 1913) => StatusCode::FORBIDDEN,
-            Some(1905 | 2410) => StatusCode::INSUFFICIENT_STORAGE,
-            Some(1401 | 1903) => StatusCode::BAD_REQUEST,
-            Some(1911) => StatusCode::NOT_FOUND,
+            Some(code::WRONG_PASSWORD | code::ACCOUNT_EXPIRED) => StatusCode::UNAUTHORIZED,
+            Some(
+                code::OTHER_REPOSITORY
+                | code::APPEND_ONLY
+                | code::TOO_MANY_KEYS_OR_LOCKS
+                | code::COMPUTER_REMOVED
+                | code::ONLY_READS
+                | code::SECOND_WRITER,
+            ) => StatusCode::FORBIDDEN,
+            Some(code::QUOTA_FULL | code::NO_ROOM_FOR_BACKUPS) => StatusCode::INSUFFICIENT_STORAGE,
+            Some(code::INVALID_VALUE | code::FILE_NAME_MISMATCH) => StatusCode::BAD_REQUEST,
+            Some(code::NO_SUCH_FILE) => StatusCode::NOT_FOUND,
             _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         let what = match &error {

@@ -26,6 +26,7 @@ use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, IMAGE_BYTES_MAX, NewDocument, NewImage, PutError, PutOptions, SourceError};
 use plantao_client::import::intake::Moment;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1::{GetPatientRequest, ImageCommitted};
 use std::io;
 use std::path::Path;
@@ -44,9 +45,6 @@ const FREE_BYTES_MIN: u64 = 1 << 30;
 const STORING_AT_ONCE: usize = 3;
 /// Longer than a failover, and short enough for a person who waits.
 const PATIENCE: Duration = Duration::from_secs(45);
-/// The node refuses a picture as a document without a kind of paper.
-const PHOTOGRAPH: u32 = 1313;
-pub(crate) const OTHER_PATIENT: u32 = 9122;
 
 /// What all uploads share.
 pub(crate) struct Limits {
@@ -181,7 +179,10 @@ impl Received {
                     if header.name.is_empty() { "o CPF é outro" } else { &header.name }
                 );
                 let fix = "O exame não foi guardado. Confira o paciente. Se é mesmo dele, corrija os dados no aparelho, ou peça à TI.";
-                Err(Problem { code: Some(OTHER_PATIENT), ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix) })
+                Err(Problem {
+                    code: Some(code::OTHER_PATIENT),
+                    ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix)
+                })
             }
         }
     }
@@ -262,7 +263,7 @@ impl From<PutError> for Problem {
     fn from(error: PutError) -> Self {
         let refused = |what, fix| Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
         match error {
-            PutError::Call(error) if error.code() == Some(PHOTOGRAPH) => refused(
+            PutError::Call(error) if error.code() == Some(code::FILE_IS_PICTURE) => refused(
                 "Este arquivo é uma foto.",
                 "Fotos de pacientes entram em “Fotos”, com o termo. Se é a foto de um papel, escolha termo, laudo ou contrato.",
             ),

@@ -12,10 +12,9 @@ use plantao_proto::public::v1::amend_appointment_request::Amendment;
 /// Which, and what changes.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArgs {
-    /// The appointment: id or label
+    #[arg(help = "help-agenda-step-appointment")]
     appointment: String,
-    /// Version that you saw; refused when it is not the current one
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = "help-agenda-step-seen-version")]
     seen_version: u32,
     #[command(flatten)]
     detail: Detail,
@@ -26,14 +25,11 @@ pub(crate) struct AmendArgs {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct Detail {
-    /// What the patient comes for, at most 80 characters
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-agenda-amend-detail-service")]
     service: Option<String>,
-    /// The patient has promised to come
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-amend-detail-confirmed")]
     confirmed: bool,
-    /// Withdraw the patient's confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-agenda-amend-detail-unconfirmed")]
     unconfirmed: bool,
 }
 

@@ -9,16 +9,16 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use crate::when;
 use clap::Args;
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1::{Appointment, AppointmentVersion, ListAppointmentVersionsResponse};
-use plantao_text::restore::RestoreSay;
-use plantao_text::{Say, Word, remarks};
+use plantao_text::say;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Which.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
-    /// The appointment: id or label
+    #[arg(help = "help-agenda-step-appointment")]
     appointment: String,
 }
 
@@ -51,11 +51,11 @@ fn value(one: &AppointmentVersion) -> Value {
 }
 
 fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) -> Report {
-    let told = |say| people.lang.say(&Say::Restore(say));
+    let told = |say| people.lang.say(&say);
     let zone_of = |one: &AppointmentVersion| people.zone.of_unit(&one.slot.clone().unwrap_or_default().unit_id);
     let row = |one: &AppointmentVersion| {
         let (slot, zone) = (one.slot.clone().unwrap_or_default(), zone_of(one));
-        let restored = (one.restored_version > 0).then(|| told(RestoreSay::Restored { version: one.restored_version }));
+        let restored = (one.restored_version > 0).then(|| told(text!("undo-restored", version = one.restored_version)));
         let reason = [restored.unwrap_or_default(), one.reason.clone()];
         let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
         vec![
@@ -77,21 +77,22 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
     head.insert("patient_id".to_owned(), ids::text(&found.patient_id).into());
     head.insert("older_missing".to_owned(), found.older_missing.into());
     let columns = vec![
-        Column::number(Word::Version),
-        Column::of(Word::At),
-        Column::of(Word::Start),
-        Column::of(Word::Practitioner),
-        Column::of(Word::Room),
-        Column::of(Word::State),
-        Column::of(Word::Encaixe).wide(),
-        Column::of(Word::Reason),
-        Column::of(Word::Author),
-        Column::of(Word::Confirmed).wide(),
-        Column::of(Word::Service).wide(),
+        Column::number(Phrase("version")),
+        Column::of(Phrase("at")),
+        Column::of(Phrase("start")),
+        Column::of(Phrase("practitioner")),
+        Column::of(Phrase("room")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("encaixe")).wide(),
+        Column::of(Phrase("reason")),
+        Column::of(Phrase("author")),
+        Column::of(Phrase("confirmed")).wide(),
+        Column::of(Phrase("service")).wide(),
     ];
     let zones: BTreeSet<String> = found.versions.iter().map(|one| zone_of(one).names_at(one.at_ms)).collect();
-    let zones = (!zones.is_empty()).then(|| remarks::time_zones(people.lang, Vec::from_iter(zones).join(", ")));
-    let footer = zones.into_iter().chain(found.older_missing.then(|| told(RestoreSay::OlderMissing))).collect();
+    let zones =
+        (!zones.is_empty()).then(|| say!(people.lang, "cli-time-zones", zones = Vec::from_iter(zones).join(", ")));
+    let footer = zones.into_iter().chain(found.older_missing.then(|| told(text!("undo-older-missing")))).collect();
     Report {
         kind: "appointment_history",
         head,

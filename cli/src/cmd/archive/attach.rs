@@ -27,10 +27,7 @@ use plantao_client::country::Country;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
 use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
-use plantao_text::Lang;
-use plantao_text::archive::ArchiveSay;
-use plantao_text::disks as say;
-use plantao_text::histories::HistorySay;
+use plantao_text::{Lang, say};
 use serde_json::json;
 use std::path::Path;
 use tokio::sync::watch;
@@ -40,20 +37,15 @@ use tokio::sync::watch;
 pub(crate) struct AttachArgs {
     #[command(flatten)]
     to: PlaceArgs,
-    /// The name to write on the disk; default: the one that it has, or its label
-    #[arg(long, value_name = "NAME", value_parser = naming::parse)]
+    #[arg(long, value_name = "NAME", value_parser = naming::parse, help = "help-archive-attach-name")]
     name: Option<String>,
-    /// Copy from this node; default: the same as last time, else the first that answers
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-archive-attach-node")]
     node: Option<String>,
-    /// Also verify the files that the backup already has, and replace damaged ones
-    #[arg(long)]
+    #[arg(long, help = "help-archive-attach-verify")]
     verify: bool,
-    /// If the backup holds another timeline, such as that of a trial restore, set it aside; removes no file
-    #[arg(long)]
+    #[arg(long, help = "help-archive-attach-take-over")]
     take_over: bool,
-    /// Accept a plain folder on this computer's own disk where a disk is expected
-    #[arg(long)]
+    #[arg(long, help = "help-monthly-folder")]
     folder: bool,
     #[command(flatten)]
     country: CountryArgs,
@@ -162,7 +154,11 @@ pub(super) async fn update(
             // Either this disk has lost the backup that was recorded for its file system, or that backup is on a clone.
             for lost in tracked.iter().filter(|copy| !copy.volume.is_empty()) {
                 record::failed(&writers, lost, &record::damage(), session).await;
-                session.out.line(&say::backup_lost(session.out.lang, naming::called(&lost.name, &lost.id)));
+                session.out.line(&say!(
+                    session.out.lang,
+                    "backup-backup-lost",
+                    name = naming::called(&lost.name, &lost.id)
+                ));
             }
             tracked.retain(|copy| copy.kind() == CopyKind::Bucket);
         }
@@ -213,7 +209,7 @@ async fn check_and_prune(
     let (now_ms, until_ms) = (when::now_ms(), fed.catalog.head.until_ms);
     if (now_ms - until_ms).abs() > DAY_MS {
         // The time of a unit that is cut off stands still.
-        fed.remarks.extend(nodes.iter().any(|(_, one)| one.has_leader).then(|| say::clocks_differ(lang)));
+        fed.remarks.extend(nodes.iter().any(|(_, one)| one.has_leader).then(|| say!(lang, "backup-clocks-differ")));
     } else if damaged == 0 && !matches!(trial, Trial::Postponed(_)) {
         copy.prune(&fed.catalog, now_ms.min(until_ms)).await?;
     }
@@ -273,11 +269,13 @@ async fn write(
                 record::checked(&fed.node, &held, event, (read_since_ms, progress.repaired_files > 0), session).await;
             }
         }
-        Err(_) if is_outage => session.out.line(&say::not_noted_in_outage(lang)),
+        Err(_) if is_outage => session.out.line(&say!(lang, "backup-not-noted-in-outage")),
         Err(failure) => {
-            session
-                .out
-                .line(&ArchiveSay::NotNoted { why: told(failure, lang, &Subject::default()).trim_end() }.say(lang));
+            session.out.line(&say!(
+                lang,
+                "backup-not-noted",
+                why = told(failure, lang, &Subject::default()).trim_end()
+            ));
         }
     }
     if recorded.is_ok() {
@@ -289,9 +287,9 @@ async fn write(
     let mut report = reader.attached(&held, progress, job.network);
     if checked.damaged > 0 {
         report.table.footer[0] =
-            HistorySay::DamageRemains { files: checked.damaged, place: &shell_word(job.place) }.say(lang);
+            say!(lang, "backup-damage-remains", files = checked.damaged, place = &shell_word(job.place));
     } else if (is_outage || !outboxes.lacking.is_empty()) && progress.missing_chunks == 0 {
-        report.table.footer[0] = plantao_text::outbox::written_without_all(lang);
+        report.table.footer[0] = say!(lang, "outbox-written-without-all");
     }
     report.table.footer.splice(..0, outboxes.lines);
     report.head.insert("outbox_requests".to_owned(), outboxes.copied.into());
@@ -299,12 +297,12 @@ async fn write(
     report.head.insert("damaged_files".to_owned(), checked.damaged.into());
     report.head.insert("trial".to_owned(), checked.trial.key().into());
     let repaired = progress.repaired_files.saturating_sub(checked.damaged as u64);
-    let repaired = (repaired > 0).then(|| HistorySay::Repaired(repaired).say(lang));
+    let repaired = (repaired > 0).then(|| say!(lang, "backup-repaired", files = repaired));
     holding.remarks = fed.remarks.into_iter().chain(repaired).chain(checked.trial.line(lang)).collect();
     let mut report = holding.added_to(report, &reader);
-    report.table.footer.extend((identity == Identity::Duplicate).then(|| say::clone_found(lang)));
+    report.table.footer.extend((identity == Identity::Duplicate).then(|| say!(lang, "backup-clone-found")));
     let is_newly_named = name != before.name && held.kind() == CopyKind::Disk;
-    report.table.footer.extend(is_newly_named.then(|| say::write_on_disk(lang, &held.name)));
+    report.table.footer.extend(is_newly_named.then(|| say!(lang, "backup-write-on-disk", name = held.name)));
     session.out.report(&report)?;
     let exit = match checked.damaged {
         0 if progress.missing_chunks == 0 && !outboxes.is_partial => Exit::Done,

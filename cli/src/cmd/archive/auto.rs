@@ -19,7 +19,7 @@ use plantao_client::process::program;
 use plantao_client::volume::BlockDevice;
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
 use plantao_proto::public::v1::BackupProgress;
-use plantao_text::disks as say;
+use plantao_text::say;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -34,14 +34,11 @@ const PROBES_MAX: u8 = 5;
 /// Where the node is, and where disks go.
 #[derive(Debug, Args)]
 pub(crate) struct AutoArgs {
-    /// The node's setting archive.socket
-    #[arg(long, value_name = "FILE", default_value = "/run/plantao/archive.sock")]
+    #[arg(long, value_name = "FILE", default_value = "/run/plantao/archive.sock", help = "help-archive-auto-socket")]
     socket: PathBuf,
-    /// An empty directory at which disks are mounted while they are written
-    #[arg(long, value_name = "DIR", default_value = "/run/plantao-backup")]
+    #[arg(long, value_name = "DIR", default_value = "/run/plantao-backup", help = "help-archive-auto-mount-point")]
     mount_point: PathBuf,
-    /// Look only at this device; may be repeated
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-archive-auto-device")]
     device: Vec<PathBuf>,
 }
 
@@ -86,7 +83,7 @@ pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, F
     let progress = watch::Sender::default();
     // A task of its own, because looking at a slow disk blocks.
     tokio::spawn(keep_showing(node.clone(), state, progress.subscribe()));
-    session.out.remark(&say::waiting(session.out.lang));
+    session.out.remark(&say!(session.out.lang, "backup-waiting"));
     Service { args: &args, session, node, shown, progress }.watch().await
 }
 
@@ -193,16 +190,16 @@ impl Service<'_> {
             return DiskState::Unspecified;
         } else if disk.device.is_in_use() {
             // An operator works with it, and will unplug it right after unmounting it.
-            (DiskState::Unspecified, say::mounted_already(out.lang, &device))
+            (DiskState::Unspecified, say!(out.lang, "backup-mounted-already", device))
         } else if !known.iter().any(|copy| copy.automatic) {
-            (DiskState::Unconfirmed, say::unconfirmed(out.lang, &device))
+            (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device))
         } else {
             self.show(DiskState::Copying);
-            out.remark(&say::copying(out.lang, &device));
+            out.remark(&say!(out.lang, "backup-copying", device));
             match self.back_up(disk, network).await.inspect_err(|failure| out.failure(failure)) {
-                Ok(DiskState::Done) => (DiskState::Done, say::done(out.lang, &device)),
-                Ok(DiskState::Unconfirmed) => (DiskState::Unconfirmed, say::unconfirmed(out.lang, &device)),
-                Ok(_) | Err(_) => (DiskState::Failed, say::failed(out.lang, &device)),
+                Ok(DiskState::Done) => (DiskState::Done, say!(out.lang, "backup-done", device)),
+                Ok(DiskState::Unconfirmed) => (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device)),
+                Ok(_) | Err(_) => (DiskState::Failed, say!(out.lang, "backup-failed", device)),
             }
         };
         out.remark(&line);

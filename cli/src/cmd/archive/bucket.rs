@@ -2,14 +2,11 @@
 
 use crate::session::Session;
 use plantao_client::archive::BucketWarning;
-use plantao_text::{Lang, reasons};
+use plantao_text::say;
 
 /// Prints each on the standard error, also with `--quiet`: a timer keeps that in its log.
 pub(super) fn warn(warnings: &[BucketWarning], session: &Session) {
     for warning in warnings {
-        session.out.line(&match session.out.lang {
-            Lang::PtBr => format!("aviso: {}", reasons::portuguese(&warning.to_string())),
-            Lang::En => format!("warning: {warning}"),
-        });
+        session.out.line(&say!(session.out.lang, "cli-warning", warning));
     }
 }

@@ -13,10 +13,10 @@ use plantao_client::AdminNode;
 use plantao_client::archive::{
     ArchiveCopy, Catalog, Error, Head, History, OtherHistories, Place, Progress, Verification,
 };
+use plantao_message::text;
 use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
 use plantao_proto::public::v1::backup_progress::Step;
-use plantao_text::archive::ArchiveSay;
-use plantao_text::histories::HistorySay;
+use plantao_text::say;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -63,7 +63,7 @@ pub(super) async fn feed_from_any(
                 if let Error::OtherHistory { histories, .. } = &error
                     && !session.out.format.is_json()
                 {
-                    let lines = summaries(HistorySay::NotOurs, histories, &Reader::of(session));
+                    let lines = summaries(text!("backup-not-ours"), histories, &Reader::of(session));
                     session.out.line(&lines.join("\n"));
                 }
                 return Err(error.into());
@@ -115,8 +115,8 @@ impl Run<'_> {
             match self.feed_with_retries(node, archive).await {
                 Ok(Some((catalog, progress))) => {
                     (fed.catalog, fed.progress, found) = (catalog, progress, None);
-                    let filled = HistorySay::Filled { node: &archive.node_name };
-                    fed.remarks.extend(fills_a_gap.then(|| filled.say(self.session.out.lang)));
+                    let filled = text!("backup-filled", node = archive.node_name);
+                    fed.remarks.extend(fills_a_gap.then(|| self.session.out.lang.say(filled)));
                 }
                 // The report names what is still missing.
                 Ok(None) | Err(Error::OtherHistory { .. }) => {}
@@ -213,7 +213,7 @@ async fn flush(node: &AdminNode, name: &str, session: &Session) -> Result<Option
             return Ok(flushed.complete.then_some(flushed));
         }
         if nth == 0 && !session.out.quiet {
-            session.out.line(&ArchiveSay::Preparing { node: name }.say(session.out.lang));
+            session.out.line(&say!(session.out.lang, "backup-preparing", node = name));
         }
         tokio::time::sleep(FLUSH_PAUSE).await;
     }

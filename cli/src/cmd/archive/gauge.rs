@@ -3,7 +3,7 @@
 use crate::session::Session;
 use indicatif::ProgressBar;
 use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
-use plantao_text::{Lang, disks as say};
+use plantao_text::{Lang, say};
 use tokio::sync::watch;
 
 /// Its bar leaves the terminal when it is dropped.
@@ -27,10 +27,10 @@ impl<'a> Gauge<'a> {
         self.bar.set_length(total);
         self.bar.set_position(done);
         self.bar.set_message(match step {
-            Step::Rereading => say::rereading(self.lang),
-            Step::ReadingBack => say::reading_back(self.lang),
-            Step::Trial => say::restoring_on_trial(self.lang),
-            Step::Copying | Step::Unspecified => say::copying_files(self.lang),
+            Step::Rereading => say!(self.lang, "backup-rereading"),
+            Step::ReadingBack => say!(self.lang, "backup-reading-back"),
+            Step::Trial => say!(self.lang, "backup-restoring-on-trial"),
+            Step::Copying | Step::Unspecified => say!(self.lang, "backup-copying-files"),
         });
         let percent = u32::try_from(done.saturating_mul(100) / total.max(1)).unwrap_or(100);
         if let Some(page) = self.page {

@@ -4,8 +4,9 @@ use super::view::{Reader, periods};
 use crate::output::Report;
 use crate::when::rfc3339;
 use plantao_client::archive::{Histories, History};
+use plantao_message::{Text, text};
 use plantao_proto::admin::v1::ArchivePeriod;
-use plantao_text::histories::{HistorySay, Summary};
+use plantao_text::say;
 use serde_json::{Value, json};
 
 /// One history of a copy, with its ancestors.
@@ -38,9 +39,9 @@ impl Holding {
     /// The sentences about gaps and other histories.
     pub(super) fn lines(&self, reader: &Reader<'_>) -> Vec<String> {
         let gaps = self.gaps.iter().map(|gap| {
-            HistorySay::Gap { from: &reader.time(gap.from_ms), to: &reader.time(gap.to_ms) }.say(reader.lang)
+            say!(reader.lang, "backup-gap-line", from = &reader.time(gap.from_ms), to = &reader.time(gap.to_ms))
         });
-        let others = summaries(HistorySay::Others, &self.others, reader);
+        let others = summaries(text!("backup-others"), &self.others, reader);
         self.remarks.iter().cloned().chain(gaps).chain(others).collect()
     }
 
@@ -48,7 +49,7 @@ impl Holding {
     pub(super) fn origin_line(&self, reader: &Reader<'_>) -> Option<String> {
         let (began_ms, before_ms) = self.origin?;
         let (began, before) = (reader.time(began_ms), before_ms.map(|ms| reader.time(ms)));
-        Some(HistorySay::Restored { began: &began, before: before.as_deref() }.say(reader.lang))
+        Some(say!(reader.lang, "backup-restored-line", began, before = before.as_deref()))
     }
 
     /// The `restore` of a JSON report.
@@ -71,16 +72,16 @@ impl Holding {
 
 /// A title and a line for each history; nothing if there is none.
 pub(super) fn summaries<'a>(
-    title: HistorySay<'_>,
+    title: Text,
     histories: impl IntoIterator<Item = &'a History>,
     reader: &Reader<'_>,
 ) -> Vec<String> {
     let line = |one: &History| {
         let (began, last_change) = (one.began_ms().map(|ms| reader.time(ms)), reader.time(one.last_change_ms()));
-        Summary { id: one.id.to_string(), began, last_change }.say(reader.lang)
+        say!(reader.lang, "backup-timeline", id = one.id, began, last_change)
     };
     let lines: Vec<String> = histories.into_iter().map(line).collect();
-    (!lines.is_empty()).then(|| title.say(reader.lang)).into_iter().chain(lines).collect()
+    (!lines.is_empty()).then(|| reader.lang.say(title)).into_iter().chain(lines).collect()
 }
 
 /// The same in JSON.

@@ -26,30 +26,30 @@ use crate::session::Session;
 use clap::{Args, Subcommand};
 use plantao_client::AdminNode;
 use plantao_client::archive::{ArchiveCopy, Place, Recheck};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
-use plantao_text::Word;
 use view::Reader;
 
 /// Archives.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ArchiveCommand {
-    /// Show the location, time range and age of every backup copy
+    #[command(about = "help-archive-status")]
     Status,
-    /// Run a backup to a disk on this computer, or to an S3 bucket
+    #[command(about = "help-archive-attach")]
     Attach(attach::AttachArgs),
-    /// Back up to each known disk that is plugged into this server; the service plantao-backup runs this
+    #[command(about = "help-archive-auto")]
     Auto(auto::AutoArgs),
-    /// Say whether the disk can be unplugged
+    #[command(about = "help-archive-detach")]
     Detach(PlaceArgs),
-    /// Check every file of a backup, and show what it would restore; works without the cluster
+    #[command(about = "help-archive-verify")]
     Verify(verify::VerifyArgs),
-    /// Restore a node's missing images from a backup, those of booked patients first
+    #[command(about = "help-archive-restore-images")]
     RestoreImages(restore_images::RestoreImagesArgs),
-    /// Remove the chunks of pruned backups and erased images from a disk; works without the cluster
+    #[command(about = "help-archive-prune")]
     Prune(prune::PruneArgs),
-    /// Stop tracking a copy that is out of use; removes no file
+    #[command(about = "help-archive-forget")]
     Forget {
-        /// The beginning of its id, from `plantao backup status`
+        #[arg(help = "help-archive-forget-id")]
         id: String,
     },
 }
@@ -57,8 +57,7 @@ pub(crate) enum ArchiveCommand {
 /// Which copy.
 #[derive(Debug, Args)]
 pub(crate) struct PlaceArgs {
-    /// A directory, or s3://BUCKET/PREFIX with the AWS_* variables set
-    #[arg(value_name = "DIR")]
+    #[arg(value_name = "DIR", help = "help-archive-place")]
     place: String,
 }
 
@@ -133,7 +132,7 @@ impl Archives {
         if self.nodes.is_empty() && !self.silent.is_empty() {
             Err(Failure::Connect { why: self.silent.join(", ") })
         } else if self.nodes.is_empty() {
-            Err(Failure::NotFound { what: Word::Node, text: wanted.to_owned() })
+            Err(Failure::NotFound { what: Phrase("node"), text: wanted.to_owned() })
         } else {
             Ok(self)
         }
@@ -155,10 +154,10 @@ async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
     let found: Vec<_> = archive.copies.iter().filter(|copy| !digits.is_empty() && is_meant(copy)).collect();
     let copy = match found[..] {
         [copy] => copy,
-        [] => return Err(Failure::NotFound { what: Word::Id, text }),
+        [] => return Err(Failure::NotFound { what: Phrase("id"), text }),
         _ => {
             return Err(Failure::AmbiguousId {
-                what: Word::Id,
+                what: Phrase("id"),
                 text,
                 matches: found.iter().map(|copy| ids::hex(&copy.id)).collect(),
             });

@@ -6,6 +6,7 @@ use crate::ids;
 use plantao_client::Id;
 use plantao_client::archive::Label;
 use plantao_client::volume::{BlockDevice, Volume};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::path::Path;
 
@@ -14,7 +15,7 @@ const LABEL_CHARS_MAX: usize = 14;
 
 /// For the command line.
 pub(super) fn parse(text: &str) -> Result<String, &'static str> {
-    Label::is_name(text.trim()).then(|| text.trim().to_owned()).ok_or("a name has 1 to 64 bytes, on one line")
+    Label::is_name(text.trim()).then(|| text.trim().to_owned()).ok_or(Phrase("cli-name-1-to-64-bytes").local())
 }
 
 /// What messages call a copy.
@@ -31,7 +32,7 @@ pub(super) fn choose(
     let (own, others): (Vec<_>, Vec<_>) = known.iter().partition(|copy| id.is_some_and(|id| copy.id == id.to_wire()));
     let is_free = |name: &String| others.iter().all(|copy| copy.name.to_lowercase() != name.to_lowercase());
     if let Some(name) = wanted.map(str::to_owned) {
-        let why = "another copy has this name; plantao backup status lists them".to_owned();
+        let why = Phrase("cli-another-copy-name").to_string();
         return if is_free(&name) { Ok(Some(name)) } else { Err(Failure::BadValue { field: "--name", why }) };
     }
     let recorded = own.first().map(|copy| copy.name.clone()).filter(|name| !name.is_empty());

@@ -5,7 +5,7 @@ use futures_util::future::join_all;
 use plantao_client::AdminNode;
 use plantao_client::archive::Place;
 use plantao_proto::admin::v1::{ExportOutboxRequest, ExportOutboxResponse, FindDeliveredRequest, GetOutboxResponse};
-use plantao_text::{Lang, outbox as say};
+use plantao_text::{Lang, say};
 use std::collections::BTreeSet;
 
 const FOLDER: &str = "outbox";
@@ -61,7 +61,7 @@ impl Outboxes {
         let silent =
             nodes.iter().map(AdminNode::address).filter(|it| answers.iter().all(|(node, _)| node.address() != *it));
         all.lacking.extend(silent.map(str::to_owned));
-        all.lines.extend(all.lacking.iter().map(|name| say::not_asked(lang, name)));
+        all.lines.extend(all.lacking.iter().map(|name| say!(lang, "outbox-not-asked", node = name)));
         for (node, GetOutboxResponse { node_name, requests, files, held_files, .. }) in answers {
             // A bucket's locks would keep the files after their delivery, and after an erasure.
             let count = requests + files + if place.is_bucket() { 0 } else { held_files };
@@ -70,14 +70,14 @@ impl Outboxes {
             }
             if !place.is_bucket() && copy(place, node).await? {
                 all.copied += count;
-                all.lines.push(say::copied(lang, count, node_name));
+                all.lines.push(say!(lang, "outbox-copied", count, node = node_name));
             } else {
-                all.lines.push(say::not_copied(lang, count, &node_name));
+                all.lines.push(say!(lang, "outbox-not-copied", count, node = node_name));
                 all.is_partial |= all.lacking.insert(node_name);
             }
         }
         if all.copied == 0 && place.waiting_requests().await? > 0 {
-            all.lines.push(say::still_on_copy(lang, place));
+            all.lines.push(say!(lang, "outbox-still-on-copy", place));
         }
         Ok(all)
     }

@@ -7,21 +7,18 @@ use crate::session::Session;
 use crate::when;
 use clap::Args;
 use plantao_client::archive::{self, ChunkFates, Error, Forgetting, Place, Recheck, UNNAMED_DAYS_MIN};
-use plantao_text::archive::ArchiveWord;
-use plantao_text::{Lang, disks as say, size};
+use plantao_message::Phrase;
+use plantao_text::{Lang, say, size};
 use serde_json::{Map, json};
 
 /// Which disk.
 #[derive(Debug, Args)]
 pub(crate) struct PruneArgs {
-    /// The directory of the copy
-    #[arg(value_name = "DIR")]
+    #[arg(value_name = "DIR", help = "help-archive-prune-place")]
     place: String,
-    /// Show what would be removed, and remove nothing
-    #[arg(long)]
+    #[arg(long, help = "help-archive-prune-dry-run")]
     dry_run: bool,
-    /// Do not ask for confirmation
-    #[arg(long, conflicts_with = "dry_run")]
+    #[arg(long, conflicts_with = "dry_run", help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -31,7 +28,7 @@ pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Fail
     let fates = forgetting.fates();
     let is_removed = !args.dry_run && fates.dead.chunks > 0;
     if is_removed {
-        let question = [preview(lang, fates), vec![say::remove_chunks(lang)]].concat().join("\n");
+        let question = [preview(lang, fates), vec![say!(lang, "backup-remove-chunks")]].concat().join("\n");
         session.confirm_text(args.yes, &question)?;
         let bar = session.out.progress(fates.dead.chunks, "{wide_bar} {pos}/{len} {eta}");
         let removed = forgetting.carry_out(&|| bar.inc(1)).await;
@@ -47,25 +44,32 @@ pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Fail
 
 fn staying(lang: Lang, ChunkFates { named, waiting, .. }: ChunkFates) -> Vec<String> {
     vec![
-        say::chunks_in_use(lang, named.chunks, size(lang, named.bytes)),
-        say::chunks_waiting(lang, waiting.chunks, size(lang, waiting.bytes), UNNAMED_DAYS_MIN),
+        say!(lang, "backup-chunks-in-use", chunks = named.chunks, size = size(lang, named.bytes)),
+        say!(
+            lang,
+            "backup-chunks-waiting",
+            chunks = waiting.chunks,
+            size = size(lang, waiting.bytes),
+            days = UNNAMED_DAYS_MIN
+        ),
     ]
 }
 
 fn preview(lang: Lang, fates: ChunkFates) -> Vec<String> {
     let mut lines = staying(lang, fates);
-    lines.push(say::chunks_dead(lang, fates.dead.chunks, size(lang, fates.dead.bytes)));
-    lines.extend((fates.dead.bytes > fates.named.bytes).then(|| say::most_chunks_dead(lang)));
+    lines.push(say!(lang, "backup-chunks-dead", chunks = fates.dead.chunks, size = size(lang, fates.dead.bytes)));
+    lines.extend((fates.dead.bytes > fates.named.bytes).then(|| say!(lang, "backup-most-chunks-dead")));
     lines
 }
 
 pub(crate) fn report(lang: Lang, place: &str, fates: ChunkFates, is_removed: bool) -> Report {
     let footer = match is_removed {
-        true => {
-            [staying(lang, fates), vec![say::chunks_removed(lang, fates.dead.chunks, size(lang, fates.dead.bytes))]]
-                .concat()
-        }
-        false => [preview(lang, fates), vec![say::no_chunk_removed(lang)]].concat(),
+        true => [
+            staying(lang, fates),
+            vec![say!(lang, "backup-chunks-removed", chunks = fates.dead.chunks, size = size(lang, fates.dead.bytes))],
+        ]
+        .concat(),
+        false => [preview(lang, fates), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
     };
     let ChunkFates { named, waiting, dead } = fates;
     let value = json!({
@@ -76,6 +80,6 @@ pub(crate) fn report(lang: Lang, place: &str, fates: ChunkFates, is_removed: boo
         kind: "archive_prune",
         head: Map::new(),
         items: Items::One("prune", value),
-        table: Table { footer, ..Table::pairs(lang, vec![(ArchiveWord::Place.into(), place.into())]) },
+        table: Table { footer, ..Table::pairs(lang, vec![(Phrase("backup-place"), place.into())]) },
     }
 }

@@ -8,7 +8,7 @@ use plantao_client::AdminNode;
 use plantao_client::archive::names_a_bucket;
 use plantao_client::archive::{Error, Place};
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind};
-use plantao_text::disks as say;
+use plantao_text::say;
 
 /// A copy that was recorded below format level 5 has no kind. This ending of its place marks a folder.
 const FOLDER_MARK: &str = "/.";
@@ -52,7 +52,7 @@ pub(super) async fn checked(
         failure_code: 0,
     };
     if node.note_copy_event(request).await.is_err() && event != v1::CopyEvent::Read {
-        session.out.line(&say::trial_not_noted(session.out.lang));
+        session.out.line(&say!(session.out.lang, "backup-trial-not-noted"));
     }
 }
 
@@ -97,7 +97,7 @@ pub(super) async fn failed(nodes: &[AdminNode], copy: &ArchiveCopy, failure: &Fa
     }
     // A program reads the error as the only line.
     if !session.out.format.is_json() {
-        session.out.line(&say::failure_not_noted(session.out.lang));
+        session.out.line(&say!(session.out.lang, "backup-failure-not-noted"));
     }
 }
 

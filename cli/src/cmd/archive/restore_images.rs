@@ -13,9 +13,9 @@ use clap::Args;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::AdminNode;
 use plantao_client::archive::{self, Files as _, Place, Survey, chunk_path};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GiveUpChunksRequest, ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
-use plantao_text::archive::ArchiveSay;
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 use std::collections::HashSet;
 
@@ -27,14 +27,11 @@ const GIVEN_UP_AT_ONCE: usize = 32;
 /// From where, to which node.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreImagesArgs {
-    /// A directory, or s3://BUCKET/PREFIX with the AWS_* variables set. Further copies supply files that are damaged
-    #[arg(value_name = "DIR", required = true)]
+    #[arg(value_name = "DIR", required = true, help = "help-archive-restore-images-places")]
     places: Vec<String>,
-    /// The node that takes the images. Default: the unit's node that lacks the most
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-archive-restore-images-node")]
     node: Option<String>,
-    /// Give up the images that no copy has intact, and end the warning PLT-2339
-    #[arg(long)]
+    #[arg(long, help = "help-archive-restore-images-accept-loss")]
     accept_loss: bool,
 }
 
@@ -72,7 +69,7 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
         returned.missing = lost.len() as u64;
         bar.set_position(returned.bytes);
         if returned.chunks == booked && returned.missing == 0 {
-            bar.suspend(|| session.out.remark(&ArchiveSay::BookedImagesHere.say(session.out.lang)));
+            bar.suspend(|| session.out.remark(&say!(session.out.lang, "backup-booked-images-here")));
         }
     }
     bar.finish_and_clear();
@@ -118,7 +115,8 @@ async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> 
 
 /// Gives the bytes of the chunk, or `None` if no place has it intact.
 async fn send(node: &AdminNode, places: &[Place], chunk: &MissingChunk) -> Result<Option<u64>, Failure> {
-    let id = chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol("an id has the wrong length"))?;
+    let id =
+        chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol(Phrase("cli-id-wrong-length").local()))?;
     for place in places {
         let content = place.read(&chunk_path(id)).await?.filter(|content| content.len() == chunk.bytes as usize);
         if let Some(content) = content
@@ -133,11 +131,11 @@ async fn send(node: &AdminNode, places: &[Place], chunk: &MissingChunk) -> Resul
 pub(crate) fn report(lang: Lang, node: &str, place: &str, returned: Returned) -> Report {
     let Returned { chunks, bytes, missing, is_loss_accepted } = returned;
     let verdict = match missing {
-        0 => ArchiveSay::AllImagesHere { node }.say(lang),
-        chunks if is_loss_accepted => ArchiveSay::ImagesGivenUp { chunks }.say(lang),
-        chunks => ArchiveSay::ImagesNotOnCopy { chunks, place: &shell_word(place) }.say(lang),
+        0 => say!(lang, "backup-all-images-here", node),
+        chunks if is_loss_accepted => say!(lang, "backup-images-given-up", chunks),
+        chunks => say!(lang, "backup-images-not-on-copy", chunks, place = &shell_word(place)),
     };
-    let mut footer = vec![ArchiveSay::ImagesReturned { chunks, bytes }.say(lang)];
+    let mut footer = vec![say!(lang, "backup-images-returned", chunks, bytes)];
     footer.extend(verdict.lines().map(str::to_owned));
     Report {
         kind: "archive_images",
@@ -146,6 +144,6 @@ pub(crate) fn report(lang: Lang, node: &str, place: &str, returned: Returned) ->
             "images",
             json!({ "node": node, "chunks": chunks, "bytes": bytes, "missing_chunks": missing }),
         ),
-        table: Table { footer, ..Table::pairs(lang, vec![(Word::Node, node.into())]) },
+        table: Table { footer, ..Table::pairs(lang, vec![(Phrase("node"), node.into())]) },
     }
 }

@@ -10,6 +10,7 @@ use crate::session::Session;
 use plantao_client::Id;
 use plantao_client::archive::{COPY_ID_FILE, Error, enclosing_copy, names_a_bucket};
 use plantao_client::volume::{BlockDevice, Volume, VolumeKind, configured_mount_points};
+use plantao_message::text;
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -59,7 +60,7 @@ pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Resu
         return Ok(());
     }
     let why = if known.iter().any(|copy| is_missing(copy, target, known)) {
-        format!("{} held a backup disk, and no disk is mounted there", target.place)
+        text!("cli-held-backup-disk", place = target.place).to_string()
     } else if is_meant_for_a_disk(target, known, &configured_mount_points()) {
         format!("{} is a place for a backup disk, and no disk is mounted there", target.place)
     } else {

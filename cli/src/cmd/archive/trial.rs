@@ -7,7 +7,7 @@ use crate::output::told;
 use plantao_client::AdminNode;
 use plantao_client::archive::{Error, Place};
 use plantao_proto::admin::v1::{DrillVerdict, GetArchiveResponse};
-use plantao_text::{Lang, disks as say, reasons};
+use plantao_text::{Lang, say};
 
 /// What became of the trial of one run. A trial that fails makes the run fail.
 pub(super) enum Trial {
@@ -25,18 +25,17 @@ impl Trial {
         lang: Lang,
     ) -> Result<Self, Error> {
         if fed.progress.missing_chunks > 0 {
-            return Ok(Self::Postponed(say::trial_needs_images(lang)));
+            return Ok(Self::Postponed(say!(lang, "backup-trial-needs-images")));
         }
         let able = nodes.iter().filter(|(_, one)| one.unsealed && one.has_leader).map(|(node, _)| node);
         let Some(node) = able.min_by_key(|node| node.address() != fed.node.address()) else {
-            return Ok(Self::Postponed(say::trial_needs_a_unit(lang)));
+            return Ok(Self::Postponed(say!(lang, "backup-trial-needs-a-unit")));
         };
         match node.restore_on_trial(place, &fed.catalog).await {
             Ok(drill) => match drill.verdict() {
                 DrillVerdict::Passed | DrillVerdict::GoalMissed => Ok(Self::Passed),
                 DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.finding }),
-                _ if lang == Lang::PtBr => Ok(Self::Postponed(reasons::portuguese(&drill.finding))),
-                _ => Ok(Self::Postponed(drill.finding)),
+                _ => Ok(Self::Postponed(say!(lang, "backup-drill-finding", finding = drill.finding))),
             },
             Err(Error::Node(error)) => {
                 Ok(Self::Postponed(told(&Failure::from(error), lang, &Subject::default()).trim_end().to_owned()))
@@ -49,8 +48,8 @@ impl Trial {
     pub(super) fn line(&self, lang: Lang) -> Option<String> {
         match self {
             Self::NotDue => None,
-            Self::Passed => Some(say::trial_passed(lang)),
-            Self::Postponed(why) => Some(say::trial_postponed(lang, why)),
+            Self::Passed => Some(say!(lang, "backup-trial-passed")),
+            Self::Postponed(why) => Some(say!(lang, "backup-trial-postponed", why)),
         }
     }
 

@@ -13,10 +13,9 @@ use crate::output::{Items, Report};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::archive::{self, History, Label, Place, Recheck, Undecided, Unfit, Verification};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::CopyEvent;
-use plantao_text::archive::ArchiveSay;
-use plantao_text::histories::HistorySay;
-use plantao_text::{Lang, Word, disks, reasons};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -29,14 +28,11 @@ const NAMED_MAX: usize = 20;
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
     copy: PlaceArgs,
-    /// File with the recovery key: also replay the copy as a restore would. Needs plantaod on this computer
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-monthly-recovery-file")]
     recovery_file: Option<PathBuf>,
-    /// As --recovery-file, but ask for the recovery key on the terminal
-    #[arg(long, conflicts_with = "recovery_file")]
+    #[arg(long, conflicts_with = "recovery_file", help = "help-server-replay-check-ask-paper")]
     ask_paper: bool,
-    /// The timeline to check, if the backup holds several (each restore starts one)
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-archive-verify-history")]
     history: Option<String>,
 }
 
@@ -98,7 +94,7 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
     let found = found?;
     let chosen = match found.histories.choose(args.history.as_deref()) {
         Err(Undecided::NoSuchId) => {
-            return Err(Failure::NotFound { what: Word::Id, text: args.history.unwrap_or_default() });
+            return Err(Failure::NotFound { what: Phrase("id"), text: args.history.unwrap_or_default() });
         }
         chosen => chosen.ok(),
     };
@@ -196,7 +192,7 @@ impl Check<'_> {
             "replay": replay, "name": label.name, "paper": paper, "outbox_requests": waiting_requests,
         });
         let footer = self.footer(holding.as_ref(), reader);
-        let mut table = reader.pairs(&self.place, held, (Word::Cluster, grant.network.clone()), footer);
+        let mut table = reader.pairs(&self.place, held, (Phrase("cluster"), grant.network.clone()), footer);
         let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::called(name, id.as_bytes()));
         reader.add_label(&mut table, name, reader.paper(paper, label.papers.get(&paper).copied().unwrap_or(0)));
         Report { kind: "archive_check", head: Map::new(), items: Items::One("check", value), table }
@@ -208,37 +204,39 @@ impl Check<'_> {
         let place = &*quoted;
         let mut lines = match holding {
             Some(holding) => holding.lines(reader),
-            None => summaries(HistorySay::Several, histories.branches(), reader),
+            None => summaries(text!("backup-several"), histories.branches(), reader),
         };
-        lines.extend(holding.is_none().then(|| HistorySay::ChooseWithFlag { place }.say(lang)));
+        lines.extend(holding.is_none().then(|| say!(lang, "backup-choose-with-flag", place)));
         lines.extend(damaged.iter().take(NAMED_MAX).cloned());
         let is_whole = damaged.is_empty() && chunks == 0;
         lines.push(match self.depth {
-            _ if !damaged.is_empty() => ArchiveSay::Damaged { files: damaged.len(), place }.say(lang),
-            _ if chunks > 0 => HistorySay::LacksImages { chunks, place }.say(lang),
-            Depth::Names => ArchiveSay::SafeToUnplug.say(lang),
-            _ => ArchiveSay::Intact { files: *files }.say(lang),
+            _ if !damaged.is_empty() => say!(lang, "backup-damaged", files = damaged.len(), place),
+            _ if chunks > 0 => say!(lang, "backup-lacks-images", chunks, place),
+            Depth::Names => say!(lang, "backup-safe-to-unplug"),
+            _ => say!(lang, "backup-intact", files = *files),
         });
         // Names and lengths do not show what a restore gives.
         let is_read = matches!(self.depth, Depth::Content | Depth::Replayed(_));
         if let Some(holding) = holding.filter(|_| is_whole && is_read) {
             // The wait for a restore is no gap, but it separates two periods.
             let is_continuous = holding.gaps.is_empty() && holding.periods.len() == 1;
-            lines.extend(is_continuous.then(|| HistorySay::Continuous.say(lang)));
+            lines.extend(is_continuous.then(|| say!(lang, "backup-continuous")));
             let time = holding.periods.last().map(|last| reader.time(last.to_ms));
-            lines.extend(time.map(|time| HistorySay::Gives { time: &time }.say(lang)));
+            lines.extend(time.map(|time| say!(lang, "backup-gives", time)));
             lines.extend(holding.origin_line(reader));
         }
         let waiting = self.beside.waiting_requests;
-        lines.extend((waiting > 0).then(|| disks::outbox_left(lang, waiting, place)));
+        lines.extend((waiting > 0).then(|| say!(lang, "backup-outbox-left", count = waiting, place)));
         match &self.depth {
             Depth::Content if is_whole && holding.is_some() => {
-                lines.extend([HistorySay::WithoutPaper, HistorySay::ReplayNext { place }].map(|one| one.say(lang)));
+                lines.extend(
+                    [text!("backup-without-paper"), text!("backup-replay-next", place)].map(|one| lang.say(one)),
+                );
             }
             Depth::Replayed(told) => {
-                lines.push(HistorySay::Replayed { counts: &counts(&told["counts"], lang) }.say(lang));
+                lines.push(say!(lang, "backup-replayed", counts = &counts(&told["counts"], lang)));
             }
-            Depth::ReplayFailed(_) => lines.push(HistorySay::NotReplayed.say(lang)),
+            Depth::ReplayFailed(_) => lines.push(say!(lang, "backup-not-replayed")),
             Depth::Names | Depth::Content => {}
         }
         lines
@@ -247,6 +245,7 @@ impl Check<'_> {
 
 /// In the words of a restore.
 fn counts(counts: &Value, lang: Lang) -> String {
-    let each = ["patients", "bookings", "records", "consents", "images"].map(|kind| format!("{} {kind}", counts[kind]));
-    if lang == Lang::PtBr { reasons::portuguese(&each.join(", ")) } else { each.join(", ") }
+    let [patients, bookings, records, consents, images] =
+        ["patients", "bookings", "records", "consents", "images"].map(|kind| &counts[kind]);
+    say!(lang, "store-patients-bookings-records-consents-images", patients, bookings, records, consents, images)
 }

@@ -7,11 +7,9 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{Zone, rfc3339, rfc3339_if_set};
 use plantao_client::archive::Progress;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
-use plantao_text::archive::{ArchiveSay, ArchiveWord};
-use plantao_text::disks as say;
-use plantao_text::erasure::ErasureWord;
-use plantao_text::{Lang, Word, keys, size, span};
+use plantao_text::{Lang, say, size, span};
 use serde_json::{Map, Value, json};
 
 /// Language and zone of the person who reads.
@@ -32,11 +30,12 @@ impl<'a> Reader<'a> {
     /// What messages call a paper. `made_ms` is 0 if its date is not known.
     pub(crate) fn paper(&self, number: u32, made_ms: i64) -> String {
         match made_ms {
-            0 => keys::paper_without_date(self.lang, number),
-            ms => keys::paper_name(
+            0 => say!(self.lang, "keys-paper-without-date", number),
+            ms => say!(
                 self.lang,
+                "keys-paper-name",
                 number,
-                self.zone.minute(ms, self.lang).split(' ').next().unwrap_or_default(),
+                date = self.zone.minute(ms, self.lang).split(' ').next().unwrap_or_default()
             ),
         }
     }
@@ -44,7 +43,7 @@ impl<'a> Reader<'a> {
     /// Adds the name of a copy and its paper to the table of a report.
     pub(super) fn add_label(&self, table: &mut Table, name: Option<String>, paper: String) {
         let pairs =
-            name.map(|name| (Word::Name, name.into())).into_iter().chain([(ErasureWord::Paper.into(), paper.into())]);
+            name.map(|name| (Phrase("name"), name.into())).into_iter().chain([(Phrase("erasure-paper"), paper.into())]);
         table.rows.splice(1..1, Table::pairs(self.lang, pairs.collect()).rows);
     }
 
@@ -71,14 +70,14 @@ impl<'a> Reader<'a> {
             footer.extend(self.remarks(node, nodes));
         }
         for address in silent {
-            let state = Cell { text: self.lang.word(Word::StateSilent).to_owned(), tone: Tone::Bad };
+            let state = Cell { text: self.lang.word(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
             rows.push(self.row(address, String::new(), state, &[], 0, 0));
         }
         let best = nodes.iter().max_by_key(|node| node.applied_index);
         let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
         for copy in copies {
             let (_, word, tone) = copy_state(copy);
-            let state = Cell { text: word.say(self.lang).to_owned(), tone };
+            let state = Cell { text: self.lang.word(word).to_owned(), tone };
             let id = ids::hex(&copy.id).chars().take(8).collect();
             let place =
                 if copy.name.is_empty() { copy.place.clone() } else { format!("{}: {}", copy.name, copy.place) };
@@ -86,11 +85,11 @@ impl<'a> Reader<'a> {
             values.push(copy_value(copy));
         }
         footer.extend(copies.iter().map(|copy| self.evidence(copy)));
-        footer.extend(copies.iter().all(is_folder).then(|| ArchiveSay::NoCopies.say(self.lang)));
+        footer.extend(copies.iter().all(is_folder).then(|| say!(self.lang, "backup-no-copies")));
         let key = nodes.iter().map(|node| &node.network_key).find(|key| !key.is_empty());
-        let words = [ArchiveWord::Place.into(), Word::Id, Word::State, ArchiveWord::Since.into(), Word::Until];
+        let words = [Phrase("backup-place"), Phrase("id"), Phrase("state"), Phrase("valid-from"), Phrase("until")];
         let columns =
-            words.map(Column::of).into_iter().chain([ArchiveWord::Age.into(), Word::Size].map(Column::number));
+            words.map(Column::of).into_iter().chain([Phrase("backup-age"), Phrase("size")].map(Column::number));
         Report {
             kind: "archive_status",
             head: Map::from_iter([("network_key".to_owned(), json!(key)), ("silent".to_owned(), json!(silent))]),
@@ -101,9 +100,16 @@ impl<'a> Reader<'a> {
 
     /// When a copy was last restored on trial, and when its files were read.
     pub(crate) fn evidence(&self, copy: &ArchiveCopy) -> String {
-        let time = |ms| if ms == 0 { say::never(self.lang) } else { self.zone.minute(ms, self.lang) };
+        let time = |ms| if ms == 0 { say!(self.lang, "backup-never") } else { self.zone.minute(ms, self.lang) };
         let name = naming::called(if copy.name.is_empty() { &copy.place } else { &copy.name }, &copy.id);
-        say::evidence(self.lang, name, time(copy.tried_ms), time(copy.tried_with_key_ms), time(copy.read_since_ms))
+        say!(
+            self.lang,
+            "backup-evidence",
+            name,
+            tried = time(copy.tried_ms),
+            with_key = time(copy.tried_with_key_ms),
+            read = time(copy.read_since_ms)
+        )
     }
 
     fn row(
@@ -131,33 +137,33 @@ impl<'a> Reader<'a> {
             let (from, to) = (&self.time(from_ms), &self.time(to_ms));
             let covers = |period: &ArchivePeriod| period.from_ms <= from_ms && to_ms <= period.to_ms;
             let said = match all.iter().find(|other| other.periods.iter().any(covers)) {
-                Some(other) => ArchiveSay::GapHeldBy { node, from, to, other: &other.node_name },
-                None => ArchiveSay::Gap { node, from, to },
+                Some(other) => text!("backup-gap-held-by", node, from, to, other = other.node_name),
+                None => text!("backup-gap", node, from, to),
             };
             // A restore goes to a whole second, so it cannot miss a shorter time.
-            (from != to).then(|| said.say(self.lang))
+            (from != to).then(|| self.lang.say(said))
         });
-        gaps.chain((bytes > 0).then(|| ArchiveSay::ImageBacklog { node, bytes, ms }.say(self.lang))).collect()
+        gaps.chain((bytes > 0).then(|| say!(self.lang, "backup-image-backlog", node, bytes, ms))).collect()
     }
 
     pub(super) fn attached(&self, copy: &ArchiveCopy, progress: Progress, network: &GetArchiveResponse) -> Report {
         let Progress { written_files: files, written_bytes: bytes, missing_chunks, .. } = progress;
         let outcome = if missing_chunks == 0 {
-            ArchiveSay::Attached { files, bytes }
+            text!("backup-attached", files, bytes)
         } else if network.awaits_images {
-            ArchiveSay::ImagesAwaited(missing_chunks)
+            text!("backup-images-awaited", count = missing_chunks)
         } else {
-            ArchiveSay::MissingChunks(missing_chunks)
+            text!("backup-missing-chunks", count = missing_chunks)
         };
-        let mut footer = Vec::from_iter(outcome.say(self.lang).lines().map(str::to_owned));
+        let mut footer = Vec::from_iter(self.lang.say(outcome).lines().map(str::to_owned));
         footer.extend(self.folder_warning(copy));
         // The backup service unmounts its disk by itself.
         if medium(copy) == "disk" && copy.plugged_node_id == 0 {
-            footer.push(ArchiveSay::DetachNext { place: &shell_word(&copy.place) }.say(self.lang));
-            footer.extend(copy.automatic.then(|| say::starts_by_itself(self.lang)));
+            footer.push(say!(self.lang, "backup-detach-next", place = &shell_word(&copy.place)));
+            footer.extend(copy.automatic.then(|| say!(self.lang, "backup-starts-by-itself")));
         }
         let mut table =
-            self.pairs(&copy.place, copy.period.as_slice(), (Word::Size, size(self.lang, copy.bytes)), footer);
+            self.pairs(&copy.place, copy.period.as_slice(), (Phrase("size"), size(self.lang, copy.bytes)), footer);
         let made_ms = network.papers.iter().find(|paper| paper.number == copy.paper).map_or(0, |paper| paper.made_ms);
         let name = (!copy.name.is_empty()).then(|| naming::called(&copy.name, &copy.id));
         self.add_label(&mut table, name, self.paper(copy.paper, made_ms));
@@ -178,29 +184,29 @@ impl<'a> Reader<'a> {
 
     /// Only a disk can be ejected, and a folder must not pass for one.
     pub(super) fn name_the_place(&self, report: &mut Report, place: &ArchiveCopy) {
-        let (eject, footer) = (ArchiveSay::SafeToUnplug.say(self.lang), &mut report.table.footer);
+        let (eject, footer) = (say!(self.lang, "backup-safe-to-unplug"), &mut report.table.footer);
         if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
-            *line = say::all_written(self.lang);
+            *line = say!(self.lang, "backup-all-written");
         }
-        footer.extend(footer.contains(&eject).then(|| say::report_the_departure(self.lang)));
+        footer.extend(footer.contains(&eject).then(|| say!(self.lang, "backup-report-the-departure")));
         footer.extend(self.folder_warning(place));
     }
 
     fn folder_warning(&self, copy: &ArchiveCopy) -> Option<String> {
         match copy.kind() {
-            CopyKind::Folder => Some(say::plain_folder(self.lang, &copy.place)),
-            CopyKind::Share => Some(say::shared_folder(self.lang, &copy.place)),
+            CopyKind::Folder => Some(say!(self.lang, "backup-plain-folder", place = copy.place)),
+            CopyKind::Share => Some(say!(self.lang, "backup-shared-folder", place = copy.place)),
             CopyKind::Disk | CopyKind::Bucket | CopyKind::Unspecified => None,
         }
     }
 
     pub(super) fn forgotten(&self, copy: &ArchiveCopy) -> Report {
-        let footer = vec![ArchiveSay::Forgotten.say(self.lang)];
+        let footer = vec![say!(self.lang, "backup-forgotten")];
         Report {
             kind: "archive_forget",
             head: Map::new(),
             items: Items::One("copy", copy_value(copy)),
-            table: self.pairs(&copy.place, copy.period.as_slice(), (Word::Id, ids::hex(&copy.id)), footer),
+            table: self.pairs(&copy.place, copy.period.as_slice(), (Phrase("id"), ids::hex(&copy.id)), footer),
         }
     }
 
@@ -208,41 +214,41 @@ impl<'a> Reader<'a> {
         &self,
         place: &str,
         periods: &[ArchivePeriod],
-        (word, more): (Word, String),
+        (word, more): (Phrase, String),
         footer: Vec<String>,
     ) -> Table {
-        let mut fields = vec![(ArchiveWord::Place.into(), place.into()), (word, more.into())];
+        let mut fields = vec![(Phrase("backup-place"), place.into()), (word, more.into())];
         for period in periods {
             fields.extend([
-                (ArchiveWord::Since.into(), self.time(period.from_ms).into()),
-                (Word::Until, self.time(period.to_ms).into()),
+                (Phrase("valid-from"), self.time(period.from_ms).into()),
+                (Phrase("until"), self.time(period.to_ms).into()),
             ]);
         }
         Table { footer, ..Table::pairs(self.lang, fields) }
     }
 }
 
-fn state(state: ArchiveState) -> (&'static str, Word, Tone) {
+fn state(state: ArchiveState) -> (&'static str, Phrase, Tone) {
     match state {
-        ArchiveState::Running => ("running", Word::StateActive, Tone::Plain),
-        ArchiveState::Starting | ArchiveState::Unspecified => ("starting", ArchiveWord::Starting.into(), Tone::Plain),
-        ArchiveState::Paused => ("paused", ArchiveWord::Paused.into(), Tone::Bad),
-        ArchiveState::Failing => ("failing", ArchiveWord::Failing.into(), Tone::Bad),
-        ArchiveState::Disabled => ("disabled", ArchiveWord::Disabled.into(), Tone::Bad),
+        ArchiveState::Running => ("running", Phrase("state-active"), Tone::Plain),
+        ArchiveState::Starting | ArchiveState::Unspecified => ("starting", Phrase("backup-starting"), Tone::Plain),
+        ArchiveState::Paused => ("paused", Phrase("backup-paused"), Tone::Bad),
+        ArchiveState::Failing => ("failing", Phrase("failing"), Tone::Bad),
+        ArchiveState::Disabled => ("disabled", Phrase("backup-disabled"), Tone::Bad),
     }
 }
 
-fn copy_state(copy: &ArchiveCopy) -> (&'static str, ArchiveWord, Tone) {
+fn copy_state(copy: &ArchiveCopy) -> (&'static str, Phrase, Tone) {
     match copy {
-        ArchiveCopy { failure_code: 1.., .. } => ("failing", ArchiveWord::BackupFailed, Tone::Bad),
-        _ if copy.overdue && copy.kind() == CopyKind::Bucket => ("overdue", ArchiveWord::BucketOverdue, Tone::Bad),
-        ArchiveCopy { overdue: true, .. } => ("overdue", ArchiveWord::Overdue, Tone::Bad),
-        ArchiveCopy { missing_chunks: 1.., .. } => ("incomplete", ArchiveWord::Incomplete, Tone::Bad),
-        _ if copy.kind() == CopyKind::Folder => ("stored", ArchiveWord::Folder, Tone::Plain),
-        _ if copy.kind() == CopyKind::Share => ("stored", ArchiveWord::Share, Tone::Plain),
-        ArchiveCopy { plugged_node_id: 1.., .. } => ("stored", ArchiveWord::PluggedIn, Tone::Bad),
-        ArchiveCopy { offline: false, .. } => ("stored", ArchiveWord::NotSeenLeaving, Tone::Bad),
-        _ => ("stored", ArchiveWord::Stored, Tone::Plain),
+        ArchiveCopy { failure_code: 1.., .. } => ("failing", Phrase("backup-backup-failed"), Tone::Bad),
+        _ if copy.overdue && copy.kind() == CopyKind::Bucket => ("overdue", Phrase("backup-bucket-overdue"), Tone::Bad),
+        ArchiveCopy { overdue: true, .. } => ("overdue", Phrase("backup-overdue"), Tone::Bad),
+        ArchiveCopy { missing_chunks: 1.., .. } => ("incomplete", Phrase("backup-incomplete"), Tone::Bad),
+        _ if copy.kind() == CopyKind::Folder => ("stored", Phrase("backup-folder"), Tone::Plain),
+        _ if copy.kind() == CopyKind::Share => ("stored", Phrase("backup-share"), Tone::Plain),
+        ArchiveCopy { plugged_node_id: 1.., .. } => ("stored", Phrase("backup-plugged-in"), Tone::Bad),
+        ArchiveCopy { offline: false, .. } => ("stored", Phrase("backup-not-seen-leaving"), Tone::Bad),
+        _ => ("stored", Phrase("backup-stored"), Tone::Plain),
     }
 }
 

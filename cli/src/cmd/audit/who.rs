@@ -7,19 +7,16 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use crate::{ids, when};
 use clap::Args;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{Access, ListAccessesRequest};
-use plantao_text::audit::told;
-use plantao_text::outbox::OutboxWord;
-use plantao_text::{Word, remarks};
+use plantao_text::say;
 use serde_json::{Map, Value, json};
 
 #[derive(Debug, Args)]
 pub(crate) struct WhoArgs {
-    /// About this patient
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-audit-list-patient")]
     patient: String,
-    /// From this day or time on, or for this long, such as 30d
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-audit-who-since")]
     since: Option<String>,
 }
 
@@ -34,16 +31,16 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
     let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
     let (items, rows) = accesses.into_iter().map(|access| view(access, session)).unzip();
     let columns = [
-        Word::At,
-        Word::Name,
-        Word::AccessRole,
-        Word::Unit,
-        Word::Action,
-        Word::Object,
-        Word::Certificate,
-        Word::Refusal,
+        Phrase("at"),
+        Phrase("name"),
+        Phrase("access-role"),
+        Phrase("unit"),
+        Phrase("action"),
+        Phrase("object"),
+        Phrase("certificate"),
+        Phrase("refusal"),
     ];
-    let made = Column { wide: !has_provisional, ..Column::of(OutboxWord::Made.into()) };
+    let made = Column { wide: !has_provisional, ..Column::of(Phrase("outbox-made")) };
     session.list(&Report {
         kind: "access_list",
         head: Map::new(),
@@ -65,12 +62,19 @@ fn view(access: Access, session: &Session) -> (Value, Vec<Cell>) {
         "name_then": (!name_then.is_empty()).then_some(&name_then),
     });
     let name = if name.is_empty() { ids::text(&entry.actor_id) } else { name };
-    let name = if name_then.is_empty() { name } else { remarks::named_then(lang, name, name_then) };
-    let name = if entry.asserted { remarks::asserted(lang, name) } else { name };
-    let [role, action, object] = [&entry.role, &entry.action, &entry.object_kind].map(|key| told(lang, key).to_owned());
+    let name = if name_then.is_empty() { name } else { say!(lang, "cli-named-then", name, then = name_then) };
+    let name = if entry.asserted { say!(lang, "cli-asserted", name) } else { name };
+    let [role, action, object] =
+        [&entry.role, &entry.action, &entry.object_kind].map(|key| say!(lang, "audit-key", key).to_owned());
     let object = match repetitions {
         0 => object,
-        _ => remarks::repeated(lang, object, repetitions + 1, session.zone.second(first_ms, lang)),
+        _ => say!(
+            lang,
+            "cli-repeated",
+            what = object,
+            count = repetitions + 1,
+            since = session.zone.second(first_ms, lang)
+        ),
     };
     let refusal = if entry.refusal == 0 { String::new() } else { format!("PLT-{}", entry.refusal) };
     let (at, made) = (session.zone.second(entry.at_ms, lang), session.zone.minute_if_set(entry.made_ms, lang));

@@ -9,16 +9,15 @@ use crate::when::{self, ZONE_DEFAULT, Zone};
 use clap::Args;
 use plantao_client::id::LabelKind;
 use plantao_client::identity::{Slug, WHOLE_NETWORK};
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
-use plantao_text::{Word, remarks};
+use plantao_text::say;
 
 #[derive(Debug, Args)]
 pub(crate) struct UnitArgs {
-    /// Short name for commands and certificates, such as centro
-    #[arg(value_name = "UNIT")]
+    #[arg(value_name = "UNIT", help = "help-directory-add-zone-unit")]
     slug: Slug,
-    /// The name that people see
-    #[arg(long)]
+    #[arg(long, help = "help-person-change-name")]
     name: String,
     #[command(flatten)]
     write: Write,
@@ -26,13 +25,11 @@ pub(crate) struct UnitArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct InUnitArgs {
-    /// Short name for commands, unique in the cluster, such as centro-sala-1
+    #[arg(help = "help-directory-add-in-unit-label")]
     label: String,
-    /// The unit that it belongs to
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-directory-add-in-unit")]
     unit: String,
-    /// The name that people see
-    #[arg(long)]
+    #[arg(long, help = "help-person-change-name")]
     name: String,
     #[command(flatten)]
     write: Write,
@@ -40,11 +37,9 @@ pub(crate) struct InUnitArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ZoneArgs {
-    /// Short name for commands and certificates, such as centro
-    #[arg(value_name = "UNIT")]
+    #[arg(value_name = "UNIT", help = "help-directory-add-zone-unit")]
     unit: String,
-    /// Such as America/Manaus
-    #[arg(value_name = "ZONE")]
+    #[arg(value_name = "ZONE", help = "help-directory-add-zone-name")]
     name: String,
     #[command(flatten)]
     write: Write,
@@ -59,23 +54,24 @@ pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Fail
     let exit = session.written(Change { action: "unit.zone", object: unit }, &header, written)?;
     let (lang, now_ms) = (session.out.lang, when::now_ms());
     if former.minute(now_ms, lang) != new.minute(now_ms, lang) {
-        session.advise(&remarks::zone_changed(lang, former.name()));
+        session.advise(&say!(lang, "cli-zone-changed", former = former.name()));
     }
     Ok(exit)
 }
 
 pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Failure> {
     if args.slug.as_str() == WHOLE_NETWORK {
-        return Err(Failure::BadValue { field: "UNIT", why: "in certificates this name means all units".to_owned() });
+        return Err(Failure::BadValue { field: "UNIT", why: Phrase("cli-in-certificates-name-means-all").to_string() });
     }
-    let (id, header) = (ids::direct(Word::Unit, LabelKind::Unit, args.slug.as_str())?, session.header(&args.write)?);
+    let (id, header) =
+        (ids::direct(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?, session.header(&args.write)?);
     let shown = format!("{} ({})", args.name, args.slug);
     let unit = Some(v1::Unit { id: id.to_wire(), slug: args.slug.to_string(), name: args.name, ..Default::default() });
     let written = session.cluster()?.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
-    let exit = session.added((Word::Unit, &shown), Change { action: "unit.add", object: id }, &header, written)?;
+    let exit = session.added((Phrase("unit"), &shown), Change { action: "unit.add", object: id }, &header, written)?;
     if is_new {
-        session.advise(&remarks::zone_of_new_unit(session.out.lang, &args.slug));
+        session.advise(&say!(session.out.lang, "cli-zone-of-new-unit", unit = args.slug));
     }
     Ok(exit)
 }
@@ -83,7 +79,7 @@ pub(super) async fn unit(args: UnitArgs, session: &Session) -> Result<Exit, Fail
 pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
     let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
     let (id, unit_id) = (
-        ids::direct(Word::Practitioner, LabelKind::Practitioner, &label)?,
+        ids::direct(Phrase("practitioner"), LabelKind::Practitioner, &label)?,
         ids::unit(&cluster, &unit).await?.to_wire(),
     );
     let shown = format!("{name} ({label})");
@@ -91,16 +87,16 @@ pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<
     let header = session.header(&write)?;
     let written =
         cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
-    session.added((Word::Practitioner, &shown), Change { action: "practitioner.add", object: id }, &header, written)
+    session.added((Phrase("practitioner"), &shown), Change { action: "practitioner.add", object: id }, &header, written)
 }
 
 pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
     let (InUnitArgs { label, unit, name, write }, cluster) = (args, session.cluster()?);
     let (id, unit_id) =
-        (ids::direct(Word::Room, LabelKind::Room, &label)?, ids::unit(&cluster, &unit).await?.to_wire());
+        (ids::direct(Phrase("room"), LabelKind::Room, &label)?, ids::unit(&cluster, &unit).await?.to_wire());
     let shown = format!("{name} ({label})");
     let room = Some(v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() });
     let header = session.header(&write)?;
     let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
-    session.added((Word::Room, &shown), Change { action: "room.add", object: id }, &header, written)
+    session.added((Phrase("room"), &shown), Change { action: "room.add", object: id }, &header, written)
 }

@@ -9,13 +9,13 @@ use crate::session::{Change, Session};
 use clap::Args;
 use plantao_client::Id;
 use plantao_proto::public::v1::{self, EntryKind};
+use plantao_text::say;
 
 #[derive(Debug, Args)]
 pub(crate) struct RenameArgs {
-    /// Its short name or id; neither changes
+    #[arg(help = "help-directory-change-retire-label")]
     label: String,
-    /// The name that people see
-    #[arg(long)]
+    #[arg(long, help = "help-person-change-name")]
     name: String,
     #[command(flatten)]
     write: Write,
@@ -23,10 +23,9 @@ pub(crate) struct RenameArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct RetireArgs {
-    /// Its short name or id; neither changes
+    #[arg(help = "help-directory-change-retire-label")]
     label: String,
-    /// Reactivate it
-    #[arg(long)]
+    #[arg(long, help = "help-directory-change-retire-undo")]
     undo: bool,
     #[command(flatten)]
     write: Write,
@@ -55,7 +54,7 @@ pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session)
     };
     let exit = session.written(Change { action, object: id }, &header, cluster.retire_entry(&header, request).await)?;
     if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
-        session.advise(&plantao_text::changes::what_remains(session.out.lang));
+        session.advise(&say!(session.out.lang, "change-what-remains"));
         let items = crate::leader_list::ask(session).await.into_iter().flat_map(|(_, list)| list.items);
         for item in items.filter(|item| item.id.starts_with("retired-")) {
             session.advise(&format!("▲ {} → {}", item.what, item.remedy));

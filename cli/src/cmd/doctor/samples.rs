@@ -87,7 +87,7 @@ fn ill() -> Gathered {
     gathered.nodes[1] = node(2, "jardins", vec![fine(), memory, newer]);
     gathered.nodes[1].answer.as_mut().unwrap().version = "0.2.0".into();
     gathered.nodes[1].clock = Some(Exchange { sent_ms: MOMENT, got_ms: MOMENT + 4, theirs_ms: MOMENT - 3_600_000 });
-    gathered.nodes[2].answer = Err("connection refused".into());
+    gathered.nodes[2].answer = Err(crate::golden::refused());
     gathered.nodes[2].status = None;
     gathered.nodes[2].clock = None;
     gathered.credentials[0].not_after = MOMENT / 1_000 + 3 * 86_400;

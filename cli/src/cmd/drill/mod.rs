@@ -9,28 +9,27 @@ use crate::failure::Failure;
 use crate::session::Session;
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_client::archive::names_a_bucket;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{self, DrillScenario, DrillVerdict};
-use plantao_text::archive::ArchiveSay;
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Recovery drills.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DrillCommand {
-    /// Restore in a sandbox, compare with the cluster, and measure data loss and recovery time
+    #[command(about = "help-drill-run")]
     Run(RunArgs),
-    /// List the drills, newest first
+    #[command(about = "help-drill-list")]
     List {
-        /// Only the scenarios without a successful drill in 35 days; exit code 10 if there are any
-        #[arg(long)]
+        #[arg(long, help = "help-drill-list-overdue")]
         overdue: bool,
     },
-    /// Write the signed report of a drill
+    #[command(about = "help-drill-report")]
     Report {
-        /// The number of the drill
+        #[arg(help = "help-drill-report-number")]
         number: u32,
-        /// The report; FILE.sig and FILE.pub are written beside it
-        #[arg(long, value_name = "FILE")]
+        #[arg(long, value_name = "FILE", help = "help-drill-report-out")]
         out: PathBuf,
     },
 }
@@ -38,14 +37,11 @@ pub(crate) enum DrillCommand {
 /// Which disaster, where.
 #[derive(Debug, Args)]
 pub(crate) struct RunArgs {
-    /// deletion: undo one day. corruption: a damaged file. ransomware: only the disk or bucket is left. network-loss: only this unit's copies. storage-failure: only another node's archive
-    #[arg(value_enum)]
+    #[arg(value_enum, help = "help-drill-run-scenario")]
     scenario: Scenario,
-    /// The unit that runs it; default: one that is up to date
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-drill-run-node")]
     node: Option<String>,
-    /// For ransomware: the path of the disk or bucket on that unit's server; default: that of the latest backup
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-drill-run-from")]
     from: Option<String>,
 }
 
@@ -78,7 +74,10 @@ pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit
 
 async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
     if args.from.is_some() && args.scenario != Scenario::Ransomware {
-        return Err(Failure::BadValue { field: "--from", why: "only the scenario ransomware reads a copy".to_owned() });
+        return Err(Failure::BadValue {
+            field: "--from",
+            why: Phrase("cli-only-scenario-ransomware-reads-copy").to_string(),
+        });
     }
     // The node has another working directory.
     let absolute =
@@ -91,7 +90,7 @@ async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
         .map_err(Failure::of_order)?
         .number;
     if !session.out.quiet {
-        session.out.line(&ArchiveSay::DrillBegun { number, node: &about.node_name }.say(session.out.lang));
+        session.out.line(&say!(session.out.lang, "backup-drill-begun", number, node = about.node_name));
     }
     let clock = session.out.progress(0, "{spinner} {elapsed}");
     clock.enable_steady_tick(Duration::from_millis(200));

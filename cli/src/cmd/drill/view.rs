@@ -4,9 +4,9 @@ use crate::cmd::archive::view::Reader;
 use crate::escape::shell_word;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::rfc3339;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{Drill, DrillDue, DrillMeasure, DrillScenario, DrillVerdict};
-use plantao_text::archive::{ArchiveSay, ArchiveWord};
-use plantao_text::{Lang, Word, audit, reasons, span};
+use plantao_text::{Lang, say, span};
 use serde_json::{Map, Value, json};
 
 /// As the command line takes it, in every language.
@@ -14,19 +14,18 @@ pub(in crate::cmd) fn scenario(scenario: DrillScenario) -> String {
     scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
 }
 
-fn verdict(drill: &Drill) -> (&'static str, ArchiveWord, Tone) {
+fn verdict(drill: &Drill) -> (&'static str, Phrase, Tone) {
     match drill.verdict() {
-        DrillVerdict::Unspecified => ("running", ArchiveWord::Running, Tone::Plain),
-        DrillVerdict::Passed => ("passed", ArchiveWord::Passed, Tone::Plain),
-        DrillVerdict::GoalMissed => ("goal_missed", ArchiveWord::GoalMissed, Tone::Bad),
-        DrillVerdict::Failed => ("failed", ArchiveWord::Failed, Tone::Bad),
-        DrillVerdict::Stopped => ("stopped", ArchiveWord::Stopped, Tone::Plain),
+        DrillVerdict::Unspecified => ("running", Phrase("backup-running"), Tone::Plain),
+        DrillVerdict::Passed => ("passed", Phrase("backup-passed"), Tone::Plain),
+        DrillVerdict::GoalMissed => ("goal_missed", Phrase("backup-goal-missed"), Tone::Bad),
+        DrillVerdict::Failed => ("failed", Phrase("backup-failed-word"), Tone::Bad),
+        DrillVerdict::Stopped => ("stopped", Phrase("backup-stopped"), Tone::Plain),
     }
 }
 
 fn finding(lang: Lang, drill: &Drill) -> Option<String> {
-    let english = Some(&drill.finding).filter(|finding| !finding.is_empty())?;
-    Some(if lang == Lang::PtBr { reasons::portuguese(english) } else { english.clone() })
+    (!drill.finding.is_empty()).then(|| say!(lang, "backup-drill-finding", finding = drill.finding))
 }
 
 /// RPO and RTO: the worst of these measures, marked where it misses its goal.
@@ -67,24 +66,29 @@ fn value(drill: &Drill) -> Value {
 pub(super) fn one(lang: Lang, drill: &Drill) -> Report {
     let row = |one: &DrillMeasure| {
         let counts = [one.restored, one.live, one.compared].map(|count| count.to_string().into());
-        [Cell::from(audit::told(lang, &one.module))]
+        [Cell::from(say!(lang, "audit-key", key = one.module))]
             .into_iter()
             .chain(counts)
             .chain(times(drill, std::slice::from_ref(one)))
             .collect()
     };
-    let figures = [ArchiveWord::Restored, ArchiveWord::Live, ArchiveWord::Compared, ArchiveWord::Rpo, ArchiveWord::Rto];
-    let columns =
-        [Column::of(Word::Module)].into_iter().chain(figures.map(|word| Column::number(word.into()))).collect();
+    let figures = [
+        Phrase("backup-restored"),
+        Phrase("live"),
+        Phrase("backup-compared"),
+        Phrase("backup-rpo"),
+        Phrase("backup-rto"),
+    ];
+    let columns = [Column::of(Phrase("module"))].into_iter().chain(figures.map(Column::number)).collect();
     let (number, scenario) = (drill.number, &scenario(drill.scenario()));
     let footer = [
-        Some(ArchiveSay::DrillTitle { number, scenario, node: &drill.node_name, verdict: verdict(drill).1 }.say(lang)),
+        Some(say!(lang, "backup-drill-title", number, scenario, node = drill.node_name, verdict = verdict(drill).1)),
         finding(lang, drill),
-        (drill.scenario() != DrillScenario::Ransomware).then(|| plantao_text::disks::own_archive(lang)),
+        (drill.scenario() != DrillScenario::Ransomware).then(|| say!(lang, "backup-own-archive")),
         (!drill.measures.is_empty())
-            .then(|| ArchiveSay::Goals { rpo_ms: drill.rpo_goal_ms, rto_ms: drill.rto_goal_ms }.say(lang)),
-        drill.measures.iter().any(|one| one.estimated).then(|| ArchiveSay::Estimated.say(lang)),
-        Some(ArchiveSay::ReportNext { number }.say(lang)),
+            .then(|| say!(lang, "backup-goals", rpo_ms = drill.rpo_goal_ms, rto_ms = drill.rto_goal_ms)),
+        drill.measures.iter().any(|one| one.estimated).then(|| say!(lang, "backup-estimated")),
+        Some(say!(lang, "backup-report-next", number)),
     ];
     let table = Table {
         footer: footer.into_iter().flatten().collect(),
@@ -102,14 +106,12 @@ pub(super) fn list(reader: &Reader<'_>, drills: &[Drill]) -> Report {
             scenario(drill.scenario()),
             drill.node_name.clone(),
         ];
-        let verdict = Cell { text: word.say(reader.lang).to_owned(), tone };
+        let verdict = Cell { text: reader.lang.word(word).to_owned(), tone };
         about.map(Cell::from).into_iter().chain([verdict]).chain(times(drill, &drill.measures)).collect()
     };
-    let words = [Word::Id, Word::Start, ArchiveWord::Scenario.into(), Word::Node, Word::Outcome];
-    let columns = words
-        .map(Column::of)
-        .into_iter()
-        .chain([ArchiveWord::Rpo, ArchiveWord::Rto].map(|word| Column::number(word.into())));
+    let words = [Phrase("id"), Phrase("start"), Phrase("backup-scenario"), Phrase("node"), Phrase("outcome")];
+    let columns =
+        words.map(Column::of).into_iter().chain([Phrase("backup-rpo"), Phrase("backup-rto")].map(Column::number));
     let footer =
         drills.iter().filter_map(|drill| Some(format!("{}: {}", drill.number, finding(reader.lang, drill)?))).collect();
     let table = Table { footer, ..Table::new(columns.collect(), drills.iter().map(row).collect()) };
@@ -119,19 +121,20 @@ pub(super) fn list(reader: &Reader<'_>, drills: &[Drill]) -> Report {
 pub(super) fn overdue(reader: &Reader<'_>, overdue: &[DrillDue]) -> Report {
     let last = |one: &DrillDue| (one.restored_ms != 0).then_some(one.restored_ms);
     let row = |one: &DrillDue| {
-        let last = last(one).map_or_else(|| ArchiveWord::Never.say(reader.lang).to_owned(), |ms| reader.time(ms));
+        let last =
+            last(one).map_or_else(|| reader.lang.word(Phrase("backup-never-word")).to_owned(), |ms| reader.time(ms));
         vec![scenario(one.scenario()).into(), last.into()]
     };
     let value =
         |one: &DrillDue| json!({ "scenario": scenario(one.scenario()), "restored_at": last(one).and_then(rfc3339) });
     let first = overdue.first().map(|one| scenario(one.scenario()));
-    let next = first.as_ref().map_or(ArchiveSay::NoneOverdue, |scenario| ArchiveSay::RunNext { scenario });
-    let columns = [ArchiveWord::Scenario, ArchiveWord::LastRestore].map(|word| Column::of(word.into())).into();
+    let next = first.as_ref().map_or(text!("backup-none-overdue"), |scenario| text!("backup-run-next", scenario));
+    let columns = [Phrase("backup-scenario"), Phrase("backup-last-restore")].map(Column::of).into();
     Report {
         kind: "drills_overdue",
         head: Map::new(),
         items: Items::Many("scenarios", overdue.iter().map(value).collect()),
-        table: Table { footer: vec![next.say(reader.lang)], ..Table::new(columns, overdue.iter().map(row).collect()) },
+        table: Table { footer: vec![reader.lang.say(next)], ..Table::new(columns, overdue.iter().map(row).collect()) },
     }
 }
 
@@ -139,12 +142,12 @@ pub(super) fn overdue(reader: &Reader<'_>, overdue: &[DrillDue]) -> Report {
 pub(crate) fn verify_with(lang: Lang, paths: &[String; 3]) -> String {
     let [report, signature, key] = paths.each_ref().map(|path| shell_word(path));
     let command = &format!("openssl pkeyutl -verify -pubin -inkey {key} -rawin -in {report} -sigfile {signature}");
-    ArchiveSay::VerifyWith { command }.say(lang)
+    say!(lang, "backup-verify-with", command)
 }
 
 pub(super) fn written(lang: Lang, paths: &[String; 3]) -> Report {
     let [report, signature, key] = paths;
-    let table = Table::pairs(lang, vec![(Word::File, report.into()), (Word::PublicKey, key.into())]);
+    let table = Table::pairs(lang, vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())]);
     Report {
         kind: "drill_report",
         head: Map::new(),

@@ -14,9 +14,10 @@ use crate::session::Session;
 use crate::{ids, input};
 use clap::{Args, Subcommand};
 use plantao_client::id::Id;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::declare_destroyed_request::Place;
 use plantao_proto::public::v1::{self, ErasurePlace, ErasureStage, PlaceKind, PlaceState};
-use plantao_text::{Word, erasure as say};
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 
 /// As much as a node takes.
@@ -27,52 +28,45 @@ const REPORTS_MAX: usize = 50;
 /// The commands about erasures.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ErasureCommand {
-    /// List the erasures, newest first
+    #[command(about = "help-erasure-list")]
     List,
-    /// Show which nodes and backups have erased the patient; exit code 10 until all have
+    #[command(about = "help-erasure-report")]
     Report {
-        /// The number of the erasure
+        #[arg(help = "help-erasure-report-number")]
         number: u32,
-        /// Write the report, its signature and the cluster's public key into this directory
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", help = "help-erasure-report-out")]
         out: Option<PathBuf>,
     },
-    /// Cancel an erasure that was not carried out
+    #[command(about = "help-erasure-cancel")]
     Cancel {
-        /// The number of the erasure
+        #[arg(help = "help-erasure-report-number")]
         number: u32,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
-    /// Save the signed erasure list, which keeps erased patients from returning in a restore
+    #[command(about = "help-erasure-save-list")]
     SaveList {
-        /// The file to write; an older list there is replaced
-        #[arg(long, value_name = "FILE")]
+        #[arg(long, value_name = "FILE", help = "help-erasure-save-list-out")]
         out: PathBuf,
     },
-    /// After a restore, erase the patients of a saved list again
+    #[command(about = "help-erasure-load-list")]
     LoadList {
-        /// The newest list that the clinic has
-        #[arg(required_unless_present = "none")]
+        #[arg(required_unless_present = "none", help = "help-erasure-load-list-file")]
         file: Option<PathBuf>,
-        /// Declare that no newer list exists
-        #[arg(long, conflicts_with = "file")]
+        #[arg(long, conflicts_with = "file", help = "help-erasure-load-list-none")]
         none: bool,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
-    /// Declare that a removed node's disks, or a backup that is no longer tracked, were destroyed
+    #[command(about = "help-erasure-destroyed")]
     Destroyed(DestroyedArgs),
-    /// Declare that a removed node, or a backup that is no longer tracked, was stolen or lost
+    #[command(about = "help-erasure-stolen")]
     Stolen(DestroyedArgs),
-    /// Let imports bring an erased patient again
+    #[command(about = "help-erasure-release")]
     Release {
-        /// Patient
+        #[arg(help = "help-of-patient")]
         patient: String,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
@@ -80,14 +74,17 @@ pub(crate) enum ErasureCommand {
 /// Which place.
 #[derive(Debug, Args)]
 pub(crate) struct DestroyedArgs {
-    /// The removed node: its name or number
-    #[arg(long, value_name = "NODE", required_unless_present = "copy", conflicts_with = "copy")]
+    #[arg(
+        long,
+        value_name = "NODE",
+        required_unless_present = "copy",
+        conflicts_with = "copy",
+        help = "help-erasure-destroyed-node"
+    )]
     node: Option<String>,
-    /// The backup that is no longer tracked: its name or id, as the report shows them
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-erasure-destroyed-copy")]
     copy: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -107,7 +104,7 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
         }
         ErasureCommand::Report { number, out } => report(number, out.as_deref(), &cluster, session).await,
         ErasureCommand::Cancel { number, yes } => {
-            session.confirm_text(yes, &say::ask_cancel(lang, number))?;
+            session.confirm_text(yes, &say!(lang, "erasure-ask-cancel", number))?;
             let request = v1::CancelErasureRequest { header: None, number };
             let written = cluster.cancel_erasure(&session.header(&Write::default())?, request).await?;
             session.list(&view::changed(lang, "erasure.cancel", written.changed))
@@ -121,7 +118,7 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
         ErasureCommand::Stolen(args) => declare(args, Fate::Stolen, session).await,
         ErasureCommand::Release { patient, yes } => {
             let patient_id = ids::patient_label(&cluster, &patient).await?.to_wire();
-            session.confirm_text(yes, &say::ask_release(lang, patient))?;
+            session.confirm_text(yes, &say!(lang, "erasure-ask-release", patient))?;
             let request = v1::ReleasePatientRequest { header: None, patient_id };
             let written = cluster.release_patient(&session.header(&Write::default())?, request).await?;
             session.list(&view::changed(lang, "erasure.release", written.changed))
@@ -131,8 +128,9 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
 
 async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let signed = match cluster.erasure_report(number).await {
-        Err(Failure::Invalid { why }) if why.contains("was not carried out") => {
-            return Err(Failure::BadValue { field: "NUMBER", why: say::no_report_yet(session.out.lang) });
+        // The number is the only value of the request.
+        Err(Failure::Invalid { .. }) => {
+            return Err(Failure::BadValue { field: "NUMBER", why: say!(session.out.lang, "erasure-no-report-yet") });
         }
         signed => signed?,
     };
@@ -155,10 +153,15 @@ async fn load(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &
     let list = file.map(|file| input::file(file, LIST_BYTES_MAX)).transpose()?;
     // A node takes no bytes as the word that no list exists.
     if list.as_ref().is_some_and(Vec::is_empty) {
-        return Err(Failure::BadValue { field: "FILE", why: "the erasure list is empty".to_owned() });
+        return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-erasure-list-empty").to_string() });
     }
-    session
-        .confirm_text(yes, &file.map_or_else(|| say::ask_no_list(lang), |file| say::ask_load(lang, file.display())))?;
+    session.confirm_text(
+        yes,
+        &file.map_or_else(
+            || say!(lang, "erasure-ask-no-list"),
+            |file| say!(lang, "erasure-ask-load", file = file.display()),
+        ),
+    )?;
     let loaded = cluster.load_erasure_list(list.unwrap_or_default()).await?;
     session.list(&view::loaded(&Reader::of(session), &loaded))
 }
@@ -166,17 +169,17 @@ async fn load(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &
 async fn declare(args: DestroyedArgs, fate: Fate, session: &Session) -> Result<Exit, Failure> {
     let (cluster, lang) = (session.operator_cluster()?, session.out.lang);
     let (what, text) = match args.node {
-        Some(node) => (Word::Node, node),
-        None => (Word::Disk, args.copy.unwrap_or_default()),
+        Some(node) => (Phrase("node"), node),
+        None => (Phrase("disk"), args.copy.unwrap_or_default()),
     };
     let place = match (what, text.parse::<u64>(), text.parse::<Id>()) {
-        (Word::Node, Ok(number), _) => Place::NodeId(number),
-        (Word::Disk, _, Ok(id)) => Place::CopyId(id.to_wire()),
+        (Phrase("node"), Ok(number), _) => Place::NodeId(number),
+        (Phrase("disk"), _, Ok(id)) => Place::CopyId(id.to_wire()),
         _ => pick(what, &text, &reported_places(&cluster).await?)?,
     };
     let (action, question) = match fate {
-        Fate::Destroyed => ("erasure.destroyed", say::ask_destroyed(lang, text)),
-        Fate::Stolen => ("erasure.stolen", say::ask_stolen(lang, text)),
+        Fate::Destroyed => ("erasure.destroyed", say!(lang, "erasure-ask-destroyed", name = text)),
+        Fate::Stolen => ("erasure.stolen", say!(lang, "erasure-ask-stolen", name = text)),
     };
     session.confirm_text(args.yes, &question)?;
     let request = v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: fate == Fate::Stolen };
@@ -198,7 +201,7 @@ async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Fa
 }
 
 /// A replacement often has the name of the machine or the disk that it replaced. Then the one that still waits is meant.
-fn pick(what: Word, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
+fn pick(what: Phrase, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
     let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
     let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
     // `backup status` shows the first eight digits of a copy's id.
@@ -208,7 +211,7 @@ fn pick(what: Word, text: &str, places: &[ErasurePlace]) -> Result<Place, Failur
             || text.len() >= 8 && view::place_id(place).starts_with(text)
     };
     let mut named: Vec<&ErasurePlace> =
-        places.iter().filter(|place| is_node(place) == (what == Word::Node) && is_named(place)).collect();
+        places.iter().filter(|place| is_node(place) == (what == Phrase("node")) && is_named(place)).collect();
     let best = named.iter().map(|place| rank(place)).max();
     named.retain(|place| Some(rank(place)) == best);
     match named[..] {
@@ -237,8 +240,8 @@ mod tests {
             ..ErasurePlace::default()
         };
         let places = [node(1, false), node(4, true), node(2, false)];
-        assert!(matches!(pick(Word::Node, "centro", &places[..2]), Ok(Place::NodeId(1))));
-        assert!(matches!(pick(Word::Node, "centro", &places), Err(Failure::AmbiguousId { .. })));
-        assert!(matches!(pick(Word::Disk, "centro", &places), Err(Failure::NotFound { .. })));
+        assert!(matches!(pick(Phrase("node"), "centro", &places[..2]), Ok(Place::NodeId(1))));
+        assert!(matches!(pick(Phrase("node"), "centro", &places), Err(Failure::AmbiguousId { .. })));
+        assert!(matches!(pick(Phrase("disk"), "centro", &places), Err(Failure::NotFound { .. })));
     }
 }

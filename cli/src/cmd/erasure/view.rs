@@ -6,62 +6,61 @@ use crate::ids;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::rfc3339_if_set;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{
     AsOf, Erasure, ErasureBasis, ErasureInterruption, ErasurePlace, ErasureStage, GetErasureReportResponse,
     GetPrivacyResponse, LoadErasureListResponse, PlaceKind, PlaceState,
 };
-use plantao_text::archive::ArchiveWord;
-use plantao_text::erasure::{self as say, ErasureWord};
-use plantao_text::{Lang, Word, span};
+use plantao_text::{Lang, say, span};
 use serde_json::{Map, Value, json};
 
-fn basis(erasure: &Erasure) -> (&'static str, ErasureWord) {
+fn basis(erasure: &Erasure) -> (&'static str, Phrase) {
     match erasure.basis() {
-        ErasureBasis::Expired => ("expired", ErasureWord::Expired),
-        ErasureBasis::Request => ("request", ErasureWord::Requested),
-        ErasureBasis::Listed => ("listed", ErasureWord::Listed),
-        ErasureBasis::Doubted => ("doubted", ErasureWord::Doubted),
-        ErasureBasis::Unspecified => ("unknown", ErasureWord::Erasure),
+        ErasureBasis::Expired => ("expired", Phrase("erasure-expired")),
+        ErasureBasis::Request => ("request", Phrase("erasure-requested")),
+        ErasureBasis::Listed => ("listed", Phrase("erasure-listed")),
+        ErasureBasis::Doubted => ("doubted", Phrase("erasure-doubted-word")),
+        ErasureBasis::Unspecified => ("unknown", Phrase("erasure-erasure")),
     }
 }
 
-fn stage(erasure: &Erasure) -> (&'static str, ErasureWord) {
+fn stage(erasure: &Erasure) -> (&'static str, Phrase) {
     match erasure.stage() {
-        ErasureStage::AwaitsOfficer => ("awaits_officer", ErasureWord::AwaitsOfficer),
-        ErasureStage::AwaitsManager => ("awaits_manager", ErasureWord::AwaitsManager),
-        ErasureStage::Waiting => ("waiting", ErasureWord::Waiting),
-        ErasureStage::Erased => ("erased", ErasureWord::Erased),
-        ErasureStage::Cancelled => ("cancelled", ErasureWord::Cancelled),
-        ErasureStage::Unspecified => ("unknown", ErasureWord::Waiting),
+        ErasureStage::AwaitsOfficer => ("awaits_officer", Phrase("erasure-awaits-officer")),
+        ErasureStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
+        ErasureStage::Waiting => ("waiting", Phrase("erasure-waiting")),
+        ErasureStage::Erased => ("erased", Phrase("erasure-erased")),
+        ErasureStage::Cancelled => ("cancelled", Phrase("erasure-cancelled")),
+        ErasureStage::Unspecified => ("unknown", Phrase("erasure-waiting")),
     }
 }
 
-fn interruption(erasure: &Erasure) -> Option<(&'static str, ErasureWord)> {
+fn interruption(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
     Some(match erasure.interruption() {
         ErasureInterruption::Unspecified => return None,
-        ErasureInterruption::Person => ("person", ErasureWord::ByPerson),
-        ErasureInterruption::Hold => ("hold", ErasureWord::ByHold),
-        ErasureInterruption::PatientChanged => ("patient_changed", ErasureWord::PatientChanged),
-        ErasureInterruption::AccessChanged => ("access_changed", ErasureWord::AccessChanged),
-        ErasureInterruption::Restore => ("restore", ErasureWord::ByRestore),
+        ErasureInterruption::Person => ("person", Phrase("erasure-by-person")),
+        ErasureInterruption::Hold => ("hold", Phrase("erasure-by-hold")),
+        ErasureInterruption::PatientChanged => ("patient_changed", Phrase("erasure-patient-changed")),
+        ErasureInterruption::AccessChanged => ("access_changed", Phrase("erasure-access-changed")),
+        ErasureInterruption::Restore => ("restore", Phrase("erasure-by-restore")),
     })
 }
 
 /// The JSON value and the word for a kind of place.
-pub(crate) fn place_kind(kind: PlaceKind) -> (&'static str, Word) {
+pub(crate) fn place_kind(kind: PlaceKind) -> (&'static str, Phrase) {
     match kind {
-        PlaceKind::Node => ("node", Word::Node),
-        PlaceKind::Bucket => ("bucket", ErasureWord::Bucket.into()),
-        PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Word::Disk),
+        PlaceKind::Node => ("node", Phrase("node")),
+        PlaceKind::Bucket => ("bucket", Phrase("erasure-bucket")),
+        PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Phrase("disk")),
     }
 }
 
-fn place_state(place: &ErasurePlace) -> (&'static str, ErasureWord, Tone) {
+fn place_state(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
     match place.state() {
-        PlaceState::Clean => ("clean", ErasureWord::Clean, Tone::Good),
-        PlaceState::Destroyed => ("destroyed", ErasureWord::Destroyed, Tone::Plain),
-        PlaceState::Stolen => ("stolen", ErasureWord::Stolen, Tone::Bad),
-        PlaceState::Waiting | PlaceState::Unspecified => ("waiting", ErasureWord::Waiting, Tone::Warn),
+        PlaceState::Clean => ("clean", Phrase("erasure-clean"), Tone::Good),
+        PlaceState::Destroyed => ("destroyed", Phrase("erasure-destroyed"), Tone::Plain),
+        PlaceState::Stolen => ("stolen", Phrase("erasure-stolen"), Tone::Bad),
+        PlaceState::Waiting | PlaceState::Unspecified => ("waiting", Phrase("erasure-waiting"), Tone::Warn),
     }
 }
 
@@ -71,7 +70,7 @@ pub(super) fn place_id(place: &ErasurePlace) -> String {
 }
 
 pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
-    lang.word(if yes { Word::Yes } else { Word::No }).into()
+    lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
 }
 
 /// Days are rounded to the nearest, so that a wait of seven days does not show as six in its first minute.
@@ -99,8 +98,8 @@ fn value(erasure: &Erasure) -> Value {
 pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, privacy: &GetPrivacyResponse, all: &[Erasure]) -> Report {
     let lang = reader.lang;
     let row = |erasure: &Erasure| {
-        let state = match (stage(erasure).1.say(lang), interruption(erasure)) {
-            (state, Some((_, why))) => format!("{state}: {}", why.say(lang)),
+        let state = match (lang.word(stage(erasure).1), interruption(erasure)) {
+            (state, Some((_, why))) => format!("{state}: {}", lang.word(why)),
             (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
                 format!("{state}: {}", wait(erasure.minutes_left))
             }
@@ -108,19 +107,20 @@ pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, privacy: &GetPrivacyR
         };
         let [opened, ended] = [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.minute_if_set(ms, lang));
         let (number, count) = (erasure.number.to_string(), erasure.patients.len().to_string());
-        [number, opened, basis(erasure).1.say(lang).to_owned(), count, state, ended].map(Cell::from).into()
+        [number, opened, lang.word(basis(erasure).1).to_owned(), count, state, ended].map(Cell::from).into()
     };
     let columns = vec![
-        Column::number(ErasureWord::Erasure.into()),
-        Column::of(Word::Start),
-        Column::of(ErasureWord::Basis.into()),
-        Column::number(ErasureWord::Registrations.into()),
-        Column::of(Word::State),
-        Column::of(Word::End),
+        Column::number(Phrase("erasure-erasure")),
+        Column::of(Phrase("start")),
+        Column::of(Phrase("erasure-basis")),
+        Column::number(Phrase("registrations")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("end")),
     ];
     let held_up = all.iter().filter(|one| !one.awaited_units.is_empty());
-    let held_up = held_up.map(|one| say::awaits_units(lang, one.number, one.awaited_units.join(", ")));
-    let footer = held_up.chain(privacy.list_unchecked.then(|| say::list_unchecked(lang))).collect();
+    let held_up = held_up
+        .map(|one| say!(lang, "erasure-awaits-units", number = one.number, units = one.awaited_units.join(", ")));
+    let footer = held_up.chain(privacy.list_unchecked.then(|| say!(lang, "erasure-list-unchecked"))).collect();
     let mut head = list_head(at);
     head.insert("erased_keys".to_owned(), privacy.erased_keys.into());
     head.insert("list_unchecked".to_owned(), privacy.list_unchecked.into());
@@ -141,17 +141,17 @@ pub(super) fn report(reader: &Reader<'_>, signed: &GetErasureReportResponse, fil
             place.label.as_str().into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
-            Cell { text: state.say(lang).to_owned(), tone },
+            Cell { text: lang.word(state).to_owned(), tone },
             reader.zone.minute_if_set(place.since_ms, lang).into(),
         ]
     };
     let columns = vec![
-        Column::of(Word::Kind),
-        Column::of(Word::Name),
-        Column::of(Word::Id).wide(),
-        Column::of(ErasureWord::InUse.into()),
-        Column::of(Word::State),
-        Column::of(ArchiveWord::Since.into()),
+        Column::of(Phrase("kind")),
+        Column::of(Phrase("name")),
+        Column::of(Phrase("id")).wide(),
+        Column::of(Phrase("erasure-in-use")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("valid-from")),
     ];
     let place = |place: &ErasurePlace| {
         json!({
@@ -185,29 +185,36 @@ fn next_steps(reader: &Reader<'_>, signed: &GetErasureReportResponse) -> Vec<Str
         signed.places.iter().filter(|place| place.state() == PlaceState::Stolen).map(|place| &*place.label),
     );
     let mut lines = vec![match signed.complete {
-        true if stolen.is_empty() => say::complete(lang, number),
-        true => say::complete_but_stolen(lang, number, stolen.join(", ")),
-        false => say::incomplete(lang, number),
+        true if stolen.is_empty() => say!(lang, "erasure-complete", number),
+        true => say!(lang, "erasure-complete-but-stolen", number, names = stolen.join(", ")),
+        false => say!(lang, "erasure-incomplete", number),
     }];
     for place in signed.places.iter().filter(|place| place.state() == PlaceState::Waiting) {
         let is_node = place.kind() == PlaceKind::Node;
         lines.push(match (place.in_use, is_node) {
-            (true, true) => say::node_waits(lang, &place.name),
+            (true, true) => say!(lang, "erasure-node-waits", name = place.name),
             (true, false) if place.updated_ms != 0 => {
-                say::copy_updated(lang, &place.label, reader.time(place.updated_ms))
+                say!(lang, "erasure-copy-updated", name = place.label, at = reader.time(place.updated_ms))
             }
-            (true, false) => say::copy_waits(lang, &place.label),
+            (true, false) => say!(lang, "erasure-copy-waits", name = place.label),
             (false, _) => {
                 let flag = if is_node { "--node" } else { "--copy" };
-                say::unused_waits(lang, &place.label, format!("plantao erasure destroyed {flag} {}", place_id(place)))
+                say!(
+                    lang,
+                    "erasure-unused-waits",
+                    name = place.label,
+                    command = format!("plantao erasure destroyed {flag} {}", place_id(place))
+                )
             }
         });
     }
-    lines.extend((signed.restored_ms != 0).then(|| say::restored(lang, reader.time(signed.restored_ms))));
-    lines.extend((signed.pending_items > 0).then(|| say::pending_items(lang, signed.pending_items)));
-    let name = |source: String| if source.is_empty() { say::unnamed_source(lang) } else { source };
+    lines.extend(
+        (signed.restored_ms != 0).then(|| say!(lang, "erasure-restored", at = reader.time(signed.restored_ms))),
+    );
+    lines.extend((signed.pending_items > 0).then(|| say!(lang, "erasure-pending-items", count = signed.pending_items)));
+    let name = |source: String| if source.is_empty() { say!(lang, "erasure-unnamed-source") } else { source };
     let sources: Vec<String> = sources.into_iter().map(name).collect();
-    lines.extend((!sources.is_empty()).then(|| say::clean_sources(lang, sources.join(", "))));
+    lines.extend((!sources.is_empty()).then(|| say!(lang, "erasure-clean-sources", sources = sources.join(", "))));
     lines
 }
 
@@ -216,21 +223,24 @@ pub(super) fn saved(lang: Lang, file: &str) -> Report {
         kind: "erasure_list",
         head: Map::new(),
         items: Items::One("list", json!({ "file": file })),
-        table: Table { footer: vec![say::keep_list(lang)], ..Table::pairs(lang, vec![(Word::File, file.into())]) },
+        table: Table {
+            footer: vec![say!(lang, "erasure-keep-list")],
+            ..Table::pairs(lang, vec![(Phrase("file"), file.into())])
+        },
     }
 }
 
 pub(super) fn loaded(reader: &Reader<'_>, loaded: &LoadErasureListResponse) -> Report {
     let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients, hidden }) = (reader.lang, loaded);
-    let mut fields = vec![(Word::Outcome, lang.word(Word::Confirmed).into())];
+    let mut fields = vec![(Phrase("outcome"), lang.word(Phrase("confirmed")).into())];
     if *until_ms != 0 {
-        fields.push((ErasureWord::Verified.into(), yes_or_no(lang, *verified)));
-        fields.push((Word::Until, reader.time(*until_ms).into()));
+        fields.push((Phrase("erasure-verified"), yes_or_no(lang, *verified)));
+        fields.push((Phrase("until"), reader.time(*until_ms).into()));
     }
-    fields.push((ErasureWord::Registrations.into(), patients.to_string().into()));
-    fields.extend(erasures.iter().map(|number| (ErasureWord::Erasure.into(), number.to_string().into())));
-    let mut footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say::doubted(lang)));
-    footer.extend((*hidden > 0).then(|| say::changed_since_restore(lang, *hidden)));
+    fields.push((Phrase("registrations"), patients.to_string().into()));
+    fields.extend(erasures.iter().map(|number| (Phrase("erasure-erasure"), number.to_string().into())));
+    let mut footer = Vec::from_iter((!verified && !erasures.is_empty()).then(|| say!(lang, "erasure-doubted")));
+    footer.extend((*hidden > 0).then(|| say!(lang, "erasure-changed-since-restore", count = *hidden)));
     let until = rfc3339_if_set(*until_ms);
     Report {
         kind: "erasure_list_loaded",
@@ -245,12 +255,12 @@ pub(super) fn loaded(reader: &Reader<'_>, loaded: &LoadErasureListResponse) -> R
 
 /// Of a write about erasures or retention.
 pub(crate) fn changed(lang: Lang, action: &str, changed: bool) -> Report {
-    let outcome = lang.word(if changed { Word::Confirmed } else { Word::AlreadySo });
+    let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
     Report {
         kind: "privacy_change",
         head: Map::new(),
         items: Items::One("change", json!({ "action": action, "changed": changed })),
-        table: Table::pairs(lang, vec![(Word::Outcome, outcome.into())]),
+        table: Table::pairs(lang, vec![(Phrase("outcome"), outcome.into())]),
     }
 }
 

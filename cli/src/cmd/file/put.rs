@@ -12,8 +12,8 @@ use plantao_client::id::{Id, LabelKind};
 use plantao_client::images::{
     self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_OF_TERM, NewDocument, Progress, PutError, PutOptions,
 };
+use plantao_message::{Phrase, code};
 use plantao_proto::public::v1;
-use plantao_text::Word;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,38 +23,29 @@ use std::time::{Duration, UNIX_EPOCH};
 /// Different files of one owner that agree in kind, date and size.
 const LOOKALIKES_MAX: u32 = 1_000;
 /// The id belongs to something else: another description, a removed file, other bytes, another digest.
-const CODES_OF_TAKEN_ID: [u32; 4] = [1202, 1310, 1622, 1624];
+const CODES_OF_TAKEN_ID: [u32; 4] = [code::ALREADY_EXISTS, code::FILE_WITHDRAWN, code::OTHER_BYTES, code::OTHER_DIGEST];
 
 /// What, and of whom.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("owner").required(true).multiple(true)))]
 pub(crate) struct PutArgs {
-    /// The file; its name is stored encrypted
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", help = "help-file-put-path")]
     path: PathBuf,
-    /// Patient in whose chart it belongs
-    #[arg(long, value_name = "PATIENT", group = "owner")]
+    #[arg(long, value_name = "PATIENT", group = "owner", help = "help-file-put-patient")]
     patient: Option<String>,
-    /// Unit that owns it; with --patient, the unit that keeps it (default: the patient's)
-    #[arg(long, value_name = "UNIT", group = "owner")]
+    #[arg(long, value_name = "UNIT", group = "owner", help = "help-file-put-unit")]
     unit: Option<String>,
-    /// Kind: term (a consent form, which reception may open), report, contract, or another word (default: other)
-    #[arg(long)]
+    #[arg(long, help = "help-file-put-kind")]
     kind: Option<String>,
-    /// The consent that this signed form belongs to
-    #[arg(long, value_name = "CONSENT", requires = "patient", conflicts_with = "kind")]
+    #[arg(long, value_name = "CONSENT", requires = "patient", conflicts_with = "kind", help = "help-file-put-consent")]
     consent: Option<String>,
-    /// Date of the document (default: when the file was last changed)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-file-put-date")]
     date: Option<String>,
-    /// An id of your choice for the new object: UUID or label
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", help = "help-agenda-book-id")]
     id: Option<String>,
-    /// Remarks, stored encrypted with the document
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-file-put-remarks")]
     remarks: Option<String>,
-    /// Timeout without progress, including the copy to a second site, in seconds
-    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    #[arg(long, value_name = "SEC", default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400), help = "help-image-put-wait")]
     wait: u64,
 }
 
@@ -71,10 +62,10 @@ impl Paper {
         let metadata = fs::metadata(path).map_err(unreadable)?;
         if !metadata.is_file() {
             // A pipe has no size, and cannot be read again after a cut.
-            return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, "not a plain file")));
+            return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
         }
         if !(1..=IMAGE_BYTES_MAX).contains(&metadata.len()) {
-            return Err(Failure::BadValue { field: "FILE", why: "a document has from 1 byte to 2 GiB".to_owned() });
+            return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-document-from-1-byte").to_string() });
         }
         let source = Arc::new(File::open(path).and_then(FileSource::new).map_err(unreadable)?);
         let changed = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
@@ -113,7 +104,7 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
         Some(kind) => kind,
     };
     if !(1..=64).contains(&kind.len()) || !kind.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
-        return Err(Failure::BadValue { field: "--kind", why: "it has 1 to 64 letters and digits".to_owned() });
+        return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
     }
     let (date_ms, own_id) = (args.date.map(|date| session.zone.parse(&date)).transpose()?, args.id.as_deref());
     let own_id = own_id.map(file_id).transpose()?;
@@ -141,7 +132,8 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
 
 async fn unit_of(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {
     let (_, found) = calls.patient(patient, 0).await?;
-    Id::from_wire(&found.unit_id).map_err(|_| Failure::BadAnswer { why: "the id is missing in the answer".to_owned() })
+    Id::from_wire(&found.unit_id)
+        .map_err(|_| Failure::BadAnswer { why: Phrase("cli-id-missing-in-answer").to_string() })
 }
 
 async fn consent_of(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id, Failure> {
@@ -150,7 +142,7 @@ async fn consent_of(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id,
     }
     let (_, consents) = calls.consents(patient).await?;
     let candidates = consents.iter().filter_map(|one| Some((Id::from_wire(&one.id).ok()?, String::new())));
-    ids::pick(Word::Consent, LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
+    ids::pick(Phrase("consent"), LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
 }
 
 /// Stores a document, with a progress bar. Without `own_id` it takes the first derived id that is free or holds this very file.

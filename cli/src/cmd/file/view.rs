@@ -6,9 +6,9 @@ use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
 use plantao_client::images::is_new;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{AsOf, File, Image, ImageCommitted, MediaType};
-use plantao_text::outbox::OutboxWord;
-use plantao_text::{Lang, Word, audit, size};
+use plantao_text::{Lang, say, size};
 use serde_json::{Map, Value, json};
 use std::path::Path;
 
@@ -40,22 +40,22 @@ fn value(file: &File) -> Value {
 
 pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -> Report {
     let mut columns = vec![
-        Column::of(Word::At),
-        Column::of(Word::Kind),
-        Column::of(Word::Name),
-        Column::number(Word::Size),
-        Column::number(Word::Copies),
-        Column::of(Word::Consent).wide(),
-        Column::of(Word::Id),
+        Column::of(Phrase("at")),
+        Column::of(Phrase("kind")),
+        Column::of(Phrase("name")),
+        Column::number(Phrase("size")),
+        Column::number(Phrase("copies")),
+        Column::of(Phrase("consent")).wide(),
+        Column::of(Phrase("id")),
     ];
     if files.iter().any(|file| file.withdrawal.is_some()) {
-        columns.extend([Word::Withdrawn, Word::Reason, Word::RestorableUntil].map(Column::of));
+        columns.extend([Phrase("withdrawn"), Phrase("reason"), Phrase("restorable-until")].map(Column::of));
     }
     let row = |file: &File| {
         let stored = file.stored.clone().unwrap_or_default();
         let mut cells: Vec<Cell> = vec![
             zone.minute(stored.taken_ms, lang).into(),
-            audit::told(lang, &stored.kind).into(),
+            say!(lang, "audit-key", key = stored.kind).into(),
             stored.name.as_str().into(),
             size(lang, stored.bytes).into(),
             Cell {
@@ -83,20 +83,20 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -
 pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
     let stored = committed.image.clone().unwrap_or_default();
     let (outcome, word) = match is_new(committed) {
-        _ if stored.provisional => ("provisional", OutboxWord::Provisional.into()),
-        true => ("stored", Word::Confirmed),
-        false => ("unchanged", Word::AlreadySo),
+        _ if stored.provisional => ("provisional", Phrase("outbox-provisional")),
+        true => ("stored", Phrase("confirmed")),
+        false => ("unchanged", Phrase("already-so")),
     };
     let (mut item, mut fields) = transferred(lang, path, &stored);
     item["outcome"] = outcome.into();
     item["status"] = status_name(&stored).into();
     item["copies"] = stored.copies.into();
     item["sites"] = stored.sites.into();
-    fields.insert(0, (Word::Outcome, lang.word(word).into()));
-    fields.push((Word::Sites, stored.sites.to_string().into()));
+    fields.insert(0, (Phrase("outcome"), lang.word(word).into()));
+    fields.push((Phrase("sites"), stored.sites.to_string().into()));
     if let Some(request_id) = waiting_request(committed) {
         item["request_id"] = request_id.to_string().into();
-        fields.push((Word::Request, request_id.to_string().into()));
+        fields.push((Phrase("request"), request_id.to_string().into()));
     }
     Report { kind: "file_put", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
 }
@@ -106,14 +106,14 @@ pub(super) fn got(lang: Lang, path: &Path, stored: &Image) -> Report {
     Report { kind: "file_get", head: Map::new(), items: Items::One("file", item), table: Table::pairs(lang, fields) }
 }
 
-fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Value, Vec<(Word, Cell)>) {
+fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Value, Vec<(Phrase, Cell)>) {
     let (id, path, sha256) = (ids::text(&stored.id), path.display().to_string(), ids::hex(&stored.sha256));
     let item = json!({ "id": id, "path": path, "bytes": stored.bytes, "sha256": sha256 });
     let fields = vec![
-        (Word::Id, id.into()),
-        (Word::File, path.into()),
-        (Word::Size, size(lang, stored.bytes).into()),
-        (Word::Sha256, sha256.into()),
+        (Phrase("id"), id.into()),
+        (Phrase("file"), path.into()),
+        (Phrase("size"), size(lang, stored.bytes).into()),
+        (Phrase("sha256"), sha256.into()),
     ];
     (item, fields)
 }

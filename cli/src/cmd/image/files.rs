@@ -3,6 +3,7 @@
 use crate::failure::Failure;
 use plantao_client::images::{HEAD_BYTES, guess};
 use plantao_client::import::intake::{self, Moment, Who};
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1::MediaType;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -52,7 +53,7 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Selection, Failure> {
         }
     }
     if selection.files.is_empty() && !selection.indexes.is_empty() {
-        let why = "DICOMDIR is only the index of a CD, so name its folder".to_owned();
+        let why = Phrase("cli-dicomdir-only-index-of-cd").to_string();
         return Err(Failure::BadValue { field: "FILE", why });
     }
     Ok(selection)
@@ -69,7 +70,7 @@ fn is_index(path: &Path) -> bool {
 fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(), Failure> {
     let too_much = |what: String| Failure::ReadFile { path: directory.to_owned(), source: io::Error::other(what) };
     if depth > DEPTH_MAX {
-        return Err(too_much(format!("directories are nested more than {DEPTH_MAX} deep")));
+        return Err(too_much(text!("cli-directories-nested-more-than-deep", depth_max = DEPTH_MAX).to_string()));
     }
     let mut entries = fs::read_dir(directory)
         .and_then(|entries| entries.map(|entry| entry.map(|entry| entry.path())).collect::<io::Result<Vec<_>>>())
@@ -83,7 +84,7 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
             walk(&path, depth + 1, selection)?;
         } else if metadata.is_file() && !hidden {
             if selection.files.len() + selection.skipped.len() >= FILES_MAX {
-                return Err(too_much(format!("more than {FILES_MAX} files")));
+                return Err(too_much(text!("cli-more-than-files", files_max = FILES_MAX).to_string()));
             }
             match look(&path)? {
                 _ if is_index(&path) => selection.indexes.push(path),
@@ -100,7 +101,7 @@ fn look(path: &Path) -> Result<Found, Failure> {
     let metadata = fs::metadata(path).map_err(fail(path))?;
     if !metadata.is_file() {
         // A pipe has no size, and cannot be read again after a cut.
-        return Err(fail(path)(io::Error::new(io::ErrorKind::InvalidInput, "not a plain file")));
+        return Err(fail(path)(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
     }
     let mut head = Vec::new();
     let reading = File::open(path).and_then(|file| file.take(HEAD_BYTES as u64).read_to_end(&mut head));

@@ -9,11 +9,11 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
 use plantao_client::id::Id;
 use plantao_client::images::{PutError, is_new, name, provisional_request_id};
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1::{
     AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, MediaType, VerifyImageResponse,
 };
-use plantao_text::outbox::OutboxWord;
-use plantao_text::{Lang, Say, Word, audit, images as say, size};
+use plantao_text::{Lang, say, size};
 use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -87,29 +87,29 @@ pub(super) fn is_for_treatment_only(image: &Image) -> bool {
 /// Adds the restriction below a table that has such an image.
 fn with_restriction<'a>(mut table: Table, lang: Lang, mut images: impl Iterator<Item = &'a Image>) -> Table {
     if images.any(is_for_treatment_only) {
-        table.footer.push(say::treatment_only(lang));
+        table.footer.push(say!(lang, "image-treatment-only"));
     }
     table
 }
 
 fn kind(image: &Image, lang: Lang) -> Cell {
-    let kind = audit::told(lang, &image.kind);
+    let kind = say!(lang, "audit-key", key = image.kind);
     if is_for_treatment_only(image) {
-        return Cell { text: format!("{kind} · {}", say::without_consent(lang)), tone: Tone::Warn };
+        return Cell { text: format!("{kind} · {}", say!(lang, "image-without-consent")), tone: Tone::Warn };
     }
     kind.into()
 }
 
 fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     if image.provisional {
-        return Cell { text: OutboxWord::OnlyHere.say(lang).to_owned(), tone: Tone::Warn };
+        return Cell { text: lang.word(Phrase("outbox-only-here")).to_owned(), tone: Tone::Warn };
     }
     let (word, mut tone) = match image.status() {
-        ImageStatus::AtRisk => (Word::ImageAtRisk, Tone::Bad),
-        ImageStatus::Committed => (Word::ImageCommitted, Tone::Warn),
-        ImageStatus::Replicated => (Word::ImageReplicated, Tone::Plain),
-        ImageStatus::Protected => (Word::ImageProtected, Tone::Good),
-        ImageStatus::Unspecified => (Word::RoleUnknown, Tone::Warn),
+        ImageStatus::AtRisk => (Phrase("image-at-risk"), Tone::Bad),
+        ImageStatus::Committed => (Phrase("image-committed"), Tone::Warn),
+        ImageStatus::Replicated => (Phrase("image-replicated"), Tone::Plain),
+        ImageStatus::Protected => (Phrase("image-protected"), Tone::Good),
+        ImageStatus::Unspecified => (Phrase("role-unknown"), Tone::Warn),
     };
     let mut text = lang.word(word).to_owned();
     if let Some(waited_ms) = waited_ms(image, now_ms) {
@@ -118,7 +118,7 @@ fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
             tone = Tone::Warn;
         }
         text.push_str(" · ");
-        text.push_str(&lang.say(&Say::OffSiteAwaited { waited_ms, late }));
+        text.push_str(&say!(lang, "cli-off-site-awaited", waited_ms, late));
     }
     Cell { text, tone }
 }
@@ -182,15 +182,15 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, imag
         ]
     });
     let columns = vec![
-        Column::of(Word::Taken),
-        Column::of(Word::Kind),
-        Column::of(Word::MediaType),
-        Column::number(Word::Size),
-        Column::of(Word::State),
-        Column::number(Word::Copies),
-        Column::number(Word::Sites).wide(),
-        Column::of(Word::Visit).wide(),
-        Column::of(Word::Id),
+        Column::of(Phrase("taken")),
+        Column::of(Phrase("kind")),
+        Column::of(Phrase("media-type")),
+        Column::number(Phrase("size")),
+        Column::of(Phrase("state")),
+        Column::number(Phrase("copies")),
+        Column::number(Phrase("sites")).wide(),
+        Column::of(Phrase("visit")).wide(),
+        Column::of(Phrase("id")),
     ];
     Report {
         kind: "image_list",
@@ -212,25 +212,26 @@ pub(super) fn show(shown: &Shown<'_>, at: Option<&AsOf>, image: &Image, names: &
     let mut item = value(image, now_ms);
     item["name"] = text_or_null(&image.name);
     item["remarks"] = text_or_null(&image.remarks);
-    let consent = if is_for_treatment_only(image) { say::without_consent(lang) } else { ids::text(&image.consent_id) };
-    let mut fields: Vec<(Word, Cell)> = vec![
-        (Word::Id, ids::text(&image.id).into()),
-        (Word::Patient, names.of(&image.patient_id).into()),
-        (Word::Unit, names.of(&image.unit_id).into()),
-        (Word::Consent, consent.into()),
-        (Word::Visit, ids::text(&image.visit_id).into()),
-        (Word::Kind, audit::told(lang, &image.kind).into()),
-        (Word::MediaType, name(image.media_type()).into()),
-        (Word::Size, size(lang, image.bytes).into()),
-        (Word::Taken, zone.minute(image.taken_ms, lang).into()),
-        (Word::Committed, zone.minute(image.committed_ms, lang).into()),
-        (Word::State, status(image, now_ms, lang)),
-        (Word::Copies, image.copies.to_string().into()),
-        (Word::Sites, image.sites.to_string().into()),
-        (Word::Author, ids::text(&image.sender_id).into()),
-        (Word::Sha256, ids::hex(&image.sha256).into()),
-        (Word::Name, image.name.as_str().into()),
-        (Word::Remarks, image.remarks.as_str().into()),
+    let consent =
+        if is_for_treatment_only(image) { say!(lang, "image-without-consent") } else { ids::text(&image.consent_id) };
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("id"), ids::text(&image.id).into()),
+        (Phrase("patient"), names.of(&image.patient_id).into()),
+        (Phrase("unit"), names.of(&image.unit_id).into()),
+        (Phrase("consent"), consent.into()),
+        (Phrase("visit"), ids::text(&image.visit_id).into()),
+        (Phrase("kind"), say!(lang, "audit-key", key = image.kind).into()),
+        (Phrase("media-type"), name(image.media_type()).into()),
+        (Phrase("size"), size(lang, image.bytes).into()),
+        (Phrase("taken"), zone.minute(image.taken_ms, lang).into()),
+        (Phrase("committed"), zone.minute(image.committed_ms, lang).into()),
+        (Phrase("state"), status(image, now_ms, lang)),
+        (Phrase("copies"), image.copies.to_string().into()),
+        (Phrase("sites"), image.sites.to_string().into()),
+        (Phrase("author"), ids::text(&image.sender_id).into()),
+        (Phrase("sha256"), ids::hex(&image.sha256).into()),
+        (Phrase("name"), image.name.as_str().into()),
+        (Phrase("remarks"), image.remarks.as_str().into()),
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
     let table = with_restriction(Table::pairs(lang, fields), lang, std::iter::once(image));
@@ -243,18 +244,18 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> 
             Ok(committed) => {
                 let image = committed.image.clone().unwrap_or_default();
                 let word = match is_new(committed) {
-                    _ if image.provisional => OutboxWord::Provisional.into(),
-                    true => Word::Stored,
-                    false => Word::AlreadySo,
+                    _ if image.provisional => Phrase("outbox-provisional"),
+                    true => Phrase("stored"),
+                    false => Phrase("already-so"),
                 };
                 (lang.word(word).into(), status(&image, now_ms, lang), image.copies.to_string())
             }
             Err(PutError::Waiting { .. }) => {
-                let failed = Cell { text: lang.word(Word::NotStored).to_owned(), tone: Tone::Bad };
-                (failed, lang.word(Word::AwaitsSite).into(), String::new())
+                let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                (failed, lang.word(Phrase("awaits-site")).into(), String::new())
             }
             Err(error) => {
-                let failed = Cell { text: lang.word(Word::NotStored).to_owned(), tone: Tone::Bad };
+                let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
                 (failed, error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(), String::new())
             }
         };
@@ -316,14 +317,14 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[Put], totals: &PutTotals) -> 
     });
     let Value::Object(head) = head else { unreachable!("an object was written") };
     let mut columns = vec![
-        Column::of(Word::File),
-        Column::of(Word::Outcome),
-        Column::of(Word::State),
-        Column::number(Word::Copies).wide(),
-        Column::number(Word::Size),
-        Column::of(Word::Id),
+        Column::of(Phrase("file")),
+        Column::of(Phrase("outcome")),
+        Column::of(Phrase("state")),
+        Column::number(Phrase("copies")).wide(),
+        Column::number(Phrase("size")),
+        Column::of(Phrase("id")),
     ];
-    columns.extend((totals.provisional > 0).then_some(Column::of(Word::Request)));
+    columns.extend((totals.provisional > 0).then_some(Column::of(Phrase("request"))));
     Report {
         kind: "image_put",
         head,
@@ -347,7 +348,7 @@ pub(super) fn got(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Report {
             "treatment_only": header.image.as_ref().is_some_and(is_for_treatment_only),
         })
     });
-    let columns = vec![Column::of(Word::File), Column::number(Word::Size), Column::of(Word::Id)];
+    let columns = vec![Column::of(Phrase("file")), Column::number(Phrase("size")), Column::of(Phrase("id"))];
     let images = files.iter().filter_map(|(_, _, header)| header.image.as_ref());
     Report {
         kind: "image_get",
@@ -358,7 +359,7 @@ pub(super) fn got(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Report {
 }
 
 pub(super) fn verify(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
-    let yes = |it: bool| lang.word(if it { Word::Yes } else { Word::No }).to_owned();
+    let yes = |it: bool| lang.word(if it { Phrase("yes") } else { Phrase("no") }).to_owned();
     let count =
         |number: u32, tone: Tone| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } };
     let row = |copy: &ImageCopy| {
@@ -396,20 +397,20 @@ pub(super) fn verify(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> R
     head.insert("whole".to_owned(), answer.whole.into());
     let mut table = Table::new(
         vec![
-            Column::of(Word::Site),
-            Column::of(Word::Country).wide(),
-            Column::of(Word::Medium),
-            Column::of(Word::OffSite),
-            Column::of(Word::Placed).wide(),
-            Column::of(Word::Receipt).wide(),
-            Column::number(Word::Chunks),
-            Column::number(Word::Proven),
-            Column::number(Word::Damaged),
-            Column::number(Word::NotAsked),
+            Column::of(Phrase("site")),
+            Column::of(Phrase("country")).wide(),
+            Column::of(Phrase("medium")),
+            Column::of(Phrase("off-site")),
+            Column::of(Phrase("placed")).wide(),
+            Column::of(Phrase("receipt")).wide(),
+            Column::number(Phrase("chunks")),
+            Column::number(Phrase("proven")),
+            Column::number(Phrase("damaged")),
+            Column::number(Phrase("not-asked")),
         ],
         answer.copies.iter().map(row).collect(),
     );
-    let say = if answer.whole { Say::ImageWhole } else { Say::ImageNotWhole };
+    let say = if answer.whole { text!("cli-image-whole") } else { text!("cli-image-not-whole") };
     table.footer.push(lang.say(&say));
     Report { kind: "image_verify", head, items: Items::Many("copies", answer.copies.iter().map(item).collect()), table }
 }
@@ -422,7 +423,7 @@ pub(super) fn verdict(answer: &VerifyImageResponse) -> Result<Exit, Failure> {
         return Err(Failure::ImageDamaged { why: "SHA-256".to_owned() });
     }
     if bad > 0 {
-        return Err(Failure::ImageDamaged { why: format!("{bad} chunks") });
+        return Err(Failure::ImageDamaged { why: text!("cli-chunks", bad).to_string() });
     }
     Ok(if sum(|copy| copy.unknown) > 0 { Exit::Partial } else { Exit::Done })
 }
@@ -433,6 +434,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{MOMENT, at, id, zone};
     use plantao_client::error::{Error, Refusal};
+    use plantao_message::Text;
     use plantao_proto::public::v1::{Confirmed, MediaType, WriteOutcome, write_outcome::Outcome};
 
     fn image(byte: u8, status: ImageStatus) -> Image {
@@ -491,6 +493,7 @@ pub(crate) mod samples {
             result,
         };
         let refusal = Refusal {
+            text: Text::Literal("the consent does not cover clinical images of this patient now\u{1b}".into()),
             code: 1302,
             message: "the consent does not cover clinical images of this patient now\u{1b}".into(),
             help: "grant another".into(),

@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::when;
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_client::import::{Decision, ImportOptions, MissingBookings};
+use plantao_message::Phrase;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -21,82 +22,61 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ImportCommand {
-    /// List the imports, and the sources that are expected regularly
+    #[command(about = "help-import-list")]
     List {
-        /// Show at most this many, newest first
-        #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
+        #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..), help = "help-history-limit")]
         limit: u32,
     },
-    /// Withdraw what an import added and restore what it changed; revocations and later work stay
+    #[command(about = "help-import-undo")]
     Undo(UndoArgs),
 }
 
 #[derive(Debug, Args)]
 pub(super) struct UndoArgs {
-    /// The import: id or beginning of the id
-    #[arg(value_name = "ID", required_unless_present = "last")]
+    #[arg(value_name = "ID", required_unless_present = "last", help = "help-import-undo-import")]
     pub(super) import: Option<String>,
-    /// The newest import that changed something
-    #[arg(long, conflicts_with = "import")]
+    #[arg(long, conflicts_with = "import", help = "help-import-undo-last")]
     pub(super) last: bool,
-    /// Only count what would be undone
-    #[arg(long)]
+    #[arg(long, help = "help-import-undo-dry-run")]
     pub(super) dry_run: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     pub(super) yes: bool,
 }
 
 /// What to import, how, and what to prove afterwards.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct FileArgs {
-    /// Folders, files or ZIP archives
-    #[arg(value_name = "PATH", required_unless_present = "every")]
+    #[arg(value_name = "PATH", required_unless_present = "every", help = "help-import-file-paths")]
     pub(super) paths: Vec<PathBuf>,
-    /// The unit for data that does not name one
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-import-file-unit")]
     pub(super) unit: Option<String>,
-    /// Name of the source system; keeps its ids apart from those of other sources
-    #[arg(long, value_name = "NAME", value_parser = source_name)]
+    #[arg(long, value_name = "NAME", value_parser = source_name, help = "help-import-file-source")]
     pub(super) source: Option<String>,
-    /// Show what would be imported, and write nothing
-    #[arg(long, conflicts_with_all = ["read_back", "conflicting"])]
+    #[arg(long, conflicts_with_all = ["read_back", "conflicting"], help = "help-import-file-dry-run")]
     pub(super) dry_run: bool,
-    /// Apply corrections, moves, cancellations and withdrawn consents; changes by staff stay
-    #[arg(long)]
+    #[arg(long, help = "help-import-file-update")]
     update: bool,
-    /// Import overlapping bookings of this source as deliberate overbookings (encaixes)
-    #[arg(long)]
+    #[arg(long, help = "help-import-file-encaixe")]
     encaixe: bool,
-    /// With --update: what happens to coming bookings of this source that the export lacks
-    #[arg(long, value_name = "WHAT", requires_all = ["update", "source"])]
+    #[arg(long, value_name = "WHAT", requires_all = ["update", "source"], help = "help-import-file-missing")]
     missing: Option<MissingArg>,
-    /// Accept an export that is older than the last one, lacks a table, or ends without a line end
-    #[arg(long)]
+    #[arg(long, help = "help-import-file-trust-export")]
     trust_export: bool,
-    /// Warn if this source is not imported again within this time, such as 24h; 0 turns that off and needs no files
-    #[arg(long, value_name = "DURATION", value_parser = interval)]
+    #[arg(long, value_name = "DURATION", value_parser = interval, help = "help-import-file-every")]
     pub(super) every: Option<Duration>,
-    /// File that corrects how columns are matched
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-import-file-columns")]
     pub(super) columns: Option<PathBuf>,
-    /// Print how columns are matched, as a file for --columns, and import nothing
-    #[arg(long)]
+    #[arg(long, help = "help-import-file-print-columns")]
     pub(super) print_columns: bool,
-    /// Write the refused rows into this folder, each with its reason
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-import-file-refused")]
     pub(super) refused: Option<PathBuf>,
-    /// This possible duplicate is the patient already registered: FILE:LINE or the source's id; may be repeated
-    #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
+    #[arg(long, value_name = "KEY", allow_hyphen_values = true, help = "help-import-file-same-person")]
     same_person: Vec<String>,
-    /// This possible duplicate is another person: FILE:LINE or the source's id; may be repeated
-    #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
+    #[arg(long, value_name = "KEY", allow_hyphen_values = true, help = "help-import-file-other-person")]
     other_person: Vec<String>,
-    /// Read every document back and compare byte by byte
-    #[arg(long)]
+    #[arg(long, help = "help-import-file-read-back")]
     pub(super) read_back: bool,
-    /// For a test: a file of conflicting bookings, all of which the cluster must reject
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-import-file-conflicting")]
     pub(super) conflicting: Option<PathBuf>,
 }
 
@@ -120,7 +100,7 @@ impl ImportArgs {
 impl FileArgs {
     pub(super) fn options(&self) -> Result<ImportOptions, Failure> {
         if self.same_person.iter().any(|key| self.other_person.contains(key)) {
-            let why = "one patient cannot be both the same person and another".into();
+            let why = Phrase("cli-one-patient-cannot-both-same").to_string();
             return Err(Failure::BadValue { field: "--other-person", why });
         }
         let same = self.same_person.iter().map(|key| (key.clone(), Decision::SamePerson));
@@ -162,11 +142,11 @@ fn source_name(text: &str) -> Result<String, &'static str> {
     if (1..=32).contains(&text.len()) && text.bytes().all(is_plain) {
         Ok(text.to_owned())
     } else {
-        Err("1 to 32 letters, digits, hyphens and dots")
+        Err(Phrase("cli-1-to-32-letters").local())
     }
 }
 
 fn interval(text: &str) -> Result<Duration, &'static str> {
     let ms = if text == "0" { Some(0) } else { when::span_ms(text) };
-    ms.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis).ok_or("a time such as 24h or 7d, or 0")
+    ms.and_then(|ms| u64::try_from(ms).ok()).map(Duration::from_millis).ok_or(Phrase("cli-time-such-as-24h").local())
 }

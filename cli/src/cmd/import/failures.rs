@@ -4,8 +4,8 @@ use super::args::FileArgs;
 use crate::failure::Failure;
 use plantao_client::import::ImportError;
 use plantao_client::import::intake::{CorrectionsError, CorrectionsFault};
-use plantao_text::Lang;
-use plantao_text::import::say;
+use plantao_message::code;
+use plantao_text::{Lang, say};
 use std::path::Path;
 
 /// What the tool itself finds, and what the importer finds.
@@ -23,19 +23,19 @@ impl Obstacle {
     /// The failure. `detail` is in the reader's language, and may be empty.
     pub(super) fn about(self, detail: impl ToString) -> Failure {
         let code = match self {
-            Self::NothingThere => 9301,
-            Self::TooManyFiles => 9302,
-            Self::UnknownUnit => 9303,
-            Self::NoRightToEncaixe => 9304,
-            Self::RefusedInsideInput => 9306,
-            Self::UnusedCorrections => 9310,
-            Self::Corrections(CorrectionsFault::Syntax) => 9311,
-            Self::Corrections(CorrectionsFault::UnknownKind) => 9312,
-            Self::Corrections(CorrectionsFault::UnknownMeaning) => 9313,
-            Self::Corrections(CorrectionsFault::UnknownKey) => 9314,
-            Self::Corrections(CorrectionsFault::UnknownStatus) => 9315,
-            Self::Corrections(CorrectionsFault::BadDateOrder) => 9316,
-            Self::Corrections(CorrectionsFault::BadDuration) => 9317,
+            Self::NothingThere => code::NOTHING_TO_IMPORT,
+            Self::TooManyFiles => code::TOO_MANY_FILES,
+            Self::UnknownUnit => code::NO_SUCH_UNIT,
+            Self::NoRightToEncaixe => code::MAY_NOT_OVERBOOK,
+            Self::RefusedInsideInput => code::REFUSED_ROWS_INSIDE,
+            Self::UnusedCorrections => code::COLUMNS_UNKNOWN_TABLE,
+            Self::Corrections(CorrectionsFault::Syntax) => code::COLUMNS_NOT_TOML,
+            Self::Corrections(CorrectionsFault::UnknownKind) => code::COLUMNS_UNKNOWN_MEANING,
+            Self::Corrections(CorrectionsFault::UnknownMeaning) => code::COLUMNS_TWICE,
+            Self::Corrections(CorrectionsFault::UnknownKey) => code::COLUMNS_UNKNOWN_KEY,
+            Self::Corrections(CorrectionsFault::UnknownStatus) => code::COLUMNS_UNKNOWN_STATUS,
+            Self::Corrections(CorrectionsFault::BadDateOrder) => code::COLUMNS_UNKNOWN_ORDER,
+            Self::Corrections(CorrectionsFault::BadDuration) => code::COLUMNS_BAD_DURATION,
         };
         Failure::ImportNotBegun { code, detail: detail.to_string() }
     }
@@ -48,11 +48,12 @@ pub(super) fn of_import(error: ImportError, args: &FileArgs, lang: Lang) -> Fail
             let paths: Vec<String> = args.paths.iter().map(|path| path.display().to_string()).collect();
             Obstacle::NothingThere.about(paths.join(", "))
         }
-        ImportError::TooManyFiles { max } => Obstacle::TooManyFiles.about(say::at_most(lang, max)),
+        ImportError::TooManyFiles { max } => Obstacle::TooManyFiles.about(say!(lang, "import-at-most", max)),
         ImportError::UnknownUnit { known } if known.is_empty() => Obstacle::UnknownUnit.about(""),
         ImportError::UnknownUnit { known } => {
             let unit = args.unit.as_deref().unwrap_or_default();
-            Obstacle::UnknownUnit.about(format!("“{unit}” ({})", say::known_units(lang, known.join(", "))))
+            Obstacle::UnknownUnit
+                .about(format!("“{unit}” ({})", say!(lang, "import-known-units", names = known.join(", "))))
         }
         ImportError::NoRightToEncaixe => Obstacle::NoRightToEncaixe.about(""),
     }

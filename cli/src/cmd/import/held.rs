@@ -7,8 +7,8 @@ use crate::output::{Column, Style, Table};
 use crate::session::Session;
 use crate::when;
 use plantao_client::import::{Decision, HeldPatient, ImportReport, Person};
-use plantao_text::import::{ImportWord, say};
-use plantao_text::{Lang, Word};
+use plantao_message::Phrase;
+use plantao_text::{Lang, say};
 use std::collections::BTreeMap;
 
 #[derive(PartialEq, Debug)]
@@ -23,14 +23,20 @@ pub(super) fn ask(report: &ImportReport, session: &Session) -> Result<BTreeMap<S
     let (out, mut decisions) = (&session.out, BTreeMap::new());
     // A program that reads JSON expects one document, and a dry run could keep no decision.
     let may_ask = session.may_ask() && !out.quiet && !out.format.is_json() && !report.is_dry_run;
-    if !may_ask || report.held.is_empty() || !input::ask(&say::ask_to_decide(out.lang))? {
+    if !may_ask || report.held.is_empty() || !input::ask(&say!(out.lang, "import-ask-to-decide"))? {
         return Ok(decisions);
     }
     for (index, patient) in report.held.iter().enumerate() {
-        let title = say::held_title(out.lang, index + 1, report.held.len(), shown(&patient.key));
+        let title = say!(
+            out.lang,
+            "import-held-title",
+            number = index + 1,
+            count = report.held.len(),
+            key = shown(&patient.key)
+        );
         out.line(&format!("\n{title}\n{}", both_sides(patient, out.lang).trim_end()));
         let answer = loop {
-            if let Some(answer) = understood(&input::line(&say::ask_decision(out.lang))?, out.lang) {
+            if let Some(answer) = understood(&input::line(&say!(out.lang, "import-ask-decision"))?, out.lang) {
                 break answer;
             }
         };
@@ -60,9 +66,9 @@ fn both_sides(patient: &HeldPatient, lang: Lang) -> String {
         [person.name.clone(), birth_date, person.cpf.clone(), person.phones.join(", ")]
     };
     let sides = values(&patient.in_source).into_iter().zip(values(&patient.in_network));
-    let fields = [Word::Name, Word::BirthDate, Word::Cpf, Word::Phones].into_iter().zip(sides);
+    let fields = [Phrase("name"), Phrase("birth-date"), Phrase("cpf"), Phrase("phones")].into_iter().zip(sides);
     let rows = fields.map(|(word, (ours, theirs))| vec![lang.word(word).into(), ours.into(), theirs.into()]);
-    let columns = [Word::What, ImportWord::InFile.into(), ImportWord::InNetwork.into()].map(Column::of);
+    let columns = [Phrase("what"), Phrase("import-in-file"), Phrase("live")].map(Column::of);
     Table::new(columns.to_vec(), rows.collect()).text(lang, Style { framed: false, coloured: false }, false)
 }
 

@@ -11,13 +11,13 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{self, Zone};
 use plantao_client::id::Id;
+use plantao_message::Phrase;
 use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_proto::public::v1::{
     GetSourceRequest, Import, ListImportsRequest, ListImportsResponse, NoteImportRequest, NoteSourceRequest, Page,
     RegularSource, Shortfall,
 };
-use plantao_text::import::{ImportWord, say};
-use plantao_text::{Lang, Word, span};
+use plantao_text::{Lang, say, span};
 use serde_json::{Value, json};
 use std::time::SystemTime;
 
@@ -60,13 +60,13 @@ pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exi
     });
     // A mistyped name must not look like success.
     if !has_shortfall && !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
-        return Err(Failure::NotThere { why: "no such source is expected; see plantao import list".into() });
+        return Err(Failure::NotThere { why: Phrase("cli-no-such-source-expected").to_string() });
     }
     if args.dry_run {
-        session.out.remark(&say::dry_run(lang));
+        session.out.remark(&say!(lang, "import-dry-run"));
         return Ok(Exit::Done);
     }
-    let said = say::source_ended(lang, source_name(&source, lang));
+    let said = say!(lang, "import-source-ended", name = source_name(&source, lang));
     if has_shortfall {
         let request = NoteSourceRequest {
             name: source.clone(),
@@ -88,20 +88,20 @@ pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exi
 
 pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Report {
     let columns = vec![
-        Column::of(Word::Id),
-        Column::of(Word::Start),
-        Column::of(ImportWord::Source.into()),
-        Column::number(Word::NewOnes),
-        Column::number(ImportWord::Updated.into()),
-        Column::number(ImportWord::Problems.into()),
-        Column::of(Word::State),
-        Column::of(Word::Author).wide(),
+        Column::of(Phrase("id")),
+        Column::of(Phrase("start")),
+        Column::of(Phrase("import-source")),
+        Column::number(Phrase("new-ones")),
+        Column::number(Phrase("import-updated")),
+        Column::number(Phrase("import-problems-word")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("author")).wide(),
     ];
     let row = |import: &Import| {
         let (state, tone) = match import {
-            Import { undone_ms: 1.., .. } => (ImportWord::Undone, Tone::Plain),
-            Import { is_finished: true, .. } => (ImportWord::Finished, Tone::Plain),
-            _ => (ImportWord::Unfinished, Tone::Warn),
+            Import { undone_ms: 1.., .. } => (Phrase("import-undone-word"), Tone::Plain),
+            Import { is_finished: true, .. } => (Phrase("import-finished"), Tone::Plain),
+            _ => (Phrase("import-unfinished"), Tone::Warn),
         };
         vec![
             ids::text(&import.id).into(),
@@ -110,12 +110,12 @@ pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Rep
             count(import.created, Tone::Plain),
             count(import.changed, Tone::Plain),
             count(import.problems, Tone::Warn),
-            Cell { text: state.say(lang).to_owned(), tone },
+            Cell { text: lang.word(state).to_owned(), tone },
             import.author_name.as_str().into(),
         ]
     };
     let has_more = !listed.next_page_token.is_empty();
-    let mut footer: Vec<String> = has_more.then(|| say::more_imports(lang)).into_iter().collect();
+    let mut footer: Vec<String> = has_more.then(|| say!(lang, "import-more-imports")).into_iter().collect();
     footer.extend(listed.sources.iter().map(|source| source_line(source, zone, lang)));
     let mut head = list_head(listed.as_of.as_ref());
     head.insert("has_more".to_owned(), has_more.into());
@@ -129,16 +129,16 @@ pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Rep
 }
 
 pub(super) fn source_name(name: &str, lang: Lang) -> String {
-    if name.is_empty() { say::unnamed_source(lang) } else { name.to_owned() }
+    if name.is_empty() { say!(lang, "import-unnamed-source") } else { name.to_owned() }
 }
 
 fn source_line(source: &RegularSource, zone: &Zone, lang: Lang) -> String {
     let (name, every) = (source_name(&source.name, lang), span(source.every_ms.unsigned_abs()));
     let last = zone.minute(source.last_ms, lang);
     if source.is_late {
-        say::source_late(lang, name, every, last)
+        say!(lang, "import-source-late", name, every, last)
     } else {
-        say::source_on_time(lang, name, every, last)
+        say!(lang, "import-source-on-time", name, every, last)
     }
 }
 

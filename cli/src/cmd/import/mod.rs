@@ -29,8 +29,8 @@ use crate::failure::Failure;
 use crate::session::Session;
 use args::{FileArgs, ImportCommand};
 use plantao_client::import::{ImportReport, Importer, Zone};
-use plantao_text::import::say;
-use plantao_text::remarks;
+use plantao_message::Phrase;
+use plantao_text::say;
 use progress::Meter;
 use proofs::Proofs;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     match command {
         // `import --dry-run undo ID` must not undo anything.
         Some(_) if files != FileArgs::default() => {
-            Err(Failure::BadValue { field: "import", why: "list and undo take their options after their name".into() })
+            Err(Failure::BadValue { field: "import", why: Phrase("cli-list-and-undo-take-their").to_string() })
         }
         Some(ImportCommand::List { limit }) => list::run(limit, session).await,
         Some(ImportCommand::Undo(args)) => undo::run(args, session).await,
@@ -51,7 +51,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
             list::end_source(&files, session).await
         }
         None if files.paths.is_empty() => {
-            let why = "name the files to import; only --every 0 needs none".into();
+            let why = Phrase("cli-name-files-to-import").to_string();
             Err(Failure::BadValue { field: "--every", why })
         }
         None if files.print_columns => {
@@ -93,11 +93,11 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         session.out.report(&view::report(lang, &report, &proofs))?;
         if report.appointments.new > 0 && !report.units_without_zone.is_empty() {
             let units = Vec::from_iter(report.units_without_zone.iter().map(String::as_str)).join(", ");
-            session.advise(&remarks::zone_assumed(lang, units));
+            session.advise(&say!(lang, "cli-zone-assumed", units));
         }
         let lines = match &written {
             Some(Ok(lines)) => lines.clone(),
-            None if !report.refused_rows.is_empty() => vec![say::how_to_get_refused(lang)],
+            None if !report.refused_rows.is_empty() => vec![say!(lang, "import-how-to-get-refused")],
             Some(Err(_)) | None => Vec::new(),
         };
         let outcome = story::Outcome { report: &report, proofs: &proofs, refused: &lines, typed: &typed, lang };
@@ -110,7 +110,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         if decisions.is_empty() {
             return proofs.exit(&report);
         }
-        session.out.remark(&say::importing_again(lang, decisions.len()));
+        session.out.remark(&say!(lang, "import-importing-again", count = decisions.len()));
         options.decisions.extend(decisions);
     }
 }

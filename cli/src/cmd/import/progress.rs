@@ -5,8 +5,7 @@ use crate::output::Out;
 use crate::session::Session;
 use indicatif::ProgressBar;
 use plantao_client::import::Progress;
-use plantao_text::import::{say, table_kind};
-use plantao_text::span;
+use plantao_text::{say, span};
 use std::io::{self, IsTerminal};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -26,7 +25,7 @@ impl Meter {
     /// For the first reading of the files.
     pub(super) fn of_examination(session: &Session) -> Self {
         let meter = Self::new(session, "{percent}%");
-        meter.bar.set_prefix(say::examining(session.out.lang));
+        meter.bar.set_prefix(say!(session.out.lang, "import-examining"));
         meter
     }
 
@@ -38,13 +37,13 @@ impl Meter {
     /// For an undo.
     pub(super) fn of_undo(session: &Session) -> Self {
         let meter = Self::of_items(session);
-        meter.bar.set_prefix(say::undoing(session.out.lang));
+        meter.bar.set_prefix(say!(session.out.lang, "import-undoing"));
         meter
     }
 
     fn new(session: &Session, amounts: &str) -> Self {
         let out = Out { ..session.out };
-        let template = format!("{{prefix:14}} {{wide_bar}} {amounts} · {} {{eta}}", say::time_left(out.lang));
+        let template = format!("{{prefix:14}} {{wide_bar}} {amounts} · {} {{eta}}", say!(out.lang, "import-time-left"));
         let next_line = (!io::stderr().is_terminal()).then(|| Mutex::new(Instant::now() + LINE_EVERY));
         Self { bar: out.progress(0, &template), out, next_line }
     }
@@ -56,7 +55,7 @@ impl Meter {
         // Each phase has its own speed.
         if progress.done == 0 {
             self.bar.reset();
-            self.bar.set_prefix(table_kind(self.out.lang, &key(progress.phase)).to_owned());
+            self.bar.set_prefix(say!(self.out.lang, "import-table-kind", key = &key(progress.phase)).to_owned());
         }
         self.set(progress.done, progress.total);
     }
@@ -72,7 +71,7 @@ impl Meter {
             *next_line = Instant::now() + LINE_EVERY;
             let (step, percent) = (self.bar.prefix(), done.saturating_mul(100) / total.max(1));
             let left = span(u64::try_from(self.bar.eta().as_millis()).unwrap_or(u64::MAX));
-            self.out.remark(&format!("{step}: {percent}% · {} {left}", say::time_left(self.out.lang)));
+            self.out.remark(&format!("{step}: {percent}% · {} {left}", say!(self.out.lang, "import-time-left")));
         }
     }
 }

@@ -9,8 +9,9 @@ use crate::escape::shown;
 use crate::failure::Failure;
 use plantao_client::import::intake::{Export, Place};
 use plantao_client::import::{ImportReport, Issue, IssueKind, RefusedRow};
-use plantao_text::Lang;
-use plantao_text::import::{Medium, Problem, say};
+use plantao_message::Text;
+use plantao_text::import::{Medium, Problem};
+use plantao_text::{Lang, say};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -71,14 +72,14 @@ impl Folder {
             let rows: Vec<(u32, String)> = rows.iter().map(|row| (row.place.line, reasons.cell(row))).collect();
             let stem = format!("{}{SUFFIX}", stem(&file.file).trim_end_matches(SUFFIX));
             let path = self.create(&stem, "csv", &|out| export.write_refused(part, &rows, out))?;
-            said.push(say::refused_written(lang, path.display(), rows.len()));
+            said.push(say!(lang, "import-refused-written", path = path.display(), rows = rows.len()));
         }
         if !others.is_empty() {
             let path = self.create(LIST_STEM, "txt", &|out| {
-                writeln!(out, "{}\n", say::refused_list_title(Lang::PtBr))?;
+                writeln!(out, "{}\n", say!(Lang::PtBr, "import-refused-list-title"))?;
                 others.iter().try_for_each(|sentence| writeln!(out, "{}", shown(sentence)))
             })?;
-            said.push(say::refused_listed(lang, path.display(), others.len()));
+            said.push(say!(lang, "import-refused-listed", path = path.display(), count = others.len()));
         }
         Ok(said)
     }
@@ -155,7 +156,7 @@ impl<'a> Reasons<'a> {
 
     fn cell(&self, row: &RefusedRow) -> String {
         match self.problem(row) {
-            Problem { code: None, why: "", .. } => say::unexplained(Lang::PtBr),
+            Problem { code: None, ref why, .. } if *why == Text::default() => say!(Lang::PtBr, "import-unexplained"),
             problem => problem.reason(STAFF),
         }
     }
@@ -172,7 +173,9 @@ impl<'a> Reasons<'a> {
             Some(issue) => problem(issue),
             None => Problem { file: &file.file, code: file.code, ..Problem::default() },
         });
-        problems.map(|it| format!("{}: {}", Problem { column: None, ..it }.place(STAFF), it.reason(STAFF))).collect()
+        problems
+            .map(|it| format!("{}: {}", Problem { column: None, ..it.clone() }.place(STAFF), it.reason(STAFF)))
+            .collect()
     }
 }
 

@@ -13,9 +13,9 @@ use plantao_client::import::{
     Cause, ConflictReport, FileReport, HeldPatient, ImportReport, Issue, IssueKind, Person, ProbableDuplicate, Tally,
     UndoMode,
 };
+use plantao_message::Text;
 use plantao_proto::public::v1::{Import, ItemKind, ListImportsResponse, RegularSource, UndoCount, UndoStep};
-use plantao_text::Lang;
-use plantao_text::import::{meaning, table_kind};
+use plantao_text::{Lang, say};
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -41,7 +41,18 @@ fn unread(name: &str, format: Format, fault: Fault) -> FileReport {
 
 fn issue(file: &str, line: u64, what: IssueKind, fault: Fault) -> Issue {
     let (why, help, code) = (fault.to_string(), fault.help().to_owned(), Some(fault.number()));
-    Issue { file: file.into(), line, column: None, what, why, help, code, fields: Vec::new(), other: None }
+    Issue {
+        file: file.into(),
+        line,
+        column: None,
+        what,
+        why,
+        help,
+        code,
+        fields: Vec::new(),
+        other: None,
+        texts: [Text::of(&fault), fault.advice().into()],
+    }
 }
 
 fn patients_table() -> FileReport {
@@ -179,10 +190,10 @@ pub(crate) fn undone(lang: Lang) -> Report {
 #[test]
 fn every_meaning_kind_and_phase_has_a_portuguese_name() {
     for key in Meaning::ALL.map(key) {
-        assert_ne!(meaning(Lang::PtBr, &key), key);
+        assert_ne!(say!(Lang::PtBr, "import-meaning", key), key);
     }
     let kinds = TableKind::ALL.map(key).into_iter().chain(Phase::ALL.map(key));
     for key in kinds.filter(|key| key != "agenda") {
-        assert_ne!(table_kind(Lang::PtBr, &key), key);
+        assert_ne!(say!(Lang::PtBr, "import-table-kind", key), key);
     }
 }

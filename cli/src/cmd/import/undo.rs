@@ -13,9 +13,9 @@ use crate::session::Session;
 use crate::when::Zone;
 use plantao_client::id::{Id, LabelKind};
 use plantao_client::import::{UndoMode, undo_import};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{Import, UndoCount, UndoStep};
-use plantao_text::import::{item_kind, say, undo_step};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 
 const IDS_SHOWN: usize = 3;
@@ -31,7 +31,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     let (id, import) = choose(args.import.as_deref(), &imports)?;
     for earlier in interrupted_before(&import, &imports) {
         let command = format!("{} import undo {}", Typed::of_this_run().tool, ids::text(&earlier.id));
-        session.advise(&say::interrupted_run_stays(lang, earlier.created + earlier.changed, command));
+        session.advise(&say!(lang, "import-interrupted-run-stays", count = earlier.created + earlier.changed, command));
     }
     let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
     let plan = view(lang, &session.zone, &import, &planned, UndoMode::Count);
@@ -40,28 +40,32 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
         if !planned.is_empty() || out.format.is_json() {
             out.report(&plan)?;
         }
-        out.remark(&if changing == 0 { say::nothing_to_undo(lang) } else { say::dry_run(lang) });
+        out.remark(&if changing == 0 { say!(lang, "import-nothing-to-undo") } else { say!(lang, "import-dry-run") });
         return Ok(exit(&planned));
     }
     if !args.yes {
         session.advise(plan.table.text(lang, out.style, false).trim_end());
     }
-    session.confirm_text(args.yes, &say::ask_undo(lang, changing))?;
+    session.confirm_text(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
 
     let (meter, all) = (Meter::of_undo(session), planned.iter().map(|counted| counted.count).sum::<u64>());
     let done = Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
     drop(meter);
     let done = done.inspect_err(|_| {
-        session.advise(&say::undo_interrupted(lang, format!("{} import undo {id}", Typed::of_this_run().tool)));
+        session.advise(&say!(
+            lang,
+            "import-undo-interrupted",
+            command = format!("{} import undo {id}", Typed::of_this_run().tool)
+        ));
     })?;
     // A person who has just seen the same table needs only the last line.
     if args.yes || out.format.is_json() || done != planned {
         out.report(&view(lang, &session.zone, &import, &done, UndoMode::Apply))?;
     }
     session.advise(&match (total(&done, &FAILING), total(&done, &STAYING)) {
-        (0, 0) => say::undone(lang),
-        (0, staying) => say::undone_but(lang, staying),
-        (failing, _) => say::undone_in_part(lang, failing),
+        (0, 0) => say!(lang, "import-undone"),
+        (0, staying) => say!(lang, "import-undone-but", count = staying),
+        (failing, _) => say!(lang, "import-undone-in-part", count = failing),
     });
     Ok(exit(&done))
 }
@@ -74,14 +78,14 @@ fn choose(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import), Failu
         // The list follows the importing computers' clocks; the network's own clock is the better judge.
         let changing = imports.filter(|(_, import)| import.created + import.changed > 0);
         let last = changing.max_by_key(|(_, import)| import.begun_ms);
-        return last.ok_or_else(|| Failure::NotThere { why: "no import has changed anything yet".into() });
+        return last.ok_or_else(|| Failure::NotThere { why: Phrase("cli-no-import-changed-anything").to_string() });
     };
     let imports: Vec<(Id, Import)> = imports.collect();
     let candidates: Vec<(Id, String)> = imports.iter().map(|(id, _)| (*id, String::new())).collect();
     // Imports have no labels, so any kind of label serves.
-    let id = ids::pick(Word::Id, LabelKind::Record, text, &candidates)?;
+    let id = ids::pick(Phrase("id"), LabelKind::Record, text, &candidates)?;
     let found = imports.into_iter().find(|(known, _)| *known == id);
-    found.ok_or_else(|| Failure::NotFound { what: Word::Id, text: text.to_owned() })
+    found.ok_or_else(|| Failure::NotFound { what: Phrase("id"), text: text.to_owned() })
 }
 
 /// The runs of the same source that were interrupted just before this one, the newest first. They hold a part of the same files.
@@ -114,19 +118,29 @@ pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount
     for counted in counts {
         let (kind, step) = keys(counted);
         let tone = if FAILING.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
-        rows.push(vec![item_kind(lang, &kind).into(), count(counted.count, tone), undo_step(lang, &step).into()]);
+        rows.push(vec![
+            say!(lang, "import-item-kind", key = kind).into(),
+            count(counted.count, tone),
+            say!(lang, "import-undo-step", key = step).into(),
+        ]);
         let staying: Vec<String> = counted.ids.iter().map(|id| ids::text(id)).collect();
         if !staying.is_empty() {
             let first: Vec<&str> = staying.iter().take(IDS_SHOWN).map(String::as_str).collect();
             let more = counted.count.saturating_sub(first.len() as u64);
-            let more = if more > 0 { format!(" {}", say::and_more(lang, more)) } else { String::new() };
-            footer.push(say::staying(lang, item_kind(lang, &kind), first.join(", ") + &more));
+            let more =
+                if more > 0 { format!(" {}", say!(lang, "import-and-more", count = more)) } else { String::new() };
+            footer.push(say!(
+                lang,
+                "import-staying",
+                kind = say!(lang, "import-item-kind", key = kind),
+                ids = first.join(", ") + &more
+            ));
         }
         items.push(json!({"item": kind, "step": step, "count": counted.count, "ids": staying}));
     }
     let (id, source) = (ids::text(&import.id), list::source_name(&import.source, lang));
-    let title = say::undo_title(lang, &id, source, zone.minute(import.begun_ms, lang));
-    let columns = vec![Column::of(Word::Kind), Column::number(Word::Count), Column::of(Word::Outcome)];
+    let title = say!(lang, "import-undo-title", id, source, at = zone.minute(import.begun_ms, lang));
+    let columns = vec![Column::of(Phrase("kind")), Column::number(Phrase("count")), Column::of(Phrase("outcome"))];
     Report {
         kind: "import_undo",
         head: Map::from_iter([

@@ -3,34 +3,34 @@
 use super::proofs::Proofs;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use plantao_client::import::{ConflictReport, ImportReport, ReadBackReport, Tally};
-use plantao_text::import::ImportWord;
-use plantao_text::{Lang, Say, Word};
+use plantao_message::{Phrase, Text, text};
+use plantao_text::Lang;
 use serde_json::{Map, Value, json};
 
 /// Scripts know rows and columns by their place, so new ones go last.
 pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &Proofs) -> Report {
     let rows = [
-        (Word::Unit, &import.organizations),
-        (Word::Practitioner, &import.practitioners),
-        (Word::Room, &import.locations),
-        (Word::Patient, &import.patients),
-        (Word::Record, &import.records),
-        (Word::Consent, &import.consents),
-        (Word::Appointment, &import.appointments),
-        (Word::Image, &import.images),
-        (Word::Document, &import.documents),
+        (Phrase("unit"), &import.organizations),
+        (Phrase("practitioner"), &import.practitioners),
+        (Phrase("room"), &import.locations),
+        (Phrase("patient"), &import.patients),
+        (Phrase("record"), &import.records),
+        (Phrase("consent"), &import.consents),
+        (Phrase("appointment"), &import.appointments),
+        (Phrase("image"), &import.images),
+        (Phrase("document"), &import.documents),
     ];
     let columns = vec![
-        Column::of(Word::Kind),
-        Column::number(Word::Read),
-        Column::number(Word::NewOnes),
-        Column::number(Word::Unchanged),
-        Column::number(Word::Refused),
-        Column::number(Word::Failed),
-        Column::number(Word::Different),
-        Column::number(ImportWord::Updated.into()),
+        Column::of(Phrase("kind")),
+        Column::number(Phrase("read")),
+        Column::number(Phrase("new-ones")),
+        Column::number(Phrase("unchanged")),
+        Column::number(Phrase("refused")),
+        Column::number(Phrase("failed")),
+        Column::number(Phrase("different")),
+        Column::number(Phrase("import-updated")),
     ];
-    let row = |(kind, tally): (Word, &Tally)| {
+    let row = |(kind, tally): (Phrase, &Tally)| {
         vec![
             lang.word(kind).into(),
             count(tally.read, Tone::Plain),
@@ -42,7 +42,7 @@ pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &Proofs) -> Repo
             count(tally.updated, Tone::Plain),
         ]
     };
-    let footer = proofs.conflicting.iter().map(|report| lang.say(&conflicts(report))).collect();
+    let footer = proofs.conflicting.iter().map(|report| lang.say(conflicts(report))).collect();
     Report {
         kind: "import",
         head: Map::from_iter([
@@ -65,7 +65,10 @@ fn by_endpoint(reports: &[(String, ReadBackReport)]) -> Value {
     reports.iter().map(|(endpoint, report)| json!({"endpoint": endpoint, "report": report})).collect()
 }
 
-fn conflicts(report: &ConflictReport) -> Say {
+fn conflicts(report: &ConflictReport) -> Text {
     let ConflictReport { submitted, refused, accepted, otherwise, .. } = *report;
-    Say::Conflicts { submitted, refused, accepted, otherwise }
+    if accepted == 0 && otherwise == 0 {
+        return text!("cli-conflicts-refused", submitted, refused);
+    }
+    text!("cli-conflicts", submitted, refused, accepted, otherwise)
 }

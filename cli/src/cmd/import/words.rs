@@ -1,8 +1,8 @@
 //! From the importer's types to the keys and sentences of [`plantao_text::import`].
 
 use plantao_client::import::Issue;
-use plantao_text::Lang;
-use plantao_text::import::{Problem, say};
+use plantao_text::import::Problem;
+use plantao_text::{Lang, say};
 use serde::Serialize;
 
 /// The name that JSON gives to a variant of an enum.
@@ -18,15 +18,17 @@ pub(super) fn problem(issue: &Issue) -> Problem<'_> {
         code: issue.code,
         fields: &issue.fields,
         other: issue.other.as_deref(),
-        why: &issue.why,
-        help: &issue.help,
+        why: issue.texts[0].clone(),
+        help: issue.texts[1].clone(),
     }
 }
 
 /// The first `shown` names, and how many more there are.
 pub(super) fn some_of(names: &[&str], shown: usize, lang: Lang) -> String {
     match names.split_at_checked(shown) {
-        Some((first, rest)) if !rest.is_empty() => format!("{} {}", first.join(", "), say::and_more(lang, rest.len())),
+        Some((first, rest)) if !rest.is_empty() => {
+            format!("{} {}", first.join(", "), say!(lang, "import-and-more", count = rest.len()))
+        }
         _ => names.join(", "),
     }
 }

@@ -17,27 +17,25 @@ use clap::Subcommand;
 use paper::Units;
 use plantao_client::Id;
 use plantao_proto::public::v1::{CancelRotationRequest, Keys, Rotation, RotationStage};
-use plantao_text::{install, keys as say};
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 use stick::Stick;
 
 /// The commands about keys.
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeysCommand {
-    /// Change the root key and the recovery key; repeat the command to continue
+    #[command(about = "help-keys-rotate")]
     Rotate(rotate::RotateArgs),
-    /// Show the state of the keys, and what a rotation has left to do
+    #[command(about = "help-keys-status")]
     Status,
-    /// Cancel a key rotation that has not taken effect yet
+    #[command(about = "help-keys-cancel")]
     Cancel {
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
-    /// Check that the recovery key is the right one; do this once a year
+    #[command(about = "help-keys-check-paper")]
     CheckPaper {
-        /// File with the current recovery key; default: ask for it
-        #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE")]
+        #[arg(long, value_name = "FILE", env = "PLANTAO_RECOVERY_FILE", help = "help-keys-check-paper-recovery-file")]
         recovery_file: Option<PathBuf>,
     },
 }
@@ -50,7 +48,8 @@ pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit,
         KeysCommand::Status => {}
         KeysCommand::Cancel { yes } => match keys(&cluster).await?.rotation.filter(is_before_switch) {
             Some(rotation) => {
-                session.confirm_text(yes, &say::ask_cancel(session.out.lang, view::short_id(&rotation)))?;
+                session
+                    .confirm_text(yes, &say!(session.out.lang, "keys-ask-cancel", id = view::short_id(&rotation)))?;
                 cancel(&rotation, &cluster, session).await?;
             }
             None => return Err(Failure::NoRotation),
@@ -73,9 +72,13 @@ async fn status(
 
 async fn check_paper(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
     let keys = keys(cluster).await?;
-    session.advise(&say::paper_in_use(session.out.lang, Reader::of(session).paper(keys.epoch, keys.paper_made_ms)));
-    Units::of(&keys, session).obtain(file, &install::ask_paper(session.out.lang), None).await?;
-    session.advise(&say::paper_fits(session.out.lang));
+    session.advise(&say!(
+        session.out.lang,
+        "keys-paper-in-use",
+        name = Reader::of(session).paper(keys.epoch, keys.paper_made_ms)
+    ));
+    Units::of(&keys, session).obtain(file, &say!(session.out.lang, "install-ask-paper"), None).await?;
+    session.advise(&say!(session.out.lang, "keys-paper-fits"));
     Ok(())
 }
 
@@ -88,7 +91,7 @@ pub(super) async fn vouch_for(
 ) -> Result<(), Failure> {
     let mut units = Units::of(&keys(cluster).await?, session);
     units.vouched = Some(person);
-    units.obtain(file, &install::ask_paper(session.out.lang), None).await.map(drop)
+    units.obtain(file, &say!(session.out.lang, "install-ask-paper"), None).await.map(drop)
 }
 
 async fn keys(cluster: &ClusterCalls) -> Result<Keys, Failure> {

@@ -5,9 +5,10 @@ use crate::input;
 use crate::session::Session;
 use futures_util::future::join_all;
 use plantao_client::{AdminNode, Error, Id};
+use plantao_message::{Phrase, code};
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::Keys;
-use plantao_text::keys as say;
+use plantao_text::say;
 use std::fs::{File, OpenOptions, Permissions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
@@ -19,7 +20,6 @@ const PHRASE_BYTES_MAX: u64 = 4_096;
 /// At a terminal. The operator can repeat the command for more.
 const TRIES_MAX: usize = 5;
 const ASK_EVERY: Duration = Duration::from_millis(300);
-const DOES_NOT_FIT: u32 = 1764;
 
 /// The only nodes that may see a passphrase: member units that have the root key.
 pub(super) struct Units<'a> {
@@ -71,7 +71,7 @@ impl<'a> Units<'a> {
             let paper = read(file, question, self.session)?;
             match self.check(&paper, proposed).await {
                 Err(failure) if file.is_none() && does_not_fit(&failure) && tries < TRIES_MAX => {
-                    self.session.out.line(&say::does_not_fit(self.session.out.lang));
+                    self.session.out.line(&say!(self.session.out.lang, "keys-does-not-fit"));
                     tries += 1;
                 }
                 checked => return checked.map(|()| paper),
@@ -90,7 +90,7 @@ impl<'a> Units<'a> {
                 return Ok(node.clone());
             }
             if Instant::now() >= until {
-                return Err(Failure::Unavailable { why: "no unit that has the root key answers".to_owned() });
+                return Err(Failure::Unavailable { why: Phrase("cli-no-unit-root-key-answers").to_string() });
             }
             sleep(ASK_EVERY).await;
         }
@@ -98,7 +98,7 @@ impl<'a> Units<'a> {
 }
 
 pub(super) fn does_not_fit(failure: &Failure) -> bool {
-    failure.code() == DOES_NOT_FIT
+    failure.code() == code::WRONG_RECOVERY_KEY
 }
 
 /// A passphrase from the file, or else from the terminal. An empty file is refused: to a node, no passphrase means a lost one.
@@ -108,12 +108,12 @@ pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Re
         Some(file) => input::text_file(file, PHRASE_BYTES_MAX)?,
         None if session.may_ask() => input::secret(question)?,
         None => {
-            let why = "without a terminal, name the file with the recovery key".to_owned();
+            let why = Phrase("cli-without-terminal").to_string();
             return Err(Failure::BadValue { field, why });
         }
     };
     if text.trim().is_empty() {
-        return Err(Failure::BadValue { field, why: "the recovery key is empty".to_owned() });
+        return Err(Failure::BadValue { field, why: Phrase("cli-recovery-key-empty").to_string() });
     }
     Ok(text.trim().to_owned())
 }
@@ -134,7 +134,7 @@ impl<'a> NewFile<'a> {
     pub(super) fn reserve(path: &'a Path) -> Result<Self, Failure> {
         let is_free = path.symlink_metadata().ok().is_none_or(|found| found.is_file() && found.len() == 0);
         if !is_free || path == Path::new("-") {
-            let why = "this file is in use, and a recovery key is never overwritten: name another file".to_owned();
+            let why = Phrase("cli-file-in-use").to_string();
             return Err(Failure::BadValue { field: "--new-recovery-file", why });
         }
         let open = || {

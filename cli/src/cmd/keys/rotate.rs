@@ -16,9 +16,10 @@ use crate::input;
 use crate::session::Session;
 use clap::Args;
 use plantao_client::pki::Passphrase;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::ProposeRotationRequest;
 use plantao_proto::public::v1::{Keys, Rotation, RotationCause, RotationStage};
-use plantao_text::{Word, install, keys as say};
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -30,35 +31,25 @@ const WAIT_MAX: Duration = Duration::from_secs(3_600);
 /// What is lost, and where the papers and the stick are.
 #[derive(Debug, Args)]
 pub(crate) struct RotateArgs {
-    /// File with the recovery key from before the rotation; default: ask for it
-    #[arg(long, value_name = "FILE", conflicts_with = "paper_lost")]
+    #[arg(long, value_name = "FILE", conflicts_with = "paper_lost", help = "help-keys-rotate-recovery-file")]
     recovery_file: Option<PathBuf>,
-    /// The recovery key is lost: wait three days, then create a new CA
-    #[arg(long)]
+    #[arg(long, help = "help-keys-rotate-paper-lost")]
     paper_lost: bool,
-    /// The CA drive is lost: wait three days, then create a new CA
-    #[arg(long)]
+    #[arg(long, help = "help-keys-rotate-stick-lost")]
     stick_lost: bool,
-    /// No key was stolen or exposed, so authenticators and accounts stay valid
-    #[arg(long, conflicts_with_all = ["paper_lost", "stick_lost"])]
+    #[arg(long, conflicts_with_all = ["paper_lost", "stick_lost"], help = "help-keys-rotate-not-exposed")]
     not_exposed: bool,
-    /// Write the new recovery key into this file, and read it from there to continue
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-keys-rotate-new-recovery-file")]
     new_recovery_file: Option<PathBuf>,
-    /// Proceed without this unreachable unit, whose server you know to be safe; may be repeated
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-keys-rotate-absent")]
     absent: Vec<String>,
-    /// The CA drive, or an empty drive if it was lost; default: that of the context
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-keys-rotate-dir")]
     dir: Option<PathBuf>,
-    /// Do not wait for the manager's confirmation or for the new keys to take effect
-    #[arg(long)]
+    #[arg(long, help = "help-keys-rotate-no-wait")]
     no_wait: bool,
-    /// Begin another rotation, instead of finishing the steps of the last one
-    #[arg(long)]
+    #[arg(long, help = "help-keys-rotate-again")]
     again: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -73,7 +64,7 @@ struct Run<'a> {
 pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let new_file = args.new_recovery_file.as_deref();
     if new_file.is_none() && !session.may_ask() {
-        let why = "without a terminal, name the file for the new recovery key".to_owned();
+        let why = Phrase("cli-without-terminal-name-file-for-new").to_string();
         return Err(Failure::BadValue { field: "--new-recovery-file", why });
     }
     let former = args.recovery_file.as_deref().map(|file| paper::read(Some(file), "", session)).transpose()?;
@@ -99,7 +90,7 @@ impl Run<'_> {
     async fn begin_or_resume(&mut self, found: Keys) -> Result<Vec<u8>, Failure> {
         let Some(rotation) = &found.rotation else { return self.begin(&found, None).await };
         if is_before_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
-            return Err(Failure::Work { why: say::only_paper_under_way(self.session.out.lang) });
+            return Err(Failure::Work { why: say!(self.session.out.lang, "keys-only-paper-under-way") });
         }
         let units = Units::of(&found, self.session);
         match rotation.stage() {
@@ -107,7 +98,7 @@ impl Run<'_> {
             RotationStage::Done if self.wants_another(rotation)? => return self.begin(&found, None).await,
             RotationStage::AwaitsPaper => {
                 if !self.type_back(rotation, &units).await? {
-                    self.session.out.line(&say::starts_anew(self.session.out.lang, short_id(rotation)));
+                    self.session.out.line(&say!(self.session.out.lang, "keys-starts-anew", id = short_id(rotation)));
                     return self.begin(&found, Some(rotation)).await;
                 }
             }
@@ -127,10 +118,10 @@ impl Run<'_> {
                 self.papers.former.as_deref().is_some_and(|former| Passphrase::new(former).is_same(&new))
             }
             Some(_) => true,
-            None => input::ask(&say::ask_again(lang, &time))?,
+            None => input::ask(&say!(lang, "keys-ask-again", time))?,
         };
         if !wants {
-            self.session.advise(&say::not_begun(lang, time));
+            self.session.advise(&say!(lang, "keys-not-begun", time));
         }
         Ok(wants)
     }
@@ -141,7 +132,7 @@ impl Run<'_> {
         self.approve_units(found)?;
         let computers: Vec<String> = protect::in_use(self.cluster).await?.into_iter().map(|one| one.name).collect();
         if !computers.is_empty() && !args.not_exposed {
-            session.advise(&plantao_text::protect::rotation_stops(lang, computers.join(", ")));
+            session.advise(&say!(lang, "computer-rotation-stops", names = computers.join(", ")));
         }
         if args.not_exposed {
             // A computer that has left with the root key speaks against this choice.
@@ -150,10 +141,10 @@ impl Run<'_> {
                 session.advise(&format!("{}: {}", item.what, item.remedy));
             }
         }
-        session.confirm_text(args.yes, &say::ask_begin(lang, session.admin()?.1))?;
+        session.confirm_text(args.yes, &say!(lang, "keys-ask-begin", label = session.admin()?.1))?;
         let units = Units::of(found, session);
         if !args.paper_lost && self.papers.former.is_none() {
-            self.papers.former = Some(units.obtain(None, &say::ask_current(lang), None).await?);
+            self.papers.former = Some(units.obtain(None, &say!(lang, "keys-ask-current"), None).await?);
         }
         let file = self.papers.new_file.map(NewFile::reserve).transpose()?;
         if let Some(abandoned) = abandoned {
@@ -166,15 +157,19 @@ impl Run<'_> {
         let proposed = units.propose(request).await?;
         match file {
             Some(file) => file.write(&proposed.paper)?,
-            None => session.out.line(&install::paper(lang, &proposed.paper)),
+            None => session.out.line(&say!(lang, "install-paper", phrase = proposed.paper)),
         }
         if let Some(path) = self.papers.new_file {
-            session.advise(&say::paper_in_file(lang, path.display()));
+            session.advise(&say!(lang, "keys-paper-in-file", file = path.display()));
         }
         let number = super::keys(self.cluster).await?.epoch + 1;
-        session.advise(&say::write_on_paper(lang, super::Reader::of(session).paper(number, crate::when::now_ms())));
+        session.advise(&say!(
+            lang,
+            "keys-write-on-paper",
+            name = super::Reader::of(session).paper(number, crate::when::now_ms())
+        ));
         // Also a file is read back, so that the network switches only to a passphrase that is really there.
-        let new = units.obtain(self.papers.new_file, &say::ask_new(lang), Some(&proposed.rotation_id)).await?;
+        let new = units.obtain(self.papers.new_file, &say!(lang, "keys-ask-new"), Some(&proposed.rotation_id)).await?;
         self.papers.new = Some(new);
         Ok(proposed.rotation_id.to_vec())
     }
@@ -183,12 +178,16 @@ impl Run<'_> {
     fn approve_units(&self, found: &Keys) -> Result<(), Failure> {
         let (session, lang) = (self.session, self.session.out.lang);
         if let Some(name) = self.args.absent.iter().find(|name| found.units.iter().all(|unit| unit.name != **name)) {
-            return Err(Failure::NotFound { what: Word::Unit, text: name.clone() });
+            return Err(Failure::NotFound { what: Phrase("unit"), text: name.clone() });
         }
-        session.advise(&say::units_get_key(lang));
+        session.advise(&say!(lang, "keys-units-get-key"));
         for unit in &found.units {
             let name = &unit.name;
-            session.advise(&if unit.answers { say::unit_answers(lang, name) } else { say::unit_is_silent(lang, name) });
+            session.advise(&if unit.answers {
+                say!(lang, "keys-unit-answers", name)
+            } else {
+                say!(lang, "keys-unit-is-silent", name)
+            });
         }
         let silent = found.units.iter().filter(|unit| !unit.answers && !self.args.absent.contains(&unit.name));
         let names: Vec<&str> = silent.map(|unit| unit.name.as_str()).collect();
@@ -198,7 +197,7 @@ impl Run<'_> {
         let (answering, absent): (Vec<_>, Vec<_>) = found.units.iter().partition(|unit| unit.answers);
         if let ([only], [_, ..]) = (answering.as_slice(), absent.as_slice()) {
             let absent = Vec::from_iter(absent.iter().map(|unit| unit.name.as_str())).join(", ");
-            session.out.line(&say::one_holder(lang, &only.name, absent));
+            session.out.line(&say!(lang, "keys-one-holder", name = only.name, absent));
         }
         Ok(())
     }
@@ -208,10 +207,11 @@ impl Run<'_> {
         let lang = self.session.out.lang;
         match self.papers.new_file {
             Some(file) if !paper::is_written(file) => return Ok(false),
-            None if !input::ask(&say::ask_has_paper(lang, short_id(rotation)))? => return Ok(false),
+            None if !input::ask(&say!(lang, "keys-ask-has-paper", id = short_id(rotation)))? => return Ok(false),
             _ => {}
         }
-        self.papers.new = Some(units.obtain(self.papers.new_file, &say::ask_new(lang), Some(&rotation.id)).await?);
+        self.papers.new =
+            Some(units.obtain(self.papers.new_file, &say!(lang, "keys-ask-new"), Some(&rotation.id)).await?);
         Ok(true)
     }
 
@@ -250,9 +250,11 @@ impl Run<'_> {
                     return Ok((found, rotation));
                 }
                 if rotation.stage() == RotationStage::AwaitsManager && !std::mem::replace(&mut is_told, true) {
-                    clock.suspend(|| session.advise(&say::awaits_manager(session.out.lang, short_id(&rotation))));
+                    clock.suspend(|| {
+                        session.advise(&say!(session.out.lang, "keys-awaits-manager", id = short_id(&rotation)))
+                    });
                 }
-                clock.set_message(view::stage(&rotation).1.say(session.out.lang));
+                clock.set_message(session.out.lang.word(view::stage(&rotation).1));
                 sleep(LOOK_EVERY).await;
             }
         };

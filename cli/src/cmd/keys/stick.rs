@@ -10,9 +10,10 @@ use plantao_client::config::Contexts;
 use plantao_client::pki::{self, Authority, IssuedRecord, PROGRAM_LIFETIME, Passphrase, Predecessor, Request, Terms};
 use plantao_client::transport::Fingerprint;
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::text;
 use plantao_proto::admin::v1::{CallingPage, GetCertificateRequest, GetCertificateResponse, KnownCertificate};
 use plantao_proto::public::v1::RotationCause;
-use plantao_text::keys as say;
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -58,7 +59,7 @@ pub(super) async fn follow(
     if let Some(directory) = known.as_deref().filter(|directory| holds_authority(directory)) {
         let authority = Authority::open(directory)?;
         if authority.cluster().as_str() != context.cluster {
-            let why = format!("its cluster is {}, not {}", authority.cluster(), context.cluster);
+            let why = text!("cli-cluster-not", cluster = authority.cluster(), cluster2 = context.cluster).to_string();
             return Err(Failure::BadValue { field: "--dir", why });
         }
         if !authority.is_protected() {
@@ -74,7 +75,7 @@ pub(super) async fn follow(
     // Never the context's directory: without its stick, that path is on this computer's own disk.
     let empty = match given.filter(|directory| !holds_authority(directory)) {
         Some(directory) => directory.to_owned(),
-        None if session.may_ask() => input::line(&say::ask_medium(session.out.lang))?.into(),
+        None if session.may_ask() => input::line(&say!(session.out.lang, "keys-ask-medium"))?.into(),
         None => PathBuf::new(),
     };
     if empty.as_os_str().is_empty() {
@@ -90,7 +91,7 @@ impl Papers<'_> {
     async fn checked_new(&mut self, units: &Units<'_>, session: &Session) -> Result<Passphrase, Failure> {
         let new = match self.new.take() {
             Some(new) => new,
-            None => units.obtain(self.new_file, &say::ask_new(session.out.lang), None).await?,
+            None => units.obtain(self.new_file, &say!(session.out.lang, "keys-ask-new"), None).await?,
         };
         Ok(Passphrase::new(self.new.insert(new)))
     }
@@ -108,7 +109,7 @@ async fn reencrypt(
     let changed = match authority.change_passphrase(papers.former.as_deref().map(Passphrase::new).as_ref(), &new) {
         Err(pki::Error::Locked) if cause == RotationCause::PaperLost || !session.may_ask() => return Ok(None),
         Err(pki::Error::Locked) => {
-            let former = Passphrase::new(&paper::read(None, &say::ask_former(session.out.lang), session)?);
+            let former = Passphrase::new(&paper::read(None, &say!(session.out.lang, "keys-ask-former"), session)?);
             authority.change_passphrase(Some(&former), &new)?
         }
         changed => changed?,

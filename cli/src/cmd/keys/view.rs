@@ -6,9 +6,9 @@ use crate::cmd::erasure::view::wait;
 use crate::ids;
 use crate::output::{Cell, Items, Report, Table};
 use crate::when::rfc3339_if_set;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{KeyHolder, Keys, OutdatedCopy, Rotation, RotationCause, RotationStage};
-use plantao_text::erasure::ErasureWord;
-use plantao_text::{Word, keys as say, protect};
+use plantao_text::say;
 use serde_json::{Map, Value, json};
 
 /// The digits that operator and manager compare.
@@ -16,24 +16,24 @@ pub(super) fn short_id(rotation: &Rotation) -> String {
     ids::hex(&rotation.id).chars().take(8).collect()
 }
 
-pub(super) fn stage(rotation: &Rotation) -> (&'static str, ErasureWord) {
+pub(super) fn stage(rotation: &Rotation) -> (&'static str, Phrase) {
     match rotation.stage() {
-        RotationStage::AwaitsPaper => ("awaits_paper", ErasureWord::AwaitsPaper),
-        RotationStage::AwaitsManager => ("awaits_manager", ErasureWord::AwaitsManager),
-        RotationStage::Waiting => ("waiting", ErasureWord::Waiting),
-        RotationStage::Rewrapping => ("rewrapping", ErasureWord::Rewrapping),
-        RotationStage::Done => ("done", ErasureWord::Done),
-        RotationStage::Cancelled => ("cancelled", ErasureWord::Cancelled),
-        RotationStage::Unspecified => ("unknown", ErasureWord::Waiting),
+        RotationStage::AwaitsPaper => ("awaits_paper", Phrase("erasure-awaits-paper")),
+        RotationStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
+        RotationStage::Waiting => ("waiting", Phrase("erasure-waiting")),
+        RotationStage::Rewrapping => ("rewrapping", Phrase("erasure-rewrapping")),
+        RotationStage::Done => ("done", Phrase("erasure-done")),
+        RotationStage::Cancelled => ("cancelled", Phrase("erasure-cancelled")),
+        RotationStage::Unspecified => ("unknown", Phrase("erasure-waiting")),
     }
 }
 
-fn cause(rotation: &Rotation) -> (&'static str, ErasureWord) {
+fn cause(rotation: &Rotation) -> (&'static str, Phrase) {
     match rotation.cause() {
-        RotationCause::Exposed | RotationCause::Unspecified => ("exposed", ErasureWord::Exposed),
-        RotationCause::NotExposed => ("not_exposed", ErasureWord::NotExposed),
-        RotationCause::PaperLost => ("paper_lost", ErasureWord::PaperLost),
-        RotationCause::StickLost => ("stick_lost", ErasureWord::StickLost),
+        RotationCause::Exposed | RotationCause::Unspecified => ("exposed", Phrase("erasure-exposed")),
+        RotationCause::NotExposed => ("not_exposed", Phrase("erasure-not-exposed")),
+        RotationCause::PaperLost => ("paper_lost", Phrase("erasure-paper-lost")),
+        RotationCause::StickLost => ("stick_lost", Phrase("erasure-stick-lost")),
     }
 }
 
@@ -52,25 +52,25 @@ pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, ex
     let lang = reader.lang;
     let unit = |unit: &KeyHolder| match unit.answers {
         true => unit.name.clone(),
-        false => format!("{} ({})", unit.name, lang.word(Word::StateSilent)),
+        false => format!("{} ({})", unit.name, lang.word(Phrase("state-silent"))),
     };
-    let mut fields: Vec<(Word, Cell)> = vec![
-        (ErasureWord::Epoch.into(), keys.epoch.to_string().into()),
-        (ErasureWord::Paper.into(), reader.paper(keys.epoch, keys.paper_made_ms).into()),
-        (ErasureWord::PaperChecked.into(), reader.zone.minute_if_set(keys.paper_checked_ms, lang).into()),
-        (Word::Nodes, keys.units.iter().map(unit).collect::<Vec<_>>().join(", ").into()),
+    let mut fields: Vec<(Phrase, Cell)> = vec![
+        (Phrase("erasure-epoch"), keys.epoch.to_string().into()),
+        (Phrase("erasure-paper"), reader.paper(keys.epoch, keys.paper_made_ms).into()),
+        (Phrase("erasure-paper-checked"), reader.zone.minute_if_set(keys.paper_checked_ms, lang).into()),
+        (Phrase("nodes"), keys.units.iter().map(unit).collect::<Vec<_>>().join(", ").into()),
     ];
-    let mut footer = Vec::from_iter(keys.paper_check_due.then(|| say::check_due(lang)));
+    let mut footer = Vec::from_iter(keys.paper_check_due.then(|| say!(lang, "keys-check-due")));
     if let Some(rotation) = &keys.rotation {
         fields.extend([
-            (ErasureWord::Rotation.into(), short_id(rotation).into()),
-            (Word::Reason, cause(rotation).1.say(lang).into()),
-            (Word::State, stage(rotation).1.say(lang).into()),
-            (Word::Start, reader.zone.minute(rotation.proposed_ms, lang).into()),
+            (Phrase("erasure-rotation"), short_id(rotation).into()),
+            (Phrase("reason"), lang.word(cause(rotation).1).into()),
+            (Phrase("state"), lang.word(stage(rotation).1).into()),
+            (Phrase("start"), reader.zone.minute(rotation.proposed_ms, lang).into()),
         ]);
         footer.extend(next_steps(reader, keys, rotation, stick));
     }
-    footer.extend(expired.iter().map(|name| protect::renew_after_rotation(lang, name)));
+    footer.extend(expired.iter().map(|name| say!(lang, "computer-renew-after-rotation", name)));
     let authority = stick.map(|stick| match stick {
         Stick::Unknown | Stick::NeedsFormerPaper | Stick::Missing => "pending",
         Stick::Unprotected(_) => "unprotected",
@@ -93,14 +93,19 @@ fn next_steps(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Opti
     let step = match rotation.stage() {
         RotationStage::Done => return checklist(reader, keys, rotation, stick),
         RotationStage::Cancelled | RotationStage::Unspecified => return Vec::new(),
-        RotationStage::AwaitsPaper => return vec![say::awaits_paper(lang)],
+        RotationStage::AwaitsPaper => return vec![say!(lang, "keys-awaits-paper")],
         RotationStage::AwaitsManager => {
-            return vec![say::awaits_manager(lang, short_id(rotation)), say::then_repeat(lang)];
+            return vec![say!(lang, "keys-awaits-manager", id = short_id(rotation)), say!(lang, "keys-then-repeat")];
         }
-        RotationStage::Waiting if rotation.minutes_left > 0 => say::waits(lang, wait(rotation.minutes_left)),
-        RotationStage::Waiting | RotationStage::Rewrapping => say::rewraps(lang),
+        RotationStage::Waiting if rotation.minutes_left > 0 => {
+            say!(lang, "keys-waits", span = wait(rotation.minutes_left))
+        }
+        RotationStage::Waiting | RotationStage::Rewrapping => say!(lang, "keys-rewraps"),
     };
-    [step].into_iter().chain((rotation.cause() != RotationCause::PaperLost).then(|| say::keep_both(lang))).collect()
+    [step]
+        .into_iter()
+        .chain((rotation.cause() != RotationCause::PaperLost).then(|| say!(lang, "keys-keep-both")))
+        .collect()
 }
 
 /// Each with the paper that it needs.
@@ -115,31 +120,35 @@ fn outdated(reader: &Reader<'_>, rotation: &Rotation) -> Vec<String> {
 fn checklist(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Option<&Stick>) -> Vec<String> {
     let lang = reader.lang;
     let mut lines = Vec::from_iter(stick.map(|stick| match stick {
-        Stick::Unknown | Stick::NeedsFormerPaper => say::stick_pending(lang),
-        Stick::Missing => say::stick_missing(lang),
-        Stick::Unprotected(directory) => say::stick_unprotected(lang, directory.display()),
-        Stick::Reencrypted(directory) => say::stick_reencrypted(lang, directory.display()),
-        Stick::Created(directory) => say::stick_created(lang, directory.display()),
+        Stick::Unknown | Stick::NeedsFormerPaper => say!(lang, "keys-stick-pending"),
+        Stick::Missing => say!(lang, "keys-stick-missing"),
+        Stick::Unprotected(directory) => say!(lang, "keys-stick-unprotected", directory = directory.display()),
+        Stick::Reencrypted(directory) => say!(lang, "keys-stick-reencrypted", directory = directory.display()),
+        Stick::Created(directory) => say!(lang, "keys-stick-created", directory = directory.display()),
     }));
-    let mut left = Vec::from_iter((stick.is_none() && !rotation.stick_checked).then(|| say::check_stick(lang)));
+    let mut left = Vec::from_iter((stick.is_none() && !rotation.stick_checked).then(|| say!(lang, "keys-check-stick")));
     if rotation.cause() == RotationCause::NotExposed {
-        lines.push(say::assumed_no_exposure(lang));
+        lines.push(say!(lang, "keys-assumed-no-exposure"));
     } else if let Some(stick) = stick {
         let is_new = matches!(stick, Stick::Created(_) | Stick::Missing);
-        left.push(if is_new { say::carry_over(lang) } else { say::change_root(lang) });
-        left.extend([say::change_mail(lang), say::change_bucket(lang), say::change_key_files(lang)]);
+        left.push(if is_new { say!(lang, "keys-carry-over") } else { say!(lang, "keys-change-root") });
+        left.extend([
+            say!(lang, "keys-change-mail"),
+            say!(lang, "keys-change-bucket"),
+            say!(lang, "keys-change-key-files"),
+        ]);
     }
     let (people, nodes, copies) = (keys.exposed_person_ids.len(), &rotation.unpurged_nodes, outdated(reader, rotation));
-    left.extend((people > 0).then(|| say::reset_people(lang, people)));
-    left.extend((!nodes.is_empty()).then(|| say::nodes_purge(lang, nodes.join(", "))));
-    left.extend((!copies.is_empty()).then(|| say::attach_outdated(lang, copies.join("; "))));
-    left.extend((copies.is_empty() && !rotation.has_new_copy).then(|| say::attach_one(lang)));
-    left.extend((!rotation.has_passed_drill).then(|| say::run_drill(lang)));
-    lines.extend((!left.is_empty()).then(|| say::checklist(lang)));
+    left.extend((people > 0).then(|| say!(lang, "keys-reset-people", count = people)));
+    left.extend((!nodes.is_empty()).then(|| say!(lang, "keys-nodes-purge", nodes = nodes.join(", "))));
+    left.extend((!copies.is_empty()).then(|| say!(lang, "keys-attach-outdated", copies = copies.join("; "))));
+    left.extend((copies.is_empty() && !rotation.has_new_copy).then(|| say!(lang, "keys-attach-one")));
+    left.extend((!rotation.has_passed_drill).then(|| say!(lang, "keys-run-drill")));
+    lines.extend((!left.is_empty()).then(|| say!(lang, "keys-checklist")));
     lines.extend(left);
     if rotation.cause() != RotationCause::PaperLost {
         let is_free = may_destroy_old_paper(rotation, stick);
-        lines.push(if is_free { say::destroy_former(lang) } else { say::keep_former(lang) });
+        lines.push(if is_free { say!(lang, "keys-destroy-former") } else { say!(lang, "keys-keep-former") });
     }
     lines
 }

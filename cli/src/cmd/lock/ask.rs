@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use futures_util::future::{BoxFuture, join_all};
 use plantao_client::{AdminNode, Error};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{
     ComputerLock, ListLocksRequest, ListLocksResponse, LockVerdict, OrderLockRequest, OrderLockResponse,
 };
@@ -62,7 +63,7 @@ impl Messengers {
         let suffices = |answer: &OrderLockResponse| answer.computer.as_ref().is_some_and(is_complete);
         let (first, others) = self.ask(|node| node.order_lock(request), suffices).await?;
         let is_logged = first.is_logged || others.iter().any(|other| other.is_logged);
-        let missing = || Failure::BadAnswer { why: "the object is missing in the answer".to_owned() };
+        let missing = || Failure::BadAnswer { why: Phrase("cli-object-missing-in-answer").to_string() };
         let mut computer = first.computer.ok_or_else(missing)?;
         others.into_iter().filter_map(|other| other.computer).for_each(|other| merge(&mut computer, other));
         Ok(Ordered { computer, is_logged })

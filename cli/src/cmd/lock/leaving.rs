@@ -9,7 +9,7 @@ use crate::output::Report;
 use crate::session::Session;
 use plantao_proto::admin::v1::Member;
 use plantao_proto::public::v1::{ComputerLock, LockVerdict};
-use plantao_text::lock::tool as say;
+use plantao_text::say;
 use serde_json::{Map, Value};
 
 /// Empty if none of the nodes is locked.
@@ -55,7 +55,7 @@ impl Leaving {
         let is_refused = matches!(failure, Failure::Rejected(_) | Failure::Declined | Failure::InvitationOver);
         for computer in self.computers.iter().filter(|computer| computer.is_blocked) {
             if !(is_refused && self.undoable.contains(&computer.node_id) && undo(session, computer.node_id).await) {
-                session.out.line(&say::stays_blocked(session.out.lang, &computer.name));
+                session.out.line(&say!(session.out.lang, "lock-stays-blocked", name = computer.name));
             }
         }
         outcome

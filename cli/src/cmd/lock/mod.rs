@@ -15,28 +15,25 @@ use crate::failure::Failure;
 use crate::session::Session;
 use ask::{Messengers, Order, silent_keepers};
 use clap::Subcommand;
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1::{ComputerLock, LockState};
-use plantao_text::Word;
 use view::View;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LockCommand {
-    /// Show which servers have the lock, and whether an unreachable one has been unlocked since
+    #[command(about = "help-lock-status")]
     Status {
-        /// The earliest time of a theft, or how long ago, such as 3d
-        #[arg(long, value_name = "WHEN")]
+        #[arg(long, value_name = "WHEN", help = "help-lock-status-since")]
         since: Option<String>,
     },
-    /// Block a server's automatic unlocking, and suspend its unit's browsers
+    #[command(about = "help-lock-block")]
     Block {
-        /// Node: name or number
-        #[arg(value_name = "NODE")]
+        #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
         node: String,
     },
-    /// Allow automatic unlocking again; within an hour, the server may unlock once even behind another router
+    #[command(about = "help-lock-allow")]
     Allow {
-        /// Node: name or number
-        #[arg(value_name = "NODE")]
+        #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
         node: String,
     },
 }
@@ -77,20 +74,18 @@ fn find(computers: &[ComputerLock], text: &str, order: Order) -> Result<u64, Fai
         found.retain(|computer| !computer.is_removed);
     }
     match found.as_slice() {
-        [] => Err(Failure::NotFound { what: Word::Node, text: text.to_owned() }),
+        [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
         [computer] if computer.state() == LockState::NotLocked => {
-            let why = format!(
-                "this server is not locked; if it was stolen: plantao member remove {text} --now --reason furto"
-            );
+            let why = text!("cli-server-not-locked", text).to_string();
             Err(Failure::BadValue { field: "NODE", why })
         }
         [computer] if computer.is_removed && order == Order::Allow => {
-            let why = "this server was removed, and the cluster will never unlock it again".to_owned();
+            let why = Phrase("cli-server-removed").to_string();
             Err(Failure::BadValue { field: "NODE", why })
         }
         [computer] => Ok(computer.node_id),
         many => Err(Failure::AmbiguousId {
-            what: Word::Node,
+            what: Phrase("node"),
             text: text.to_owned(),
             matches: many.iter().map(|computer| format!("{} ({})", computer.name, computer.node_id)).collect(),
         }),

@@ -5,11 +5,10 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{self, Zone};
 use plantao_client::desk::theft::closing;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::Member;
 use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
-use plantao_text::changes;
-use plantao_text::lock::tool::{self as say, LockWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 
 pub(super) struct View<'a> {
@@ -28,17 +27,19 @@ impl<'a> View<'a> {
         for computer in computers.iter().filter(|computer| is_locked(computer)) {
             if since_ms.is_some() {
                 footer.extend(self.verdict_since(computer));
-            } else if condition(computer).0 != LockWord::Running && !computer.keys_replaced {
+            } else if condition(computer).0 != Phrase("lock-running-word") && !computer.keys_replaced {
                 footer.extend(self.verdict(computer));
             }
             match computer {
                 ComputerLock { is_removed: true, .. } => {}
-                _ if computer.keepers.is_empty() => footer.push(say::no_keeper(lang, &computer.name)),
+                _ if computer.keepers.is_empty() => {
+                    footer.push(say!(lang, "lock-tool-no-keeper", name = computer.name))
+                }
                 _ if computer.has_portable_router && computer.has_router => {
-                    footer.push(changes::portable_router(lang, &computer.name))
+                    footer.push(say!(lang, "change-portable-router", name = computer.name))
                 }
                 _ if silent_keepers(computer).is_empty() && !computer.has_router => {
-                    footer.push(say::no_router(lang, &computer.name))
+                    footer.push(say!(lang, "lock-no-router", name = computer.name))
                 }
                 _ => {}
             }
@@ -46,7 +47,7 @@ impl<'a> View<'a> {
         let unsettled = computers.iter().filter(|one| !(one.keys_replaced || (one.is_removed && one.is_destroyed)));
         footer.extend(unsettled.filter_map(|one| closing(lang, one)));
         if computers.iter().any(|computer| !is_locked(computer) && !computer.is_removed) {
-            footer.push(say::how_to_lock(lang));
+            footer.push(say!(lang, "lock-how-to-lock"));
         }
         Report {
             kind: "lock_status",
@@ -58,10 +59,12 @@ impl<'a> View<'a> {
 
     pub(super) fn ordered(&self, Ordered { computer, is_logged }: &Ordered, order: Order) -> Report {
         let mut footer = vec![self.outcome(computer, order)];
-        footer.extend((order == Order::Block).then(|| say::undo_block(self.lang, &computer.name)));
-        footer.extend((!is_logged).then(|| say::not_logged(self.lang)));
+        footer.extend((order == Order::Block).then(|| say!(self.lang, "lock-undo-block", name = computer.name)));
+        footer.extend((!is_logged).then(|| say!(self.lang, "lock-not-logged")));
         match order {
-            Order::Block if computer.is_running => footer.push(say::still_open(self.lang, &computer.name)),
+            Order::Block if computer.is_running => {
+                footer.push(say!(self.lang, "lock-still-open", name = computer.name))
+            }
             Order::Block => footer.extend(self.verdict(computer)),
             Order::Allow => {}
         }
@@ -78,18 +81,18 @@ impl<'a> View<'a> {
     pub(super) fn outcome(&self, computer: &ComputerLock, order: Order) -> String {
         let (lang, name, is_heard) = (self.lang, &computer.name, silent_keepers(computer).is_empty());
         match order {
-            Order::Block if is_heard && computer.is_blocked => say::blocked(lang, name),
-            Order::Block => say::block_missed(lang, name, self.silent(computer)),
-            Order::Allow if computer.keepers.is_empty() => say::no_keeper(lang, name),
-            Order::Allow if is_heard => say::allowed(lang, name),
-            Order::Allow => say::allowance_missed(lang, name, self.silent(computer)),
+            Order::Block if is_heard && computer.is_blocked => say!(lang, "lock-blocked", name),
+            Order::Block => say!(lang, "lock-block-missed", name, keepers = self.silent(computer)),
+            Order::Allow if computer.keepers.is_empty() => say!(lang, "lock-tool-no-keeper", name),
+            Order::Allow if is_heard => say!(lang, "lock-allowed", name),
+            Order::Allow => say!(lang, "lock-allowance-missed", name, keepers = self.silent(computer)),
         }
     }
 
     /// Without the time of the theft, an ordinary power cut before it counts as an opening.
     pub(super) fn verdict(&self, computer: &ComputerLock) -> Vec<String> {
         let mut lines = self.verdict_since(computer);
-        lines.extend((computer.verdict() == LockVerdict::Opened).then(|| say::name_the_time(self.lang)));
+        lines.extend((computer.verdict() == LockVerdict::Opened).then(|| say!(self.lang, "lock-name-the-time")));
         lines
     }
 
@@ -102,44 +105,51 @@ impl<'a> View<'a> {
             false => computer.name.clone(),
         };
         let opening = last_opening(computer).map(|event| match (event.kind(), self.zone.second(event.at_ms, lang)) {
-            (LockEventKind::OpenedByCard, at) => say::by_card(lang, at, &event.address),
-            (_, at) => say::by_keeper(lang, at, &event.address),
+            (LockEventKind::OpenedByCard, at) => say!(lang, "lock-tool-by-card", at, address = event.address),
+            (_, at) => say!(lang, "lock-tool-by-keeper", at, address = event.address),
         });
         let verdict = match computer.verdict() {
-            LockVerdict::Opened => say::opened(lang, &name, opening.unwrap_or_else(|| say::open_at(lang, last_open))),
-            LockVerdict::NotOpened if computer.last_open_ms == 0 => say::never_opened(lang, &name),
+            LockVerdict::Opened => say!(
+                lang,
+                "lock-tool-opened",
+                name,
+                opening = opening.unwrap_or_else(|| say!(lang, "lock-open-at", at = last_open))
+            ),
+            LockVerdict::NotOpened if computer.last_open_ms == 0 => say!(lang, "lock-never-opened", name),
             LockVerdict::NotOpened => {
-                let last = opening.map(|opening| format!(" {}", say::last_opening(lang, opening)));
-                say::not_opened(lang, &name, last_open) + &last.unwrap_or_default()
+                let last = opening.map(|opening| format!(" {}", say!(lang, "lock-last-opening", opening)));
+                say!(lang, "lock-tool-not-opened", name, since = last_open) + &last.unwrap_or_default()
             }
-            LockVerdict::Unknown | LockVerdict::Unspecified => say::unknown(lang, &name, self.silent(computer)),
+            LockVerdict::Unknown | LockVerdict::Unspecified => {
+                say!(lang, "lock-tool-unknown", name, keepers = self.silent(computer))
+            }
         };
-        let caveat = (computer.state() == LockState::OldKeysMayRemain).then(|| say::old_keys(lang, &name));
+        let caveat = (computer.state() == LockState::OldKeysMayRemain).then(|| say!(lang, "lock-tool-old-keys", name));
         std::iter::once(verdict).chain(caveat).collect()
     }
 
     fn silent(&self, computer: &ComputerLock) -> String {
         let names = silent_keepers(computer);
-        if names.is_empty() { say::some_keeper(self.lang) } else { names.join(", ") }
+        if names.is_empty() { say!(self.lang, "lock-some-keeper") } else { names.join(", ") }
     }
 
     fn table(&self, computers: &[ComputerLock], footer: Vec<String>) -> Table {
         let columns = vec![
-            Column::number(Word::Id),
-            Column::of(Word::Node),
-            Column::of(Word::Lock(LockWord::Lock)),
-            Column::of(Word::State),
-            Column::of(Word::Lock(LockWord::Keepers)),
-            Column::of(Word::Lock(LockWord::LastOpen)),
+            Column::number(Phrase("id")),
+            Column::of(Phrase("node")),
+            Column::of(Phrase("lock-lock")),
+            Column::of(Phrase("state")),
+            Column::of(Phrase("lock-keepers")),
+            Column::of(Phrase("lock-last-open-word")),
         ];
         Table { footer, ..Table::new(columns, computers.iter().map(|computer| self.row(computer)).collect()) }
     }
 
     fn row(&self, computer: &ComputerLock) -> Vec<Cell> {
-        let cell = |(word, tone): (LockWord, Tone)| Cell { text: word.say(self.lang).to_owned(), tone };
+        let cell = |(word, tone): (Phrase, Tone)| Cell { text: self.lang.word(word).to_owned(), tone };
         let keeper = |keeper: &LockKeeper| match keeper.answers {
             true => keeper.name.clone(),
-            false => format!("{} ({})", keeper.name, LockWord::Silent.say(self.lang)),
+            false => format!("{} ({})", keeper.name, self.lang.word(Phrase("state-silent"))),
         };
         let keepers = Vec::from_iter(computer.keepers.iter().map(keeper)).join(", ");
         vec![
@@ -158,11 +168,11 @@ pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: L
     let units: Vec<&Member> = members.filter(|member| member.keyed).collect();
     let group = |state: LockState| {
         let names: Vec<&str> = units.iter().filter(|unit| state_of(unit) == state).map(|unit| &*unit.name).collect();
-        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), state_word(state).0.say(lang)))
+        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), lang.word(state_word(state).0)))
     };
     let states = [LockState::Locked, LockState::OldKeysMayRemain, LockState::NotLocked];
     let groups: Vec<String> = states.into_iter().filter_map(group).collect();
-    (!groups.is_empty()).then(|| say::states(lang, groups.join("; ")))
+    (!groups.is_empty()).then(|| say!(lang, "lock-states", groups = groups.join("; ")))
 }
 
 /// For JSON. `None` for an off-site node, which is never locked.
@@ -225,21 +235,21 @@ fn last_opening(computer: &ComputerLock) -> Option<&LockEvent> {
         .find(|event| matches!(event.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
 }
 
-fn condition(computer: &ComputerLock) -> (LockWord, Tone) {
+fn condition(computer: &ComputerLock) -> (Phrase, Tone) {
     match computer {
-        ComputerLock { is_removed: true, .. } => (LockWord::Removed, Tone::Plain),
-        ComputerLock { is_blocked: true, .. } => (LockWord::Blocked, Tone::Bad),
-        ComputerLock { has_moved: true, .. } => (LockWord::Moved, Tone::Bad),
-        ComputerLock { is_running: true, .. } => (LockWord::Running, Tone::Good),
-        _ => (LockWord::Silent, Tone::Warn),
+        ComputerLock { is_removed: true, .. } => (Phrase("removed"), Tone::Plain),
+        ComputerLock { is_blocked: true, .. } => (Phrase("lock-blocked-word"), Tone::Bad),
+        ComputerLock { has_moved: true, .. } => (Phrase("lock-moved"), Tone::Bad),
+        ComputerLock { is_running: true, .. } => (Phrase("lock-running-word"), Tone::Good),
+        _ => (Phrase("state-silent"), Tone::Warn),
     }
 }
 
-fn state_word(state: LockState) -> (LockWord, Tone) {
+fn state_word(state: LockState) -> (Phrase, Tone) {
     match state {
-        LockState::Locked => (LockWord::Locked, Tone::Good),
-        LockState::OldKeysMayRemain => (LockWord::OldKeysMayRemain, Tone::Warn),
-        LockState::NotLocked | LockState::Unspecified => (LockWord::NotLocked, Tone::Warn),
+        LockState::Locked => (Phrase("lock-locked-word"), Tone::Good),
+        LockState::OldKeysMayRemain => (Phrase("lock-old-keys-may-remain"), Tone::Warn),
+        LockState::NotLocked | LockState::Unspecified => (Phrase("lock-not-locked-word"), Tone::Warn),
     }
 }
 

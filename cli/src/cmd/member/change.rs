@@ -10,13 +10,13 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster, Error};
+use plantao_message::{Phrase, code, text};
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, ChangeMembersResponse, GetMembersResponse, MemberChange, MemberStep, NodeStanding, Standing,
     StepState,
 };
 use plantao_text::links::Hub;
-use plantao_text::members::{MembersSay, crowded_site};
-use plantao_text::{Say, Word};
+use plantao_text::say;
 use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -25,25 +25,19 @@ use tokio::time::{Instant, sleep};
 const PAUSE: Duration = Duration::from_millis(300);
 /// Between two lines about the copying of files.
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
-/// The node has done nothing.
-const NOT_LEADER: u32 = 2101;
 /// Several elections with the slow timers.
 const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Some nodes and a reason.
 #[derive(Debug, Args)]
 pub(crate) struct ChangeArgs {
-    /// Nodes: names, numbers, or the beginnings of their names
-    #[arg(value_name = "NODE", required = true, num_args = 1..=50)]
+    #[arg(value_name = "NODE", required = true, num_args = 1..=50, help = "help-member-change-nodes")]
     nodes: Vec<String>,
-    /// The reason, which the cluster keeps for its operators
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
     reason: String,
-    /// Allow fewer than three voters to remain
-    #[arg(long)]
+    #[arg(long, help = "help-member-change-allow-fewer-voters")]
     allow_fewer_voters: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -60,13 +54,13 @@ pub(super) async fn to(args: ChangeArgs, to: Standing, session: &Session) -> Res
     };
     nodes.iter().for_each(|node| tell_plan(session, node, to));
     forecast(&cluster, session, &request).await?;
-    session.confirm(args.yes, &Say::Ask { label })?;
+    session.confirm(args.yes, &text!("cli-ask", label))?;
     decide(&cluster, session, request, &MachineKeys::default()).await
 }
 
 pub(super) fn tell_plan(session: &Session, node: &NodeStanding, to: Standing) {
-    let plan = MembersSay::Plan { name: node.name.clone(), from: rank(node.standing()), to: rank(to) };
-    session.out.note(&Say::Members(plan));
+    let plan = text!("member-plan", name = node.name, from = rank(node.standing()), to = rank(to));
+    session.out.note(&plan);
 }
 
 /// Asks the leader as if it were done, and tells what would come of it.
@@ -83,13 +77,13 @@ pub(super) async fn forecast(
     let hubs = hubs(cluster, &removed.map(|change| change.node_id).collect::<Vec<_>>()).await;
     let may_lose = if hubs.iter().any(|hub| hub.strands.is_none()) { 0 } else { would.may_lose };
     let (voters, answering) = (would.voters, would.answering);
-    session.out.note(&Say::Members(MembersSay::Forecast { voters, answering, may_lose }));
+    session.out.note(&text!("member-forecast", voters, answering, may_lose));
     hubs.iter().for_each(|hub| session.out.remark(&hub.told(session.out.lang)));
     if !would.crowded_site.is_empty() {
-        session.out.remark(&crowded_site(session.out.lang, &would.crowded_site));
+        session.out.remark(&say!(session.out.lang, "member-crowded-site", site = would.crowded_site));
     }
     if voters % 2 == 0 && voters > 0 {
-        session.out.note(&Say::Members(MembersSay::Even { voters: usize::try_from(voters).unwrap_or(usize::MAX) }));
+        session.out.note(&text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));
     }
     Ok(would)
 }
@@ -110,7 +104,7 @@ pub(super) async fn decide(
     let (leader, status) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let locks = Leaving::block(session, &status.members, &keys.node_ids()).await;
     let decided = locks.settle(session, send(cluster, leader, request).await).await?;
-    session.out.note(&Say::Members(MembersSay::Accepted { version: decided.layout_version }));
+    session.out.note(&text!("member-accepted", version = decided.layout_version));
     let members = follow(cluster, session, decided.layout_version, keys).await?;
     let mut report = locks.added_to(session, done(session, &decided, &members));
     report.head.insert("closed".to_owned(), json!(keys.revoke(session).await?));
@@ -127,7 +121,7 @@ pub(super) async fn send(
     let deadline = Instant::now() + HANDOVER_TIME_MAX;
     loop {
         match leader.change_members(request.clone()).await {
-            Err(Error::Unavailable(answer)) if answer.code == Some(NOT_LEADER) && Instant::now() < deadline => {}
+            Err(Error::Unavailable(answer)) if answer.code == Some(code::UNAVAILABLE) && Instant::now() < deadline => {}
             answer => return answer.map_err(Failure::of_order),
         }
         sleep(PAUSE).await;
@@ -173,7 +167,7 @@ fn done(session: &Session, decided: &ChangeMembersResponse, members: &GetMembers
     let voters: Vec<u64> = members.nodes.iter().filter(|node| node.voter).map(|node| node.node_id).collect();
     let names = members.nodes.iter().filter(|node| node.voter).map(|node| node.name.as_str());
     let names: Vec<&str> = names.collect();
-    let say = Say::Members(MembersSay::Done { version: members.layout_version });
+    let say = text!("member-done", version = members.layout_version);
     Report {
         kind: "member_change",
         head: Map::new(),
@@ -186,6 +180,9 @@ fn done(session: &Session, decided: &ChangeMembersResponse, members: &GetMembers
                 "may_lose": decided.may_lose,
             }),
         ),
-        table: Table::pairs(lang, vec![(Word::Outcome, lang.say(&say).into()), (Word::Nodes, names.join(", ").into())]),
+        table: Table::pairs(
+            lang,
+            vec![(Phrase("outcome"), lang.say(&say).into()), (Phrase("nodes"), names.join(", ").into())],
+        ),
     }
 }

@@ -18,11 +18,12 @@ use plantao_client::country::Country;
 use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, Invitation, Request, SubjectName, Terms, confirmation_code};
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{
     self, Applicant, GetMembersResponse, GetStatusResponse, InviteRequest, InviteResponse, NodeStanding, Standing,
 };
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
-use plantao_text::install as say;
+use plantao_text::say;
 use serde_json::{Map, Value, json};
 use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime};
@@ -37,11 +38,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(120);
 /// For a network of which no machine can be called.
 #[derive(Debug, Args)]
 pub(super) struct CallArgs {
-    /// Public address of the new server. The cluster connects to it, which is needed if the cluster is behind CGNAT
-    #[arg(long, value_name = "HOST", requires = "invitation")]
+    #[arg(long, value_name = "HOST", requires = "invitation", help = "help-member-invite-call")]
     call: Option<SubjectName>,
-    /// With --call: the --port that the new server is installed with
-    #[arg(long, requires = "call", value_parser = clap::value_parser!(u16).range(1024..=65_455))]
+    #[arg(long, requires = "call", value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-member-invite-call-port")]
     port: Option<u16>,
 }
 
@@ -88,7 +87,7 @@ pub(super) async fn run(
     };
     let trusted = host.get_certificate(v1::GetCertificateRequest {}).await?.trusted_roots;
     if !trusted.iter().any(|root| **root == *authority.root().as_bytes()) {
-        return Err(Failure::BadValue { field: "--dir", why: "this CA belongs to another cluster".to_owned() });
+        return Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() });
     }
     let address = machines(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
     let address = call.address().or(address).filter(|address| plain(address)).unwrap_or_default();
@@ -106,7 +105,7 @@ pub(super) async fn run(
     let lifetime = Duration::from_secs(hours * 3_600);
     show(&invitation, country.as_ref(), lifetime, head, session)?;
     if !invitation.is_called && machines(&members).count() == 1 && is_local(&invitation.address) {
-        session.out.remark(&say::maybe_behind_nat(lang, &name, &invitation.address));
+        session.out.remark(&say!(lang, "install-maybe-behind-nat", name, address = invitation.address));
     }
 
     let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
@@ -121,15 +120,21 @@ pub(super) async fn run(
     }
     let members = inviting.settle(node).await?;
     let voters = machines(&members).filter(|node| node.voter).count();
-    session.out.remark(&say::caught_up(lang, &inviting.name, machines(&members).count(), voters));
+    session.out.remark(&say!(
+        lang,
+        "install-caught-up",
+        name = inviting.name,
+        machines = machines(&members).count(),
+        voters
+    ));
     if voters < 3 {
-        session.out.remark(&say::none_may_fail(lang));
+        session.out.remark(&say!(lang, "install-none-may-fail"));
     }
     let (units, all) = (machines(&members).filter(|node| node.keyed).count(), machines(&members).count());
     let is_closed =
         async || inviting.leader.get_status().await.is_ok_and(|own| own.door.is_some_and(|door| !door.open));
     if units >= 2 && all > units && is_closed().await {
-        session.out.remark(&plantao_text::door::suggestion(lang));
+        session.out.remark(&say!(lang, "gateway-suggestion"));
     }
     Ok(Exit::Done)
 }
@@ -196,15 +201,21 @@ impl Inviting<'_> {
             ),
             self.session.out.lang,
         );
-        self.session.out.line(&say::applicant(lang, &self.name, &applicant.peer_address, &code));
-        let typed = tokio::task::spawn_blocking(move || input::line(&say::ask_code(lang)))
+        self.session.out.line(&say!(
+            lang,
+            "install-applicant",
+            name = self.name,
+            address = applicant.peer_address,
+            code
+        ));
+        let typed = tokio::task::spawn_blocking(move || input::line(&say!(lang, "install-ask-code")))
             .await
             .map_err(|_| Failure::Interrupted)??;
         if typed == code || (input::interactive() && input::is_yes(&typed)) {
             return Ok(applicant);
         }
         if !input::interactive() {
-            self.session.advise(&say::script_sends_code(lang));
+            self.session.advise(&say!(lang, "install-script-sends-code"));
         }
         Err(Failure::Declined)
     }
@@ -264,8 +275,8 @@ impl Inviting<'_> {
             if told.elapsed() >= PROGRESS_EVERY {
                 told = Instant::now();
                 let line = lag.map_or_else(
-                    || say::waiting_for_start(lang, &self.name),
-                    |lag| say::catching_up(lang, &self.name, lag),
+                    || say!(lang, "install-waiting-for-start", name = self.name),
+                    |lag| say!(lang, "install-catching-up", name = self.name, entries = lag),
                 );
                 self.session.out.remark(&line);
             }
@@ -321,7 +332,12 @@ fn show(
     // The machine writes its own configuration, which says Brazil unless this flag names another country.
     let abroad = country.filter(|country| country.is_abroad()).map(|country| format!(" --country {country}"));
     let command = format!("plantaod join {invitation}{}", abroad.unwrap_or_default());
-    out.remark(&say::invite(out.lang, &invitation.name, session.zone.minute(until_ms, out.lang)));
+    out.remark(&say!(
+        out.lang,
+        "install-invite",
+        name = invitation.name,
+        until = session.zone.minute(until_ms, out.lang)
+    ));
     if !out.format.is_json() {
         return out.raw(format!("    {command}\n").as_bytes());
     }
@@ -348,9 +364,5 @@ fn decided_voters(members: &GetMembersResponse) -> usize {
 }
 
 fn silent(node: u64) -> Failure {
-    Failure::MembersUnderWay {
-        why: format!(
-            "the new server does not answer: read its log, or run plantao member remove {node} --reason falhou"
-        ),
-    }
+    Failure::MembersUnderWay { why: text!("cli-new-server-not-answer", node).to_string() }
 }

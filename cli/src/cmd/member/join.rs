@@ -13,16 +13,16 @@ use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
 use crate::output::{Items, Report, Table};
 use crate::residence::{CountryArgs, Question};
-use crate::session::Session;
+use crate::session::{Named, Session};
 use crate::{access, when};
 use clap::{ArgGroup, Args};
 use plantao_client::identity::Slug;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, CreateJoinTokenRequest, GetMembersResponse, MemberChange, NodeStanding,
     PlanReplacementRequest, Standing,
 };
-use plantao_text::members::MembersSay;
-use plantao_text::{Named, Say, Word, install, machines};
+use plantao_text::say;
 use serde_json::{Map, json};
 use std::time::Duration;
 
@@ -34,8 +34,7 @@ const HOUR_MS: u64 = 3_600_000;
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 pub(crate) struct AddArgs {
-    /// Invite a new server with this name; without it: only a token, for joining by hand
-    #[arg(conflicts_with = "voter", group = "invitation")]
+    #[arg(conflicts_with = "voter", group = "invitation", help = "help-member-join-add-name")]
     name: Option<Slug>,
     #[command(flatten)]
     authority: AuthorityArgs,
@@ -43,17 +42,13 @@ pub(crate) struct AddArgs {
     call: CallArgs,
     #[command(flatten)]
     country: CountryArgs,
-    /// For an off-site node: it never holds the root key
-    #[arg(long)]
+    #[arg(long, help = "help-token-create-off-site")]
     off_site: bool,
-    /// For a token, without NAME: the node gets a vote once it has caught up; without this it only replicates
-    #[arg(long)]
+    #[arg(long, help = "help-member-join-add-voter")]
     voter: bool,
-    /// Hours until it expires
-    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
+    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168), help = "help-token-create-hours")]
     hours: u64,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -61,25 +56,19 @@ pub(crate) struct AddArgs {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("residence").args(["country", "basis"]).multiple(true).requires("invitation")))]
 pub(crate) struct ReplaceArgs {
-    /// Node to remove: name, number, or the beginning of its name
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-member-join-replace-old")]
     old: String,
     #[command(flatten)]
     call: CallArgs,
-    /// Learner that takes its place (default: a new node, by a token)
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-member-join-replace-with")]
     with: Option<String>,
-    /// The reason, which the cluster keeps for its operators
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
     reason: String,
-    /// Hours until it expires
-    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
+    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168), help = "help-token-create-hours")]
     hours: u64,
-    /// Confirm without a prompt: repeat the name of the node that leaves
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-member-join-replace-confirm")]
     confirm: Option<String>,
-    /// Invite a new server with the same name, and revoke the old one's certificates
-    #[arg(long, conflicts_with = "with", group = "invitation")]
+    #[arg(long, conflicts_with = "with", group = "invitation", help = "help-member-join-replace-invite")]
     invite: bool,
     #[command(flatten)]
     country: CountryArgs,
@@ -92,17 +81,13 @@ pub(crate) struct ReplaceArgs {
 /// Whose disk is lost.
 #[derive(Debug, Args)]
 pub(crate) struct ReinitArgs {
-    /// Node: name, number, or the beginning of its name
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
     node: String,
-    /// The reason, which the cluster keeps for its operators
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
     reason: String,
-    /// Hours until it expires
-    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168))]
+    #[arg(long, value_name = "HOURS", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=168), help = "help-token-create-hours")]
     hours: u64,
-    /// Confirm without a prompt: repeat the node's name
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-member-join-reinit-confirm")]
     confirm: Option<String>,
 }
 
@@ -111,9 +96,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
     if let Some(name) = args.name {
         let (_, members) = leader(&session.admin()?.0).await?;
         if members.nodes.iter().any(|node| node.standing() != Standing::Removed && node.name == name.as_str()) {
-            let why = format!(
-                "a node has this name; to replace its server: plantao member replace {name} --invite --reason troca"
-            );
+            let why = text!("cli-node-name", name).to_string();
             return Err(Failure::BadValue { field: "NAME", why });
         }
         let country = args.country.choose(name.as_str(), question(session), session).await?;
@@ -122,7 +105,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         return until_unsealed(|unit| unit == name.as_str(), session).await;
     }
     let (cluster, label) = session.admin()?;
-    session.confirm(args.yes, &Say::Ask { label })?;
+    session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, members) = leader(&cluster).await?;
     let request = CreateJoinTokenRequest {
         keyed: !args.off_site,
@@ -131,7 +114,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
     };
     let created = leader.create_join_token(request).await?;
     session.out.report(&token(session, &created.token, created.not_after_ms, &members))?;
-    session.out.note(&Say::TokenOnce);
+    session.out.note(&text!("cli-token-once"));
     Ok(Exit::Done)
 }
 
@@ -159,7 +142,7 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
             let is_silent =
                 |node: &&NodeStanding| node.member && node.node_id != old.node_id && !answers(&members, node);
             for node in members.nodes.iter().filter(is_silent) {
-                session.out.remark(&plantao_text::changes::misses_new_hub(session.out.lang, &node.name));
+                session.out.remark(&say!(session.out.lang, "change-misses-new-hub", name = node.name));
             }
         }
         return if args.invite {
@@ -167,14 +150,13 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
             let removal = args.haste.preview(session, &members, old).await?;
             by_invitation(args, old, removal, &label, session).await
         } else if args.haste.is_given() {
-            let why =
-                "it needs --invite or --with; after a token, run plantao member remove once the new node has joined";
+            let why = Phrase("cli-needs-invite").local();
             Err(Failure::BadValue { field: "--now", why: why.to_owned() })
         } else {
             by_token(args, old, !answers(&members, old), session).await
         };
     };
-    session.out.note(&Say::Members(MembersSay::PlanReplace { old: old.name.clone(), new: new.name.clone() }));
+    session.out.note(&text!("member-plan-replace", old = old.name, new = new.name));
     warn_of_outbox(session, &members, old);
     let mut request = args.haste.preview(session, &members, old).await?;
     (request.layout_version, request.reason) = (members.layout_version, args.reason);
@@ -202,11 +184,11 @@ async fn by_invitation(
     let is_exchanged = keys.include_own(session) && !is_reached(session, old.node_id).await?;
     let exchanged = access::managed(session).filter(|_| is_exchanged);
     match exchanged {
-        Some(_) => session.out.line(&machines::own_is_exchanged(lang, &old.name)),
+        Some(_) => session.out.line(&say!(lang, "member-own-is-exchanged", name = old.name)),
         None => warn_of_own(session, &keys.certificates),
     }
     session.confirm_name(args.confirm.as_deref(), Named::Node, &old.name, label)?;
-    let name = old.name.parse().map_err(|_| Failure::BadId { what: Word::Node, text: old.name.clone() })?;
+    let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let country = args.country.choose(&old.name, question(session), session).await?;
     let authority = args.authority.open(session)?;
     let locks = block(session, old).await?;
@@ -217,10 +199,10 @@ async fn by_invitation(
         if let Some(context) = &exchanged {
             let name = access::computer_name(&authority, access::directory(context))?;
             access::renew(session, &authority, context, &name).await?;
-            session.out.remark(&install::access_named(lang, name));
+            session.out.remark(&say!(lang, "install-access-named", name));
         }
         if old.keyed {
-            session.out.remark(&machines::browsers_trust_anew(lang, &old.name));
+            session.out.remark(&say!(lang, "member-browsers-trust-anew", name = old.name));
         }
         let (cluster, _) = session.admin()?;
         let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
@@ -250,7 +232,7 @@ async fn until_unsealed(meant: impl Fn(&str) -> bool, session: &Session) -> Resu
             return Ok(Exit::Done);
         }
         if began.elapsed() >= KEY_TIME_MAX {
-            session.out.line(&machines::still_sealed(session.out.lang, sealed.join(", ")));
+            session.out.line(&say!(session.out.lang, "member-still-sealed", names = sealed.join(", ")));
             return Ok(Exit::GoalNotMet);
         }
         tokio::time::sleep(Duration::from_millis(300)).await;
@@ -288,7 +270,7 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
     let (cluster, label) = session.admin()?;
     let (leader, members) = leader(&cluster).await?;
     let node = find(&members, &args.node)?;
-    session.out.note(&Say::Members(MembersSay::PlanToken { old: node.name.clone() }));
+    session.out.note(&text!("member-plan-token", old = node.name));
     warn_of_outbox(session, &members, node);
     removal::show_files(session, node, false).await?;
     session.confirm_name(args.confirm.as_deref(), Named::Node, &node.name, &label)?;
@@ -300,8 +282,8 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
     let locks = block(session, node).await?;
     let planned = locks.settle(session, leader.plan_replacement(request).await.map_err(Failure::of_order)).await?;
     session.out.report(&locks.added_to(session, token(session, &planned.token, planned.not_after_ms, &members)))?;
-    session.out.note(&Say::TokenOnce);
-    session.out.note(&Say::Members(MembersSay::OldStays { old: node.name.clone() }));
+    session.out.note(&text!("cli-token-once"));
+    session.out.note(&text!("member-old-stays", old = node.name));
     Ok(Exit::Done)
 }
 
@@ -314,9 +296,9 @@ fn token(session: &Session, token: &str, not_after_ms: i64, members: &GetMembers
         "plantaod join --config /etc/plantao/plantaod.toml --peer {peer} --token-file TOKEN --certificate new.crt --key new.key"
     );
     let fields = vec![
-        (Word::Token, token.into()),
-        (Word::NotAfter, session.zone.minute(not_after_ms, lang).into()),
-        (Word::Fix, lang.say(&Say::Members(MembersSay::Join { command: command.clone() })).into()),
+        (Phrase("token"), token.into()),
+        (Phrase("not-after"), session.zone.minute(not_after_ms, lang).into()),
+        (Phrase("fix"), say!(lang, "member-join", command).into()),
     ];
     Report {
         kind: "join_token",

@@ -22,9 +22,9 @@ use crate::session::Session;
 use crate::when;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{GetMembersResponse, NodeStanding, Standing};
-use plantao_text::members::Rank;
-use plantao_text::{Word, outbox};
+use plantao_text::say;
 use std::collections::BTreeMap;
 use view::{Picture, View};
 
@@ -34,39 +34,37 @@ const ANSWERS_MS: u64 = 2_000;
 /// Who is a member.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberCommand {
-    /// List the members and the membership changes in progress
+    #[command(about = "help-member-list")]
     List(ListArgs),
-    /// Show one node
+    #[command(about = "help-member-show")]
     Show(ShowArgs),
-    /// Invite a new server, and wait until it has caught up
+    #[command(about = "help-member-add")]
     Add(join::AddArgs),
-    /// Show the membership change in progress, and what it waits for
+    #[command(about = "help-member-diff")]
     Diff,
-    /// Promote learners to voters
+    #[command(about = "help-member-promote")]
     Promote(change::ChangeArgs),
-    /// Demote voters to learners; they keep replicating
+    #[command(about = "help-member-demote")]
     Demote(change::ChangeArgs),
-    /// Replace a node with another; the old one is removed permanently
+    #[command(about = "help-member-replace")]
     Replace(join::ReplaceArgs),
-    /// Remove a node permanently, once other nodes have its files
+    #[command(about = "help-member-remove")]
     Remove(removal::RemoveArgs),
-    /// Let a node that lost its disk rejoin with the same name and a new number
+    #[command(about = "help-member-reinit")]
     Reinit(join::ReinitArgs),
 }
 
 /// Which of them.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// Include removed nodes
-    #[arg(long)]
+    #[arg(long, help = "help-member-list-all")]
     all: bool,
 }
 
 /// Which one.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
-    /// Node: name, number, or the beginning of its name
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
     node: String,
 }
 
@@ -152,9 +150,9 @@ fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStand
     }
     match found.as_slice() {
         [node] => Ok(node),
-        [] => Err(Failure::NotFound { what: Word::Node, text: text.to_owned() }),
+        [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
         many => Err(Failure::AmbiguousId {
-            what: Word::Node,
+            what: Phrase("node"),
             text: text.to_owned(),
             matches: many.iter().take(5).map(|node| format!("{} ({})", node.name, node.node_id)).collect(),
         }),
@@ -176,7 +174,7 @@ fn answers(members: &GetMembersResponse, node: &NodeStanding) -> bool {
 /// A unit's node that is silent may hold provisional work that no other node has.
 fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
     if node.keyed && !answers(members, node) {
-        session.advise(&outbox::keep_the_disk(session.out.lang, &node.name));
+        session.advise(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
     }
 }
 
@@ -197,18 +195,18 @@ pub(crate) async fn gone(session: &Session, text: &str) -> Result<Vec<NodeStandi
         .cloned()
         .collect();
     if gone.is_empty() {
-        let why = format!("this node works; to take it out of the cluster: plantao member remove {text} --reason TEXT");
+        let why = text!("cli-node-works", text).to_string();
         return Err(Failure::BadValue { field: "--machine", why });
     }
     Ok(gone)
 }
 
-fn rank(standing: Standing) -> Rank {
+fn rank(standing: Standing) -> Phrase {
     match standing {
-        Standing::Voter => Rank::Voter,
-        Standing::Learner | Standing::Unspecified => Rank::Learner,
-        Standing::Leaving => Rank::Leaving,
-        Standing::Removed => Rank::Removed,
+        Standing::Voter => Phrase("member-voter"),
+        Standing::Learner | Standing::Unspecified => Phrase("member-learner"),
+        Standing::Leaving => Phrase("member-leaving"),
+        Standing::Removed => Phrase("removed"),
     }
 }
 

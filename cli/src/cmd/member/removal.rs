@@ -5,40 +5,35 @@ use super::{answers, find_to_remove, leader, warn_of_outbox};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::machine_keys::{MachineKeys, warn_of_own};
-use crate::session::Session;
+use crate::session::{Named, Session};
 use clap::Args;
+use plantao_message::text;
 use plantao_proto::admin::v1::{
     ChangeMembersRequest, GetMembersResponse, MemberChange, NodeStanding, Reliance, Standing,
 };
-use plantao_text::{Named, members as say};
+use plantao_text::say;
 
 /// One node that goes for good.
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArgs {
-    /// Node: name, number, or the beginning of its name
-    #[arg(value_name = "NODE")]
+    #[arg(value_name = "NODE", help = "help-member-join-reinit-node")]
     pub(super) node: String,
-    /// The reason, which the cluster keeps for its operators
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
     pub(super) reason: String,
-    /// Allow fewer than three voters to remain
-    #[arg(long)]
+    #[arg(long, help = "help-member-change-allow-fewer-voters")]
     pub(super) allow_fewer_voters: bool,
     #[command(flatten)]
     pub(super) haste: HasteArgs,
-    /// Confirm without a prompt: repeat the node's name
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-member-join-reinit-confirm")]
     pub(super) confirm: Option<String>,
 }
 
 /// Whether the cluster waits for the files of a node that leaves.
 #[derive(Debug, Args)]
 pub(super) struct HasteArgs {
-    /// Remove the node at once, without waiting until other nodes have its files; a silent node always leaves at once
-    #[arg(long)]
+    #[arg(long, help = "help-member-removal-haste-now")]
     now: bool,
-    /// Remove the node at once, also if it has the only copy of some files
-    #[arg(long)]
+    #[arg(long, help = "help-member-removal-haste-accept-loss")]
     accept_loss: bool,
 }
 
@@ -58,7 +53,7 @@ impl HasteArgs {
         let lost_files = show_files(session, node, at_once).await?;
         let is_loss = at_once && lost_files > 0;
         if is_loss && !self.accept_loss && session.may_ask() {
-            session.confirm_text(false, &say::ask_loss(session.out.lang, lost_files))?;
+            session.confirm_text(false, &say!(session.out.lang, "member-ask-loss", lost = lost_files))?;
         } else if is_loss && !self.accept_loss {
             return Err(Failure::NeedsConfirmation { flag: "--accept-loss".into() });
         }
@@ -74,12 +69,24 @@ pub(super) async fn show_files(session: &Session, node: &NodeStanding, at_once: 
     let Some(Reliance { single_files, lost_files }) = reliance else { return Ok(0) };
     let lang = session.out.lang;
     if at_once {
-        session.out.line(&say::leaves_at_once(lang, &node.name, single_files, lost_files));
+        session.out.line(&say!(
+            lang,
+            "member-leaves-at-once",
+            name = node.name,
+            single = single_files,
+            lost = lost_files
+        ));
     } else {
-        session.out.remark(&say::stays_as_source(lang, &node.name, single_files, lost_files));
+        session.out.remark(&say!(
+            lang,
+            "member-stays-as-source",
+            name = node.name,
+            single = single_files,
+            lost = lost_files
+        ));
     }
     if at_once && lost_files > 0 {
-        session.out.line(&say::recover_files(lang, &node.name));
+        session.out.line(&say!(lang, "member-recover-files", name = node.name));
     }
     Ok(lost_files)
 }
@@ -113,11 +120,7 @@ pub(super) async fn refuse_hub(session: &Session, node: &NodeStanding) -> Result
     if node.standing() != Standing::Leaving
         && hubs(&session.admin()?.0, &[]).await.iter().any(|hub| hub.name == node.name)
     {
-        let why = format!(
-            "the units reach each other only through {}; first add another server with a public address: plantao member \
-             add NAME --off-site; or give member replace that address with --call",
-            node.name
-        );
+        let why = text!("cli-units-reach-each-other", name = node.name).to_string();
         return Err(Failure::BadValue { field: "NODE", why });
     }
     Ok(())

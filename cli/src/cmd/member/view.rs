@@ -4,10 +4,9 @@ use super::rank;
 use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{GetMembersResponse, MemberStep, NodeStanding, Standing, StepState};
-use plantao_text::members::{MembersSay, Rank, Waits};
-use plantao_text::remarks::lacking;
-use plantao_text::{Lang, Say, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,20 +41,16 @@ pub(super) struct Picture {
     pub(super) spare_by_links: Option<usize>,
 }
 
-fn say(lang: Lang, say: MembersSay) -> String {
-    lang.say(&Say::Members(say))
-}
-
-fn waits(step: &MemberStep) -> Waits {
+fn waits(step: &MemberStep) -> Text {
     match step.state() {
-        StepState::Next => Waits::Next,
-        StepState::CatchingUp => Waits::CatchingUp(step.lag_entries),
-        StepState::Silent => Waits::Silent,
-        StepState::Unsafe => Waits::Unsafe,
-        StepState::NoSuccessor => Waits::NoSuccessor,
-        StepState::Copying => Waits::Copying(step.files),
-        StepState::OnlyCopy => Waits::OnlyCopy(step.files),
-        StepState::Later | StepState::Unspecified => Waits::Later,
+        StepState::Next => text!("member-waits-next"),
+        StepState::CatchingUp => text!("member-waits-catching-up", lag = step.lag_entries),
+        StepState::Silent => text!("member-waits-silent"),
+        StepState::Unsafe => text!("member-waits-unsafe"),
+        StepState::NoSuccessor => text!("member-waits-no-successor"),
+        StepState::Copying => text!("member-waits-copying", files = step.files),
+        StepState::OnlyCopy => text!("member-waits-only-copy", files = step.files),
+        StepState::Later | StepState::Unspecified => text!("member-waits-later"),
     }
 }
 
@@ -66,8 +61,8 @@ pub(super) fn steps(members: &GetMembersResponse, lang: Lang) -> Vec<String> {
         node.map_or_else(|| id.to_string(), |node| node.name.clone())
     };
     let told = |step: &MemberStep| {
-        let waits = MembersSay::Waits { to: rank(step.to()), waits: waits(step) };
-        format!("{}: {}", name(step.node_id), say(lang, waits))
+        let waits = text!("member-waits", to = rank(step.to()), waits = waits(step));
+        format!("{}: {}", name(step.node_id), lang.say(waits))
     };
     members.steps.iter().map(told).collect()
 }
@@ -90,7 +85,7 @@ fn state_name(state: StepState) -> &'static str {
 }
 
 fn standing_name(standing: Standing) -> &'static str {
-    rank(standing).word(Lang::En)
+    Lang::En.word(rank(standing))
 }
 
 impl Picture {
@@ -99,18 +94,18 @@ impl Picture {
         let shown = |node: &&NodeStanding| all || node.standing() != Standing::Removed || node.member;
         let nodes: Vec<&NodeStanding> = self.members.nodes.iter().filter(shown).collect();
         let columns = vec![
-            Column::number(Word::Id),
-            Column::of(Word::Node),
-            Column::of(Word::Role),
-            Column::of(Word::State),
-            Column::number(Word::Lag),
-            Column::number(Word::Contact),
-            Column::of(Word::Site),
-            Column::of(Word::Medium),
-            Column::number(Word::Copies),
-            Column::of(Word::Country).wide(),
-            Column::of(Word::Version).wide(),
-            Column::of(Word::Address).wide(),
+            Column::number(Phrase("id")),
+            Column::of(Phrase("node")),
+            Column::of(Phrase("role")),
+            Column::of(Phrase("state")),
+            Column::number(Phrase("lag")),
+            Column::number(Phrase("contact")),
+            Column::of(Phrase("site")),
+            Column::of(Phrase("medium")),
+            Column::number(Phrase("copies")),
+            Column::of(Phrase("country")).wide(),
+            Column::of(Phrase("version")).wide(),
+            Column::of(Phrase("address")).wide(),
         ];
         let rows = nodes.iter().map(|node| self.row(node, view)).collect();
         let table =
@@ -126,25 +121,25 @@ impl Picture {
         let (state, tone) = self.state(&node, lang);
         let dash = || "–".to_owned();
         let moment = |ms: i64| if ms == 0 { dash() } else { view.zone.minute(ms, lang) };
-        let mut fields: Vec<(Word, Cell)> = vec![
-            (Word::Node, node.name.as_str().into()),
-            (Word::Id, node.node_id.to_string().into()),
-            (Word::Role, self.role(&node, lang).into()),
-            (Word::State, Cell { text: state, tone }),
-            (Word::Lag, self.lag(&node, lang).into()),
-            (Word::Contact, contact(&node).into()),
-            (Word::Site, node.site.as_str().into()),
-            (Word::Country, node.country.as_str().into()),
-            (Word::Medium, node.medium.as_str().into()),
-            (Word::Copies, copies(&node).into()),
-            (Word::Version, self.version(&node).into()),
-            (Word::Address, node.peer_address.as_str().into()),
-            (Word::Start, moment(node.joined_ms).into()),
+        let mut fields: Vec<(Phrase, Cell)> = vec![
+            (Phrase("node"), node.name.as_str().into()),
+            (Phrase("id"), node.node_id.to_string().into()),
+            (Phrase("role"), self.role(&node, lang).into()),
+            (Phrase("state"), Cell { text: state, tone }),
+            (Phrase("lag"), self.lag(&node, lang).into()),
+            (Phrase("contact"), contact(&node).into()),
+            (Phrase("site"), node.site.as_str().into()),
+            (Phrase("country"), node.country.as_str().into()),
+            (Phrase("medium"), node.medium.as_str().into()),
+            (Phrase("copies"), copies(&node).into()),
+            (Phrase("version"), self.version(&node).into()),
+            (Phrase("address"), node.peer_address.as_str().into()),
+            (Phrase("start"), moment(node.joined_ms).into()),
         ];
         if node.decided_ms != 0 {
-            fields.push((Word::At, moment(node.decided_ms).into()));
-            fields.push((Word::Actor, ids::text(&node.decided_by).into()));
-            fields.push((Word::Reason, node.reason.as_str().into()));
+            fields.push((Phrase("at"), moment(node.decided_ms).into()));
+            fields.push((Phrase("actor"), ids::text(&node.decided_by).into()));
+            fields.push((Phrase("reason"), node.reason.as_str().into()));
         }
         Report {
             kind: "member",
@@ -169,12 +164,12 @@ impl Picture {
             let (text, tone) = if now == then {
                 ("=".to_owned(), Tone::Plain)
             } else {
-                (format!("→ {}", then.word(lang)), if then == Rank::Removed { Tone::Bad } else { Tone::Warn })
+                (format!("→ {}", lang.word(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
             };
             vec![
                 node.node_id.to_string().into(),
                 node.name.as_str().into(),
-                now.word(lang).into(),
+                lang.word(now).into(),
                 Cell { text, tone },
                 self.state(node, lang).0.into(),
                 node.site.as_str().into(),
@@ -186,22 +181,22 @@ impl Picture {
             (voters.len(), sites.len())
         };
         let (now, then) = (of(&is), of(&after));
-        let mut footer = vec![say(
+        let change = |now: usize, then: usize| format!("{now} → {then}");
+        let mut footer = vec![say!(
             lang,
-            MembersSay::Becomes {
-                voters: (now.0, then.0),
-                may_lose: (may_lose(now.0), may_lose(then.0)),
-                sites: (now.1, then.1),
-            },
+            "member-becomes",
+            voters = change(now.0, then.0),
+            may_lose = change(may_lose(now.0), may_lose(then.0)),
+            sites = change(now.1, then.1)
         )];
         footer.extend(steps(&self.members, lang));
         let columns = vec![
-            Column::number(Word::Id),
-            Column::of(Word::Node),
-            Column::of(Word::Role),
-            Column::of(Word::Outcome),
-            Column::of(Word::State),
-            Column::of(Word::Site),
+            Column::number(Phrase("id")),
+            Column::of(Phrase("node")),
+            Column::of(Phrase("role")),
+            Column::of(Phrase("outcome")),
+            Column::of(Phrase("state")),
+            Column::of(Phrase("site")),
         ];
         let rows = nodes.iter().map(row).collect();
         let table = Table { title: Some(self.title(view)), footer, ..Table::new(columns, rows) };
@@ -224,7 +219,7 @@ impl Picture {
     fn title(&self, view: &View<'_>) -> String {
         format!(
             "{}: {} ({}){} · {}",
-            view.lang.word(Word::Cluster),
+            view.lang.word(Phrase("cluster")),
             self.members.cluster_name,
             ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
             crate::output::label_beside(&self.members.cluster_name, view.label),
@@ -251,11 +246,11 @@ impl Picture {
         let voters = self.voters();
         let version = self.members.layout_version;
         let may_lose = self.spare().unwrap_or(0);
-        let mut footer = vec![say(lang, MembersSay::Voters { voters, may_lose, version })];
+        let mut footer = vec![say!(lang, "member-voters", voters, may_lose, version)];
         let after = self.members.replace_silent_after_ms;
         if after > 0 {
             let after = plantao_text::span(after);
-            footer.push(say(lang, MembersSay::StandIn { after }));
+            footer.push(say!(lang, "member-stand-in", after));
         }
         footer
     }
@@ -316,9 +311,9 @@ impl Picture {
 
     fn role(&self, node: &NodeStanding, lang: Lang) -> String {
         match (node.member, node.voter) {
-            (true, _) if node.node_id == self.members.leader_id => lang.word(Word::RoleLeader).to_owned(),
-            (true, true) => lang.word(Word::RoleVoter).to_owned(),
-            (true, false) => lang.word(Word::RoleLearner).to_owned(),
+            (true, _) if node.node_id == self.members.leader_id => lang.word(Phrase("role-leader")).to_owned(),
+            (true, true) => lang.word(Phrase("role-voter")).to_owned(),
+            (true, false) => lang.word(Phrase("role-learner")).to_owned(),
             (false, _) => "–".to_owned(),
         }
     }
@@ -326,29 +321,31 @@ impl Picture {
     /// What is still to be done with it, else how it is.
     fn state(&self, node: &NodeStanding, lang: Lang) -> (String, Tone) {
         if let Some(step) = self.members.steps.iter().find(|step| step.node_id == node.node_id) {
-            let waits = MembersSay::Waits { to: rank(step.to()), waits: waits(step) };
-            return (say(lang, waits), Tone::Warn);
+            let waits = text!("member-waits", to = rank(step.to()), waits = waits(step));
+            return (lang.say(waits), Tone::Warn);
         }
         let word = |word| lang.word(word).to_owned();
         let leads = node.node_id == self.members.leader_id;
         let knows = self.members.leader_id == self.members.node_id && self.members.leader_id != 0;
         match node {
-            _ if !node.member && node.standing() == Standing::Removed => {
-                (say(lang, MembersSay::Rank(Rank::Removed)), Tone::Plain)
-            }
-            _ if leads => (word(Word::StateActive), Tone::Good),
+            _ if !node.member && node.standing() == Standing::Removed => (lang.say(Phrase("removed")), Tone::Plain),
+            _ if leads => (word(Phrase("state-active")), Tone::Good),
             _ if !knows => ("–".to_owned(), Tone::Plain),
-            _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => (word(Word::StateSilent), Tone::Bad),
-            _ if !is_up_to_date(node) => (word(Word::StateBehind), Tone::Warn),
-            _ => (word(Word::StateUpToDate), Tone::Good),
+            _ if node.last_contact_ms.is_none_or(|silent| silent > SILENT_MS) => {
+                (word(Phrase("state-silent")), Tone::Bad)
+            }
+            _ if !is_up_to_date(node) => (word(Phrase("state-behind")), Tone::Warn),
+            _ => (word(Phrase("state-up-to-date")), Tone::Good),
         }
     }
 
     fn lag(&self, node: &NodeStanding, lang: Lang) -> String {
         match (node.lag_entries, node.lag_ms) {
             _ if node.node_id == self.members.leader_id => "–".to_owned(),
-            (Some(entries @ 1..), Some(ms @ 1_000..)) => format!("{}, {} s", lacking(lang, entries), ms / 1_000),
-            (Some(entries), _) => lacking(lang, entries),
+            (Some(entries @ 1..), Some(ms @ 1_000..)) => {
+                format!("{}, {} s", say!(lang, "cli-lacking", entries), ms / 1_000)
+            }
+            (Some(entries), _) => say!(lang, "cli-lacking", entries),
             (None, _) => "–".to_owned(),
         }
     }

@@ -13,9 +13,9 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::AdminNode;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult, OutboxState};
-use plantao_text::outbox::{self as say, OutboxWord};
-use plantao_text::{Lang, Word, reasons};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -29,11 +29,9 @@ const PARTS_MAX: usize = 3 * 2_049;
 /// From where, and through whom.
 #[derive(Debug, Args)]
 pub(super) struct ImportArgs {
-    /// An outbox, a node's data directory, or the mirror of an outbox
-    #[arg(value_name = "DIR")]
+    #[arg(value_name = "DIR", help = "help-outbox-import-directory")]
     directory: PathBuf,
-    /// The node that delivers it; default: a unit's node that has a majority
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-outbox-import-node")]
     node: Option<String>,
 }
 
@@ -77,7 +75,7 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     // What was done is told before the reason why the rest was not.
     session.out.report(&view(lang, &name, &tally))?;
     if tally.taken + tally.already_waiting > 0 {
-        session.advise(&say::see_delivery(lang, &name));
+        session.advise(&say!(lang, "outbox-see-delivery", node = name));
     }
     match stopped {
         Some(failure) => Err(failure),
@@ -145,17 +143,15 @@ async fn send(node: &AdminNode, file: &Path) -> Result<ImportResult, Stop> {
                 let part = read(&file.with_file_name(name), PART_BYTES_MAX);
                 message.part = part.map_err(|error| Stop::File(format!("{name}: {error}")))?.into();
             }
-            ImportResult::NeedsPart => return refused("the node asks for a part that an outbox cannot have"),
+            ImportResult::NeedsPart => return refused(Phrase("cli-node-asks-for-part-outbox").local()),
             ImportResult::Unreadable => {
-                return refused(
-                    "it is damaged, or belongs to another cluster, or to a key rotation after the restored backup",
-                );
+                return refused(Phrase("cli-damaged-or-belongs-to-another").local());
             }
-            ImportResult::Unspecified => return refused("the node gave a result that this version does not know"),
+            ImportResult::Unspecified => return refused(Phrase("cli-node-gave-result-version").local()),
             done => return Ok(done),
         }
     }
-    refused("the node asks for more parts than a file has")
+    refused(Phrase("cli-node-asks-for-more-parts").local())
 }
 
 /// A node must not make this tool read anything but the parts beside a request.
@@ -166,15 +162,13 @@ fn is_part_name(name: &str) -> bool {
 /// Only plain files: a link on a foreign disk could lead to a file of this computer.
 fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     if !fs::symlink_metadata(path)?.is_file() {
-        return Err(io::Error::other("not a plain file"));
+        return Err(io::Error::other(Phrase("cli-not-plain-file").local()));
     }
     let mut bytes = Vec::new();
     File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)?;
     match bytes.len() as u64 {
-        0 => Err(io::Error::other(
-            "it is damaged, or belongs to another cluster, or to a key rotation after the restored backup",
-        )),
-        length if length > bytes_max => Err(io::Error::other(format!("longer than {bytes_max} bytes"))),
+        0 => Err(io::Error::other(Phrase("cli-damaged-or-belongs-to-another").local())),
+        length if length > bytes_max => Err(io::Error::other(text!("cli-longer-than-bytes", bytes_max).to_string())),
         _ => Ok(bytes),
     }
 }
@@ -189,18 +183,17 @@ pub(super) fn view(lang: Lang, node: &str, tally: &Tally) -> Report {
         "failures": tally.failures.iter().map(failure).collect::<Vec<Value>>(),
     });
     let fields = vec![
-        (OutboxWord::Node.into(), node.into()),
-        (OutboxWord::Taken.into(), tally.taken.to_string().into()),
-        (OutboxWord::AlreadyWaiting.into(), tally.already_waiting.to_string().into()),
-        (OutboxWord::AlreadyDelivered.into(), tally.already_delivered.to_string().into()),
-        (Word::Failed, tally.failures.len().to_string().into()),
+        (Phrase("outbox-node"), node.into()),
+        (Phrase("outbox-taken"), tally.taken.to_string().into()),
+        (Phrase("outbox-already-waiting"), tally.already_waiting.to_string().into()),
+        (Phrase("outbox-already-delivered"), tally.already_delivered.to_string().into()),
+        (Phrase("failed"), tally.failures.len().to_string().into()),
     ];
     let mut table = Table::pairs(lang, fields);
     for (file, why) in &tally.failures {
-        let why = if lang == Lang::PtBr { reasons::portuguese(why) } else { why.clone() };
-        table.footer.push(say::not_imported(lang, file.display(), why));
+        table.footer.push(say!(lang, "outbox-not-imported", file = file.display(), why));
     }
-    table.footer.extend((!tally.failures.is_empty()).then(|| say::import_incomplete(lang)));
+    table.footer.extend((!tally.failures.is_empty()).then(|| say!(lang, "outbox-import-incomplete")));
     Report { kind: "outbox_import", head: Map::new(), items: Items::One("import", item), table }
 }
 

@@ -8,9 +8,9 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::when::{self, Zone};
 use plantao_client::Id;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{RequestResult, ResultState};
-use plantao_text::outbox::{self as say, OutboxWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 
 pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Failure> {
@@ -33,15 +33,15 @@ fn exit(results: &[RequestResult]) -> Exit {
 }
 
 /// The key in JSON, and the word and tone for people.
-fn state(result: &RequestResult) -> (&'static str, Word, Tone) {
+fn state(result: &RequestResult) -> (&'static str, Phrase, Tone) {
     match result.state() {
-        ResultState::Unspecified => ("unknown", OutboxWord::Unknown.into(), Tone::Warn),
-        ResultState::Waiting => ("waiting", OutboxWord::Waiting.into(), Tone::Warn),
-        ResultState::Confirmed => ("confirmed", Word::Confirmed, Tone::Good),
-        ResultState::Pending => ("pending", OutboxWord::WaitsForPerson.into(), Tone::Warn),
-        ResultState::Resolved => ("resolved", OutboxWord::Resolved.into(), Tone::Good),
-        ResultState::Discarded => ("discarded", OutboxWord::Discarded.into(), Tone::Bad),
-        ResultState::Refused => ("refused", OutboxWord::Refused.into(), Tone::Bad),
+        ResultState::Unspecified => ("unknown", Phrase("unknown"), Tone::Warn),
+        ResultState::Waiting => ("waiting", Phrase("outbox-waiting"), Tone::Warn),
+        ResultState::Confirmed => ("confirmed", Phrase("confirmed"), Tone::Good),
+        ResultState::Pending => ("pending", Phrase("outbox-waits-for-person"), Tone::Warn),
+        ResultState::Resolved => ("resolved", Phrase("outbox-resolved"), Tone::Good),
+        ResultState::Discarded => ("discarded", Phrase("outbox-discarded"), Tone::Bad),
+        ResultState::Refused => ("refused", Phrase("outbox-refused"), Tone::Bad),
     }
 }
 
@@ -73,17 +73,17 @@ pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report
     };
     let has = |state: ResultState| results.iter().any(|result| result.state() == state);
     let columns = vec![
-        Column::of(Word::Request),
-        Column::of(Word::Outcome),
-        Column::number(Word::Version),
-        Column::of(Word::Refusal),
-        Column::of(OutboxWord::Made.into()),
-        Column::of(OutboxWord::Decided.into()).wide(),
-        Column { wide: !has(ResultState::Pending), ..Column::of(OutboxWord::Pending.into()) },
+        Column::of(Phrase("request")),
+        Column::of(Phrase("outcome")),
+        Column::number(Phrase("version")),
+        Column::of(Phrase("refusal")),
+        Column::of(Phrase("outbox-made")),
+        Column::of(Phrase("outbox-decided")).wide(),
+        Column { wide: !has(ResultState::Pending), ..Column::of(Phrase("outbox-pending")) },
     ];
     let mut table = Table::new(columns, results.iter().map(row).collect());
-    table.footer.extend(has(ResultState::Pending).then(|| say::see_item(lang)));
-    table.footer.extend(has(ResultState::Unspecified).then(|| say::unknown_request(lang)));
+    table.footer.extend(has(ResultState::Pending).then(|| say!(lang, "outbox-see-item")));
+    table.footer.extend(has(ResultState::Unspecified).then(|| say!(lang, "outbox-unknown-request")));
     Report {
         kind: "outbox_result",
         head: Map::new(),

@@ -4,6 +4,7 @@ use super::import::{self, Tally};
 use super::view::Shown;
 use crate::golden::{MOMENT, id, zone};
 use crate::output::Report;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, OutboxState, PendingSummary};
 use plantao_proto::public::v1::{RequestResult, ResultState};
 use plantao_text::Lang;
@@ -43,7 +44,7 @@ fn outboxes() -> Vec<GetOutboxResponse> {
 }
 
 pub(crate) fn nodes(lang: Lang) -> Report {
-    let silent = [("10.0.0.3:7401".to_owned(), "no answer in time".to_owned())];
+    let silent = [("10.0.0.3:7401".to_owned(), crate::golden::timed_out())];
     Shown { lang, zone: &zone(), entries: false }.report(&outboxes(), &silent)
 }
 
@@ -69,10 +70,8 @@ pub(crate) fn results(lang: Lang) -> Report {
 }
 
 pub(crate) fn imported(lang: Lang) -> Report {
-    let damaged = (
-        "outbox/0000000007-\u{1b}.request".into(),
-        "it is damaged, or belongs to another cluster, or to a key rotation after the restored backup".to_owned(),
-    );
+    let damaged =
+        ("outbox/0000000007-\u{1b}.request".into(), crate::golden::local(Phrase("cli-damaged-or-belongs-to-another")));
     import::view(
         lang,
         "centro",

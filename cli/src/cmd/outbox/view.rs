@@ -4,9 +4,9 @@ use crate::cmd::image::text_or_null;
 use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{self, Zone};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, OutboxState};
-use plantao_text::outbox::{self as say, OutboxWord};
-use plantao_text::{Lang, Word, reasons, size};
+use plantao_text::{Lang, say, size};
 use serde_json::{Map, Value, json};
 
 /// How outboxes are shown.
@@ -24,13 +24,12 @@ impl Shown<'_> {
         let mut table = if self.entries { self.entry_table(outboxes) } else { self.node_table(outboxes) };
         table.footer.extend(outboxes.iter().flat_map(|outbox| self.advice(outbox)));
         for (address, why) in silent {
-            let why = if lang == Lang::PtBr { reasons::portuguese(why) } else { why.clone() };
-            table.footer.push(say::no_answer(lang, address, why));
+            table.footer.push(say!(lang, "outbox-no-answer", address, why));
         }
         // A node that is cut off may still have items that are closed, or lack new ones.
         let best = outboxes.iter().min_by_key(|outbox| outbox.cut_off_since_ms != 0);
         let open = best.map_or(0, |outbox| outbox.pending.len());
-        table.footer.extend((open > 0).then(|| say::open_items(lang, open)));
+        table.footer.extend((open > 0).then(|| say!(lang, "outbox-open-items", count = open)));
         let silent: Vec<Value> =
             silent.iter().map(|(address, why)| json!({ "address": address, "why": why })).collect();
         Report {
@@ -45,8 +44,8 @@ impl Shown<'_> {
         let row = |outbox: &GetOutboxResponse| {
             let mirror = match outbox.mirror() {
                 MirrorState::Unspecified => "–".into(),
-                MirrorState::Whole => OutboxWord::MirrorWhole.say(self.lang).into(),
-                MirrorState::Failing => self.cell(OutboxWord::MirrorFailing, Tone::Warn),
+                MirrorState::Whole => self.lang.word(Phrase("state-up-to-date")).into(),
+                MirrorState::Failing => self.cell(Phrase("failing"), Tone::Warn),
             };
             vec![
                 outbox.node_name.as_str().into(),
@@ -61,17 +60,17 @@ impl Shown<'_> {
             ]
         };
         let columns = vec![
-            Column::of(OutboxWord::Node.into()),
-            Column::of(Word::Unit),
-            Column::of(Word::State),
-            Column::number(OutboxWord::Changes.into()),
-            Column::number(OutboxWord::Files.into()),
-            Column::number(Word::Size),
-            Column::of(OutboxWord::Mirror.into()),
-            Column::number(OutboxWord::SignIns.into()).wide(),
+            Column::of(Phrase("outbox-node")),
+            Column::of(Phrase("unit")),
+            Column::of(Phrase("state")),
+            Column::number(Phrase("outbox-changes")),
+            Column::number(Phrase("outbox-files")),
+            Column::number(Phrase("size")),
+            Column::of(Phrase("outbox-mirror")),
+            Column::number(Phrase("outbox-sign-ins")).wide(),
             Column {
                 wide: outboxes.iter().all(|one| one.held_files == 0),
-                ..Column::number(OutboxWord::HeldFiles.into())
+                ..Column::number(Phrase("outbox-held-files"))
             },
         ];
         Table::new(columns, outboxes.iter().map(row).collect())
@@ -79,20 +78,25 @@ impl Shown<'_> {
 
     fn entry_table(&self, outboxes: &[GetOutboxResponse]) -> Table {
         let columns = vec![
-            Column::of(OutboxWord::Node.into()),
-            Column::number(Word::Sequence),
-            Column::of(OutboxWord::Made.into()),
-            Column::of(Word::Action),
-            Column::number(Word::Size),
-            Column::of(Word::State),
-            Column::of(Word::Request),
+            Column::of(Phrase("outbox-node")),
+            Column::number(Phrase("sequence")),
+            Column::of(Phrase("outbox-made")),
+            Column::of(Phrase("action")),
+            Column::number(Phrase("size")),
+            Column::of(Phrase("state")),
+            Column::of(Phrase("request")),
         ];
         let mut table = Table::new(columns, Vec::new());
         for outbox in outboxes {
             table.rows.extend(outbox.entries.iter().map(|entry| self.entry_row(&outbox.node_name, entry)));
             let all = [outbox.requests, outbox.files, outbox.sign_ins, outbox.held_files].map(u64::from);
             if all.iter().sum::<u64>() > outbox.entries.len() as u64 {
-                table.footer.push(say::more_entries(self.lang, &outbox.node_name, outbox.entries.len()));
+                table.footer.push(say!(
+                    self.lang,
+                    "outbox-more-entries",
+                    node = outbox.node_name,
+                    shown = outbox.entries.len()
+                ));
             }
         }
         table
@@ -103,9 +107,11 @@ impl Shown<'_> {
             node.into(),
             entry.position.to_string().into(),
             self.zone.minute(entry.made_ms, self.lang).into(),
-            say::told(self.lang, &entry.action).into(),
+            say!(self.lang, "outbox-key", key = entry.action).into(),
             size(self.lang, entry.bytes).into(),
-            if entry.held { OutboxWord::WaitsForPerson } else { OutboxWord::Waiting }.say(self.lang).into(),
+            self.lang
+                .word(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
+                .into(),
             ids::text(&entry.request_id).into(),
         ]
     }
@@ -113,15 +119,15 @@ impl Shown<'_> {
     fn state(&self, outbox: &GetOutboxResponse) -> Cell {
         match outbox.state() {
             OutboxState::Unspecified | OutboxState::LevelTooLow => "?".into(),
-            OutboxState::Ready if has_work(outbox) => self.cell(OutboxWord::Delivering, Tone::Warn),
-            OutboxState::Ready => self.cell(OutboxWord::Ready, Tone::Plain),
-            OutboxState::Accepting => self.cell(OutboxWord::Accepting, Tone::Warn),
-            OutboxState::TurnedOff => self.cell(OutboxWord::TurnedOff, Tone::Plain),
-            OutboxState::NoUnit => self.cell(OutboxWord::NoUnit, Tone::Plain),
-            OutboxState::Sealed => self.cell(OutboxWord::Sealed, Tone::Plain),
-            OutboxState::OldCopy => self.cell(OutboxWord::OldCopy, Tone::Bad),
-            OutboxState::CutOffTooLong => self.cell(OutboxWord::CutOffTooLong, Tone::Bad),
-            OutboxState::Full => self.cell(OutboxWord::Full, Tone::Bad),
+            OutboxState::Ready if has_work(outbox) => self.cell(Phrase("outbox-delivering-word"), Tone::Warn),
+            OutboxState::Ready => self.cell(Phrase("outbox-ready"), Tone::Plain),
+            OutboxState::Accepting => self.cell(Phrase("outbox-accepting-word"), Tone::Warn),
+            OutboxState::TurnedOff => self.cell(Phrase("outbox-turned-off-word"), Tone::Plain),
+            OutboxState::NoUnit => self.cell(Phrase("outbox-no-unit-word"), Tone::Plain),
+            OutboxState::Sealed => self.cell(Phrase("outbox-sealed-word"), Tone::Plain),
+            OutboxState::OldCopy => self.cell(Phrase("outbox-old-copy-word"), Tone::Bad),
+            OutboxState::CutOffTooLong => self.cell(Phrase("outbox-cut-off-too-long-word"), Tone::Bad),
+            OutboxState::Full => self.cell(Phrase("outbox-full-word"), Tone::Bad),
         }
     }
 
@@ -131,21 +137,27 @@ impl Shown<'_> {
         let since = self.zone.minute(outbox.cut_off_since_ms, lang);
         let state = match outbox.state() {
             OutboxState::Unspecified | OutboxState::LevelTooLow => None,
-            OutboxState::Ready => has_work(outbox).then(|| say::delivering(lang, node)),
-            OutboxState::Accepting if outbox.until_ms == 0 => Some(say::accepting_without_end(lang, node, since)),
-            OutboxState::Accepting => Some(say::accepting(lang, node, since, self.zone.minute(outbox.until_ms, lang))),
-            OutboxState::TurnedOff => Some(say::turned_off(lang, node)),
-            OutboxState::NoUnit => Some(say::no_unit(lang, node)),
-            OutboxState::Sealed => Some(say::sealed(lang, node)),
-            OutboxState::OldCopy => Some(say::old_copy(lang, node)),
-            OutboxState::CutOffTooLong => Some(say::cut_off_too_long(lang, node, since)),
-            OutboxState::Full => Some(say::full(lang, node)),
+            OutboxState::Ready => has_work(outbox).then(|| say!(lang, "outbox-delivering", node)),
+            OutboxState::Accepting if outbox.until_ms == 0 => {
+                Some(say!(lang, "outbox-accepting-without-end", node, since))
+            }
+            OutboxState::Accepting => {
+                Some(say!(lang, "outbox-accepting", node, since, until = self.zone.minute(outbox.until_ms, lang)))
+            }
+            OutboxState::TurnedOff => Some(say!(lang, "outbox-turned-off", node)),
+            OutboxState::NoUnit => Some(say!(lang, "outbox-no-unit", node)),
+            OutboxState::Sealed => Some(say!(lang, "outbox-sealed", node)),
+            OutboxState::OldCopy => Some(say!(lang, "outbox-old-copy", node)),
+            OutboxState::CutOffTooLong => Some(say!(lang, "outbox-cut-off-too-long", node, since)),
+            OutboxState::Full => Some(say!(lang, "outbox-full", node)),
         };
-        state.into_iter().chain((outbox.mirror() == MirrorState::Failing).then(|| say::mirror_fails(lang, node)))
+        state
+            .into_iter()
+            .chain((outbox.mirror() == MirrorState::Failing).then(|| say!(lang, "outbox-mirror-fails", node)))
     }
 
-    fn cell(&self, word: OutboxWord, tone: Tone) -> Cell {
-        Cell { text: word.say(self.lang).to_owned(), tone }
+    fn cell(&self, word: Phrase, tone: Tone) -> Cell {
+        Cell { text: self.lang.word(word).to_owned(), tone }
     }
 }
 

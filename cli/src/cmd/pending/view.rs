@@ -5,12 +5,12 @@ use crate::cmd::image::text_or_null;
 use crate::ids;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::when::{self, Zone};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::PendingSummary;
 use plantao_proto::public::v1::{
     Appointment, Demographics, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder,
 };
-use plantao_text::outbox::{self as say, OutboxWord};
-use plantao_text::{Lang, Word, codes, size};
+use plantao_text::{Lang, codes, say, size};
 use serde_json::{Map, Value, json};
 
 /// An item as the admin plane lists it, so that all roles get one list.
@@ -33,7 +33,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
         vec![
             zone.minute(item.made_ms, lang).into(),
             item.unit.as_str().into(),
-            say::told(lang, &item.topic).into(),
+            say!(lang, "outbox-key", key = item.topic).into(),
             item.count.to_string().into(),
             code(item.code).unwrap_or_default().into(),
             ids::text(&item.id).into(),
@@ -42,19 +42,22 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
         ]
     };
     let columns = vec![
-        Column::of(OutboxWord::Made.into()),
-        Column::of(Word::Unit),
-        Column::of(OutboxWord::Topic.into()),
-        Column::number(Word::Count),
-        Column::of(Word::Refusal),
-        Column::of(Word::Id),
-        Column::of(OutboxWord::Opened.into()).wide(),
-        Column::number(OutboxWord::Node.into()).wide(),
+        Column::of(Phrase("outbox-made")),
+        Column::of(Phrase("unit")),
+        Column::of(Phrase("outbox-topic")),
+        Column::number(Phrase("count")),
+        Column::of(Phrase("refusal")),
+        Column::of(Phrase("id")),
+        Column::of(Phrase("outbox-opened")).wide(),
+        Column::number(Phrase("outbox-node")).wide(),
     ];
     let lost = items.iter().filter(|item| item.topic == "lost");
     let footer = lost.flat_map(|item| {
         let period = lost_period(lang, zone, item.made_ms, item.last_made_ms);
-        [format!("{}: {period}", item.unit), format!("  {}", say::how_to_close_loss(lang, ids::text(&item.id)))]
+        [
+            format!("{}: {period}", item.unit),
+            format!("  {}", say!(lang, "outbox-how-to-close-loss", id = ids::text(&item.id))),
+        ]
     });
     Report {
         kind: "pending_list",
@@ -67,13 +70,13 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
 /// `people.zone` is that of the item's unit.
 pub(super) fn show(people: &People<'_>, item: &Pending, unit: String) -> Report {
     let (lang, summary) = (people.lang, summary(item, unit));
-    let mut fields: Vec<(Word, String)> = vec![
-        (Word::Id, ids::text(&item.id)),
-        (Word::Unit, summary.unit.clone()),
-        (OutboxWord::Topic.into(), say::told(lang, &summary.topic).to_owned()),
-        (Word::Refusal, refusal(lang, item.code)),
-        (OutboxWord::Made.into(), people.zone.minute(item.made_ms, lang)),
-        (Word::Count, item.count.to_string()),
+    let mut fields: Vec<(Phrase, String)> = vec![
+        (Phrase("id"), ids::text(&item.id)),
+        (Phrase("unit"), summary.unit.clone()),
+        (Phrase("outbox-topic"), say!(lang, "outbox-key", key = summary.topic).to_owned()),
+        (Phrase("refusal"), refusal(lang, item.code)),
+        (Phrase("outbox-made"), people.zone.minute(item.made_ms, lang)),
+        (Phrase("count"), item.count.to_string()),
     ];
     fields.extend(item.content.iter().flat_map(|content| content_fields(people, content)));
     let fields = fields.into_iter().filter(|(_, text)| !text.is_empty()).map(|(word, text)| (word, Cell::from(text)));
@@ -99,62 +102,63 @@ fn refusal(lang: Lang, number: u32) -> String {
 }
 
 fn lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
-    say::lost_period(lang, zone.minute(from_ms, lang), zone.minute(to_ms, lang))
+    say!(lang, "outbox-lost-period", from = zone.minute(from_ms, lang), to = zone.minute(to_ms, lang))
 }
 
 /// What the item means, and the commands that the caller may use on it.
 fn advice(people: &People<'_>, item: &Pending) -> Vec<String> {
     let (lang, id) = (people.lang, ids::text(&item.id));
     let meaning = match item.topic() {
-        PendingTopic::SameCpf => Some(say::to_merge(lang)),
-        PendingTopic::Review => Some(say::to_review(lang)),
+        PendingTopic::SameCpf => Some(say!(lang, "outbox-to-merge")),
+        PendingTopic::Review => Some(say!(lang, "outbox-to-review")),
         PendingTopic::Lost => Some(lost_period(lang, people.zone, item.made_ms, item.last_made_ms)),
         _ => None,
     };
     let is_taken = item.content.as_ref().is_some_and(|content| content.holder.is_some());
     let lines = [
         meaning,
-        (item.may_apply && !is_taken).then(|| say::how_to_apply(lang, &id)),
-        (item.may_apply && is_taken).then(|| say::how_to_rebook(lang, &id)),
-        item.may_discard.then(|| say::how_to_discard(lang, &id)),
-        (!item.may_apply && !item.may_discard).then(|| say::not_yours(lang)),
+        (item.may_apply && !is_taken).then(|| say!(lang, "outbox-how-to-apply", id)),
+        (item.may_apply && is_taken).then(|| say!(lang, "outbox-how-to-rebook", id)),
+        item.may_discard.then(|| say!(lang, "outbox-how-to-discard", id)),
+        (!item.may_apply && !item.may_discard).then(|| say!(lang, "outbox-not-yours")),
     ];
     lines.into_iter().flatten().collect()
 }
 
-fn content_fields(people: &People<'_>, content: &PendingContent) -> Vec<(Word, String)> {
+fn content_fields(people: &People<'_>, content: &PendingContent) -> Vec<(Phrase, String)> {
     let booking = |one: &Appointment| {
         let slot = slot_text(people, &one.slot.clone().unwrap_or_default());
         joined(&[slot, people.state(one).text, one.service.clone()])
     };
     let mut fields = vec![
-        (Word::Author, content.author_name.clone()),
-        (Word::Patient, joined(&[content.patient_name.clone(), ids::text(&content.patient_id)])),
-        (Word::Phones, content.phones.join(", ")),
-        (OutboxWord::OtherPatient.into(), ids::text(&content.existing_patient_id)),
+        (Phrase("author"), content.author_name.clone()),
+        (Phrase("patient"), joined(&[content.patient_name.clone(), ids::text(&content.patient_id)])),
+        (Phrase("phones"), content.phones.join(", ")),
+        (Phrase("outbox-other-patient"), ids::text(&content.existing_patient_id)),
     ];
-    fields.extend(content.wanted.iter().map(|one| (OutboxWord::Wanted.into(), booking(one))));
-    fields.extend(content.wanted_patient.clone().map(|who| (OutboxWord::Wanted.into(), patient_text(who))));
-    fields.extend(content.current.iter().map(|one| (OutboxWord::InNetwork.into(), booking(one))));
-    fields.extend(content.holder.iter().map(|one| (OutboxWord::HeldBy.into(), holder_text(people, one))));
+    fields.extend(content.wanted.iter().map(|one| (Phrase("outbox-wanted"), booking(one))));
+    fields.extend(content.wanted_patient.clone().map(|who| (Phrase("outbox-wanted"), patient_text(who))));
+    fields.extend(content.current.iter().map(|one| (Phrase("outbox-in-network"), booking(one))));
+    fields.extend(content.holder.iter().map(|one| (Phrase("outbox-held-by"), holder_text(people, one))));
     for step in &content.steps {
         let (made, action) = (people.zone.minute(step.made_ms, people.lang), action(step));
-        let told = [made, say::told(people.lang, &action).to_owned(), step.kind.clone(), step.reason.clone()];
-        fields.push((Word::Request, joined(&told)));
-        fields.push((Word::Content, step_content(people.lang, step)));
+        let told =
+            [made, say!(people.lang, "outbox-key", key = action).to_owned(), step.kind.clone(), step.reason.clone()];
+        fields.push((Phrase("request"), joined(&told)));
+        fields.push((Phrase("content"), step_content(people.lang, step)));
     }
     fields
 }
 
 fn slot_text(people: &People<'_>, slot: &Slot) -> String {
-    let plantao_text::Slot { day, from, to } = people.zone.slot(slot.start_ms, slot.end_ms, people.lang);
+    let crate::when::Slot { day, from, to } = people.zone.slot(slot.start_ms, slot.end_ms, people.lang);
     joined(&[format!("{day} {from}–{to}"), people.names.of(&slot.practitioner_id), people.names.of(&slot.room_id)])
 }
 
 fn holder_text(people: &People<'_>, holder: &SlotHolder) -> String {
     match &holder.slot {
         Some(slot) => joined(&[slot_text(people, slot), holder.unit_name.clone(), holder.patient_name.clone()]),
-        None => say::blocked(people.lang),
+        None => say!(people.lang, "outbox-blocked"),
     }
 }
 

@@ -8,9 +8,9 @@ use crate::session::Session;
 use crate::{ids, when};
 use plantao_client::identity::Kind;
 use plantao_client::services::roles_of;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{Person, PersonState, Unit};
-use plantao_text::audit::told;
-use plantao_text::{Lang, Word, remarks};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 
 /// `token` is that of a new invitation for the only person in `people`.
@@ -30,10 +30,15 @@ pub(super) async fn report(
     }
     footer.extend(people.iter().filter_map(|one| words.proposal(one)));
     let unlinked = people.iter().filter(|one| one.link_has_ended);
-    footer.extend(unlinked.map(|one| remarks::link_has_ended(words.lang, &one.login)));
+    footer.extend(unlinked.map(|one| say!(words.lang, "cli-link-has-ended", login = one.login)));
     let waiting = people.iter().filter(|one| one.wait_minutes > 0);
-    footer.extend(waiting.map(|one| remarks::link_waits(words.lang, &one.login, (one.wait_minutes / 60).max(1))));
-    let columns = [Word::Name, Word::Identity, Word::AccessRole, Word::Unit, Word::State].map(Column::of).into();
+    footer.extend(
+        waiting
+            .map(|one| say!(words.lang, "cli-link-waits", login = one.login, hours = (one.wait_minutes / 60).max(1))),
+    );
+    let columns = [Phrase("name"), Phrase("identity"), Phrase("access-role"), Phrase("unit"), Phrase("state")]
+        .map(Column::of)
+        .into();
     Report {
         kind: "person_list",
         head: Map::from_iter([("link".to_owned(), link.into())]),
@@ -62,7 +67,7 @@ impl Words {
     }
 
     fn row(&self, one: &Person) -> Vec<Cell> {
-        let state = told(self.lang, &state(one)).to_owned();
+        let state = say!(self.lang, "audit-key", key = &state(one)).to_owned();
         let texts = [one.name.clone(), one.login.clone(), self.roles(roles_of(one)), self.places(&one.unit_ids), state];
         texts.map(Cell::from).into()
     }
@@ -70,37 +75,48 @@ impl Words {
     /// `link` leads to the first of `pages`.
     fn invitation(&self, person: &Person, link: &str, pages: &[PageAddress]) -> Vec<String> {
         let lang = self.lang;
-        let mut lines: Vec<String> = remarks::invitation(lang, link).lines().map(str::to_owned).collect();
-        lines.push(remarks::other_address(lang));
+        let mut lines: Vec<String> = say!(lang, "cli-invitation", link).lines().map(str::to_owned).collect();
+        lines.push(say!(lang, "cli-other-address"));
         lines.extend(pages.iter().skip(1).map(|page| format!("  {}: https://{}", page.node, page.address)));
         if person.state() == PersonState::Unconfirmed && person.wait_minutes == 0 {
             let is_manager = person.role == Kind::Manager.as_str();
             lines.push(if is_manager {
-                remarks::needs_manager(lang, &person.login)
+                say!(lang, "cli-needs-manager", login = person.login)
             } else {
-                remarks::needs_second(lang)
+                say!(lang, "cli-needs-second")
             });
         }
         if matches!(person.state(), PersonState::Active | PersonState::Locked) {
-            lines.push(remarks::needs_authenticator(lang));
+            lines.push(say!(lang, "cli-needs-authenticator"));
         }
         if !person.former_names.is_empty() {
-            lines.push(remarks::former_names(lang, &person.login, former_names(&person.former_names).join(", ")));
+            lines.push(say!(
+                lang,
+                "cli-former-names",
+                login = person.login,
+                names = former_names(&person.former_names).join(", ")
+            ));
         }
         lines
     }
 
     fn proposal(&self, person: &Person) -> Option<String> {
         let duties = person.proposed.as_ref()?;
-        Some(remarks::proposed(self.lang, &person.login, self.roles(&duties.roles), self.places(&duties.unit_ids)))
+        Some(say!(
+            self.lang,
+            "cli-proposed",
+            login = person.login,
+            roles = self.roles(&duties.roles),
+            units = self.places(&duties.unit_ids)
+        ))
     }
 
     fn roles(&self, roles: &[String]) -> String {
-        roles.iter().map(|role| told(self.lang, role)).collect::<Vec<_>>().join(", ")
+        roles.iter().map(|role| say!(self.lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
     }
 
     fn places(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
-        if unit_ids.is_empty() { remarks::whole_network(self.lang) } else { self.slugs(unit_ids).join(", ") }
+        if unit_ids.is_empty() { say!(self.lang, "cli-whole-network") } else { self.slugs(unit_ids).join(", ") }
     }
 
     fn slugs(&self, unit_ids: &[impl AsRef<[u8]>]) -> Vec<String> {

@@ -10,7 +10,7 @@ use clap::Args;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
 use plantao_client::pki::{Authority, IssuedRecord, Request, Terms};
 use plantao_client::transport::Marks;
-use plantao_text::install;
+use plantao_text::say;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
@@ -24,45 +24,34 @@ const REQUEST_BYTES_MAX: u64 = 16 << 10;
 pub(crate) struct IssueArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// Directory for the certificate and its key
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-pki-issue-out")]
     out: PathBuf,
     #[command(flatten)]
     whom: Whom,
-    /// Role: reception, clinician, finance, manager, operator, auditor, dpo or integration
-    #[arg(long, value_name = "ROLE", requires = "name", value_parser = role())]
+    #[arg(long, value_name = "ROLE", requires = "name", value_parser = role(), help = "help-pki-issue-role")]
     role: Option<Kind>,
-    /// Unit of the person or program; the value `rede` means all units
-    #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede")]
+    #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede", help = "help-pki-issue-unit")]
     unit: String,
-    /// Host name or address of a node; may be repeated
-    #[arg(long, value_name = "HOST", conflicts_with = "name")]
+    #[arg(long, value_name = "HOST", conflicts_with = "name", help = "help-pki-issue-host")]
     host: Vec<String>,
-    /// Days of validity (default: 90 for nodes, 30 for others)
-    #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=398))]
+    #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=398), help = "help-pki-issue-days")]
     days: Option<u64>,
-    /// The certificate does not expire while it is in use; the default with a CA from plantaod setup
-    #[arg(long, conflicts_with_all = ["days", "new_node"])]
+    #[arg(long, conflicts_with_all = ["days", "new_node"], help = "help-pki-issue-leased")]
     leased: bool,
-    /// Sign this request (PKCS #10, PEM) for a key that stays with its owner
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-pki-issue-request")]
     request: Option<PathBuf>,
-    /// Roles of the users in whose name this program may act
-    #[arg(long, value_name = "ROLE", requires = "name", value_delimiter = ',', value_parser = crate::options::role_of_person())]
+    #[arg(long, value_name = "ROLE", requires = "name", value_delimiter = ',', value_parser = crate::options::role_of_person(), help = "help-pki-issue-may-name")]
     may_name: Vec<Kind>,
 }
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct Whom {
-    /// A node, by its number
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), help = "help-pki-issue-whom-node")]
     node: Option<u64>,
-    /// A new node that has not joined yet, by its name
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-pki-issue-whom-new-node")]
     new_node: Option<String>,
-    /// A person or program, by a name without personal data, such as balcao-1
-    #[arg(long, requires = "role")]
+    #[arg(long, requires = "role", help = "help-pki-issue-whom-name")]
     name: Option<String>,
 }
 
@@ -79,16 +68,16 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     };
     if let Some((network, _)) = network {
         admit(&network, leaf.record()).await?;
-        session.out.remark(&install::leased(lang));
+        session.out.remark(&say!(lang, "install-leased"));
     } else if authority.is_protected() && args.whom.name.is_some() && !record(leaf.record(), session).await {
-        session.out.remark(&install::not_recorded(lang));
+        session.out.remark(&say!(lang, "install-not-recorded"));
     }
     if args.whom.node.is_some() && args.host.is_empty() {
-        session.out.remark(&install::without_host(lang));
+        session.out.remark(&say!(lang, "install-without-host"));
     }
     session.out.report(&issued_view(lang, &session.zone, &leaf.write()?))?;
     if args.whom.name.is_some() && args.request.is_none() {
-        session.advise(&install::how_to_use(lang, args.out.join(file.as_str()).display()));
+        session.advise(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
     }
     Ok(())
 }

@@ -10,8 +10,9 @@ use clap::Args;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{Certificate, KnownCertificate, NodeStanding};
-use plantao_text::{Lang, Word, install};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 use std::collections::BTreeMap;
 
@@ -21,7 +22,7 @@ const SERIAL_DIGITS_MIN: usize = 8;
 
 #[derive(Debug, Args)]
 pub(crate) struct AdmitArgs {
-    /// Name, identity or serial number, as plantao pki list shows them
+    #[arg(help = "help-pki-leases-admit-whom")]
     whom: String,
 }
 
@@ -48,7 +49,7 @@ pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, F
         found.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left == Some(0)).collect();
     if lapsed.len() > 1 {
         let matches = lapsed.iter().map(|known| of(known).serial).collect();
-        return Err(Failure::AmbiguousId { what: Word::Certificate, text: args.whom.clone(), matches });
+        return Err(Failure::AmbiguousId { what: Phrase("certificate"), text: args.whom.clone(), matches });
     }
     let certificate = found.last().map(of).unwrap_or_default();
     network.admit(certificate.clone()).await.map_err(Failure::of_order)?;
@@ -68,9 +69,9 @@ pub(super) async fn find(network: &Cluster, whom: &str) -> Result<Vec<KnownCerti
     matches.sort();
     matches.dedup();
     match matches.len() {
-        0 => Err(Failure::NotFound { what: Word::Certificate, text: whom.to_owned() }),
+        0 => Err(Failure::NotFound { what: Phrase("certificate"), text: whom.to_owned() }),
         1 => Ok(found),
-        _ => Err(Failure::AmbiguousId { what: Word::Certificate, text: whom.to_owned(), matches }),
+        _ => Err(Failure::AmbiguousId { what: Phrase("certificate"), text: whom.to_owned(), matches }),
     }
 }
 
@@ -113,15 +114,15 @@ pub(super) fn view(
         .map(|known| {
             let Certificate { serial, identity, not_after_ms, leased } = of(known);
             let (state, told) = match known.lease_days_left {
-                _ if known.revoked_ms.is_some() => ("revoked", install::lease_revoked(lang)),
-                _ if not_after_ms < when::now_ms() => ("expired", install::lease_expired(lang)),
-                Some(0) => ("lapsed", install::lease_lapsed(lang)),
-                Some(days) => ("valid", install::lease_left(lang, days)),
-                None => ("valid", install::lease_valid(lang)),
+                _ if known.revoked_ms.is_some() => ("revoked", say!(lang, "install-lease-revoked")),
+                _ if not_after_ms < when::now_ms() => ("expired", say!(lang, "install-lease-expired")),
+                Some(0) => ("lapsed", say!(lang, "install-lease-lapsed")),
+                Some(days) => ("valid", say!(lang, "install-lease-left", days)),
+                None => ("valid", say!(lang, "install-lease-valid")),
             };
             // `setup` leaves one such certificate: it admitted the operator's leased one.
             let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
-            let told = if is_replaced { install::lease_provisional(lang, told) } else { told };
+            let told = if is_replaced { say!(lang, "install-lease-provisional", state = told) } else { told };
             let machine = machines.get(&identity);
             let item = json!({
                 "serial": serial, "identity": identity, "state": state, "leased": leased,
@@ -140,7 +141,9 @@ pub(super) fn view(
             )
         })
         .unzip();
-    let columns = [Word::Identity, Word::Node, Word::State, Word::NotAfter, Word::Serial].map(Column::of).into();
+    let columns = [Phrase("identity"), Phrase("node"), Phrase("state"), Phrase("not-after"), Phrase("serial")]
+        .map(Column::of)
+        .into();
     Report {
         kind: "lease_list",
         head: Map::new(),

@@ -7,7 +7,7 @@ use crate::session::Session;
 use plantao_client::identity::{Identity, Kind};
 use plantao_proto::admin::v1::Certificate;
 use plantao_proto::public::v1::{self, RotationStage};
-use plantao_text::changes as say;
+use plantao_text::say;
 
 /// Names it, and ends it if the caller agrees. `--yes` alone ends nothing, because a script that revokes one certificate does not expect that.
 pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session: &Session) -> Result<(), Failure> {
@@ -17,7 +17,7 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
         return Ok(());
     }
     let (lang, calls) = (session.out.lang, session.cluster()?);
-    session.out.line(&say::steps_ended(lang));
+    session.out.line(&say!(lang, "change-steps-ended"));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
     let mut known = session.admin()?.0.certificates().await?;
     // Nodes and pages make their own keys.
@@ -28,7 +28,7 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
     let unknown =
         Vec::from_iter(unknown.iter().map(|one| short(&one.identity)).filter(|name| !name.starts_with("operator/")));
     if !unknown.is_empty() {
-        session.out.line(&say::unknown_makers(lang, unknown.join(", ")));
+        session.out.line(&say!(lang, "change-unknown-makers", names = unknown.join(", ")));
     }
     let mut people = calls.client().list_people(v1::ListPeopleRequest::default()).await?.people;
     people.retain(|person| is_theirs(&person.invited_by));
@@ -42,20 +42,23 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
         .and_then(|keys| keys.rotation)
         .filter(|it| is_open(it) && is_theirs(&it.proposed_by));
 
-    let mut lines = Vec::from_iter(
-        keys.iter().map(|one| (say::its_key(lang, short(&one.identity)), format!("pki revoke {}", one.serial))),
-    );
+    let mut lines =
+        Vec::from_iter(keys.iter().map(|one| {
+            (say!(lang, "change-its-key", name = short(&one.identity)), format!("pki revoke {}", one.serial))
+        }));
     lines.extend(
-        people.iter().map(|one| (say::its_invitation(lang, &one.login), format!("person reset {}", one.login))),
+        people
+            .iter()
+            .map(|one| (say!(lang, "change-its-invitation", login = one.login), format!("person reset {}", one.login))),
     );
-    lines.extend(rotation.iter().map(|_| (say::its_rotation(lang), "keys cancel".to_owned())));
+    lines.extend(rotation.iter().map(|_| (say!(lang, "change-its-rotation"), "keys cancel".to_owned())));
     if lines.is_empty() {
         return Ok(());
     }
-    session.out.line(&say::left_by_operator(lang));
+    session.out.line(&say!(lang, "change-left-by-operator"));
     lines.iter().for_each(|(what, command)| session.out.line(&format!("  {what} → plantao {command}")));
-    if !ends.unwrap_or_else(|| session.confirm_text(false, &say::end_them(lang)).is_ok()) {
-        session.out.line(&say::legacy_stays(lang));
+    if !ends.unwrap_or_else(|| session.confirm_text(false, &say!(lang, "change-end-them")).is_ok()) {
+        session.out.line(&say!(lang, "change-legacy-stays"));
         return Ok(());
     }
     if let Some(rotation) = rotation {
@@ -66,6 +69,6 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
         calls.client().reset(person).await?;
     }
     machine_keys::revoke(session, keys).await?;
-    session.out.line(&say::all_ended(lang));
+    session.out.line(&say!(lang, "change-all-ended"));
     Ok(())
 }

@@ -7,10 +7,11 @@ use crate::output::{Column, Items, Report, Table};
 use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_client::pki::Authority;
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{
     GetCertificateRequest, GetCertificateResponse, GetStatusResponse, InstallRevocationsRequest, InstallRootsRequest,
 };
-use plantao_text::{Lang, Word, reasons};
+use plantao_text::Lang;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -57,7 +58,9 @@ impl Nodes {
             match answer {
                 Ok((status, certificate)) => {
                     if status.cluster_name != authority.cluster().as_str() {
-                        let why = format!("its cluster is {}, not {}", authority.cluster(), status.cluster_name);
+                        let why =
+                            text!("cli-cluster-not", cluster = authority.cluster(), cluster2 = status.cluster_name)
+                                .to_string();
                         return Err(Failure::BadValue { field: "--dir", why });
                     }
                     if seen.iter().all(|other| other.status.node_id != status.node_id) {
@@ -77,7 +80,7 @@ impl Nodes {
         let absent: BTreeSet<&str> =
             members.filter(|member| !known.contains(&member.node_id)).map(|member| member.name.as_str()).collect();
         silent.extend(
-            absent.into_iter().map(|name| (name.to_owned(), "none of the admin endpoints belongs to it".to_owned())),
+            absent.into_iter().map(|name| (name.to_owned(), Phrase("cli-none-of-admin-endpoints-belongs").to_string())),
         );
         Ok(Self { label, seen, silent })
     }
@@ -91,7 +94,9 @@ impl Nodes {
             return Err(Failure::NotNow { why: format!("{node}: {why}") });
         }
         match self.seen.iter().find(|one| one.status.leader_id == 0) {
-            Some(one) => Err(Failure::NotNow { why: format!("{} knows no leader", one.status.node_name) }),
+            Some(one) => {
+                Err(Failure::NotNow { why: text!("cli-knows-no-leader", node_name = one.status.node_name).to_string() })
+            }
             None => Ok(()),
         }
     }
@@ -154,10 +159,9 @@ pub(super) fn done_view(kind: &'static str, head: Map<String, Value>, lang: Lang
     });
     let rows = done.iter().map(|one| {
         let (word, detail) = match &one.outcome {
-            Ok(detail) => (Word::Confirmed, detail.as_str()),
-            Err(why) => (Word::NotDone, why.as_str()),
+            Ok(detail) => (Phrase("confirmed"), detail.as_str()),
+            Err(why) => (Phrase("not-done"), why.as_str()),
         };
-        let detail = if lang == Lang::PtBr { reasons::portuguese(detail) } else { detail.to_owned() };
         vec![one.node.as_str().into(), lang.word(word).into(), detail.into()]
     });
     Report {
@@ -165,7 +169,7 @@ pub(super) fn done_view(kind: &'static str, head: Map<String, Value>, lang: Lang
         head,
         items: Items::Many("nodes", items.collect()),
         table: Table::new(
-            vec![Column::of(Word::Node), Column::of(Word::Outcome), Column::of(Word::What)],
+            vec![Column::of(Phrase("node")), Column::of(Phrase("outcome")), Column::of(Phrase("what"))],
             rows.collect(),
         ),
     }

@@ -6,8 +6,9 @@ use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::pki::{Authority, IssuedRecord, Request};
 use plantao_client::transport::{Fingerprint, unix_seconds};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{CallingPage, InstallPageCertificateRequest, KnownCertificate};
-use plantao_text::rotation as say;
+use plantao_text::say;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
@@ -74,7 +75,7 @@ pub(super) async fn under_old_root<'a>(
 /// Gives each of those pages a certificate under the root that signs, and waits until it calls with it.
 pub(super) async fn renew(session: &Session, nodes: &Nodes, authority: &Authority) -> Result<Vec<Done>, Failure> {
     let (until, root) = (Instant::now() + RENEWAL_TIME_MAX, authority.root());
-    let name = |node: &Seen| say::page_of(session.out.lang, &node.status.node_name);
+    let name = |node: &Seen| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
     // By the serial number of the old certificate.
     let mut done: BTreeMap<String, Done> = BTreeMap::new();
     loop {
@@ -82,7 +83,7 @@ pub(super) async fn renew(session: &Session, nodes: &Nodes, authority: &Authorit
         old.retain(|(.., record)| done.get(&record.serial).is_none_or(|one| one.outcome.is_ok()));
         if old.is_empty() || Instant::now() >= until {
             for (node, _, record) in old {
-                let why = "the web app did not load a new certificate: read its log, and repeat this step".to_owned();
+                let why = Phrase("cli-web-app-did-not-load").to_string();
                 done.insert(record.serial, Done { node: name(node), outcome: Err(why) });
             }
             return Ok(done.into_values().collect());

@@ -19,8 +19,9 @@ use clap::Args;
 use plantao_client::config::Ports;
 use plantao_client::pki::{Authority, LIST_LIFETIME, RenewWhen, Renewal};
 use plantao_client::pki::{Request, Terms};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{GetCertificateRequest, InstallCertificateRequest, RequestCertificateRequest};
-use plantao_text::{CertificateSay, Lang, Say};
+use plantao_text::Lang;
 use serde_json::Map;
 use std::path::PathBuf;
 use std::time::SystemTime;
@@ -30,26 +31,19 @@ use std::time::SystemTime;
 pub(crate) struct RenewArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// Directory with the certificate
-    #[arg(long, value_name = "DIR", required_unless_present = "nodes")]
+    #[arg(long, value_name = "DIR", required_unless_present = "nodes", help = "help-pki-renew-out")]
     out: Option<PathBuf>,
-    /// Name of the files, without .crt
-    #[arg(required_unless_present = "nodes")]
+    #[arg(required_unless_present = "nodes", help = "help-pki-renew-name")]
     name: Option<String>,
-    /// Renew even if the renewal is not due yet
-    #[arg(long)]
+    #[arg(long, help = "help-pki-renew-now")]
     now: bool,
-    /// Renew the certificates of all nodes remotely; private keys stay on their nodes
-    #[arg(long, conflicts_with_all = ["out", "name"])]
+    #[arg(long, conflicts_with_all = ["out", "name"], help = "help-pki-renew-nodes")]
     nodes: bool,
-    /// With --nodes: only between these hours of --zone, such as 02:00-05:00
-    #[arg(long, value_name = "HOURS", requires = "nodes")]
+    #[arg(long, value_name = "HOURS", requires = "nodes", help = "help-pki-renew-window")]
     window: Option<Window>,
-    /// With --nodes: do not ask
-    #[arg(long, requires = "nodes")]
+    #[arg(long, requires = "nodes", help = "help-pki-renew-yes")]
     yes: bool,
-    /// Give all nodes certificates that never expire while they are used
-    #[arg(long, requires = "nodes")]
+    #[arg(long, requires = "nodes", help = "help-pki-renew-leased")]
     leased: bool,
 }
 
@@ -73,7 +67,7 @@ impl std::str::FromStr for Window {
             number(hours, 24).and(number(minutes, 60)).map(|_| text.to_owned())
         };
         let ends = text.split_once('-').and_then(|(from, to)| Some((hour(from)?, hour(to)?)));
-        let (from, to) = ends.filter(|(from, to)| from != to).ok_or("hours such as 02:00-05:00 are needed")?;
+        let (from, to) = ends.filter(|(from, to)| from != to).ok_or(Phrase("cli-hours-such-as-02-00").local())?;
         Ok(Self { from, to })
     }
 }
@@ -102,7 +96,7 @@ pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Fail
         }
         Renewal::NotDue { due_at } => {
             let due = session.zone.minute(due_at.saturating_mul(1_000), session.out.lang);
-            session.out.note(&Say::NotDue { due });
+            session.out.note(&text!("cli-not-due", due));
         }
     }
     Ok(Exit::Done)
@@ -113,7 +107,7 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
         let minute = session.zone.minute(when::now_ms(), Lang::En);
         if !minute.get(11..).is_some_and(|minute| window.has(minute)) {
             let window = format!("{}-{}", window.from, window.to);
-            session.out.note(&Say::Certificates(CertificateSay::OutsideWindow { window }));
+            session.out.note(&text!("pki-outside-window", window));
             return Ok(Exit::Done);
         }
     }
@@ -125,12 +119,12 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
     if due.is_empty() {
         let next = nodes.seen.iter().map(|one| one.certificate.renewal_due_ms).min().unwrap_or(now_ms);
         let next = session.zone.minute(next, session.out.lang);
-        session.out.note(&Say::Certificates(CertificateSay::NoneDue { next }));
+        session.out.note(&text!("pki-none-due", next));
     } else {
         nodes.calm()?;
-        let names = due.iter().map(|one| one.status.node_name.clone()).collect();
-        session.out.note(&Say::Certificates(CertificateSay::Renews { nodes: names }));
-        session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
+        let names: Vec<_> = due.iter().map(|one| one.status.node_name.clone()).collect();
+        session.out.note(&text!("pki-renews", nodes = names));
+        session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
         done = renew(session, authority, &due, args.leased.then(Terms::leased)).await;
     }
     if done.iter().all(|one| one.outcome.is_ok()) {
@@ -180,7 +174,9 @@ async fn renew_one(
     let request = InstallCertificateRequest { certificate_pem: answered.certificate_pem };
     let installed = one.admin.install_certificate(request).await?;
     if installed.serial != answered.record.serial {
-        return Err(Failure::BadAnswer { why: format!("the node shows certificate {}", installed.serial) });
+        return Err(Failure::BadAnswer {
+            why: text!("cli-node-shows-certificate", serial = installed.serial).to_string(),
+        });
     }
     Ok(session.zone.minute(installed.not_after_ms, session.out.lang))
 }

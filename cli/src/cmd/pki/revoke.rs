@@ -14,8 +14,9 @@ use crate::when;
 use clap::Args;
 use plantao_client::identity::Identity;
 use plantao_client::pki::{Authority, IssuedRecord, RevocationReason, SignedLists};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
-use plantao_text::{CertificateSay, Say, Word};
+use plantao_text::say;
 use serde_json::{Map, json};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
@@ -27,26 +28,20 @@ const DAY_SECONDS: u64 = 86_400;
 pub(crate) struct RevokeArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// A serial number (its first 8 digits or more), or an identity to select all its certificates
+    #[arg(help = "help-pki-revoke-whom")]
     whom: String,
-    /// WHOM is a node that is lost or removed: revoke every certificate of its server
-    #[arg(long, conflicts_with_all = ["dir", "push"])]
+    #[arg(long, conflicts_with_all = ["dir", "push"], help = "help-pki-revoke-machine")]
     machine: bool,
-    /// For an operator: also revoke the certificates that this operator issued for programs
-    #[arg(long, conflicts_with = "dir")]
+    #[arg(long, conflicts_with = "dir", help = "help-pki-revoke-cascade")]
     cascade: bool,
-    /// The reason
     #[arg(long, value_name = "REASON", default_value = "key-compromise", value_parser = ["key-compromise", "superseded", "cessation-of-operation",
-        "affiliation-changed", "privilege-withdrawn"])]
+        "affiliation-changed", "privilege-withdrawn"], help = "help-agenda-step-reason")]
     reason: String,
-    /// Sign a new revocation list and send it to every node now
-    #[arg(long)]
+    #[arg(long, help = "help-pki-revoke-push")]
     push: bool,
-    /// Validity of the revocation list, in days
-    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90))]
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90), help = "help-pki-revoke-days")]
     days: u64,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -56,14 +51,11 @@ pub(crate) struct RevokeArgs {
 pub(crate) struct CrlArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// File for the revocation lists: the one in a node's setting tls.revoked
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-pki-revoke-crl-out")]
     out: Option<PathBuf>,
-    /// Send the revocation lists to every node
-    #[arg(long)]
+    #[arg(long, help = "help-pki-revoke-crl-push")]
     push: bool,
-    /// Validity of the revocation lists, in days
-    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90))]
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=90), help = "help-pki-revoke-crl-days")]
     days: u64,
 }
 
@@ -96,7 +88,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
         return report(session, "revocation", head, &done);
     }
     session.out.report(&view(session, &revoked))?;
-    session.out.note(&Say::Certificates(CertificateSay::NotPushed));
+    session.out.note(&text!("pki-not-pushed"));
     Ok(Exit::Done)
 }
 
@@ -116,7 +108,7 @@ async fn revoke_in_network(args: &RevokeArgs, session: &Session) -> Result<Exit,
 async fn settle_legacy(args: &RevokeArgs, revoked: &[Certificate], session: &Session) -> Result<(), Failure> {
     let settled = super::legacy::settle(revoked, (args.cascade || args.yes).then_some(args.cascade), session).await;
     if settled.is_err() && !args.cascade {
-        session.out.line(&plantao_text::changes::legacy_unknown(session.out.lang));
+        session.out.line(&say!(session.out.lang, "change-legacy-unknown"));
         return Ok(());
     }
     settled
@@ -142,10 +134,10 @@ fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Ses
     for Certificate { serial, identity, not_after_ms, .. } in certificates.iter().cloned() {
         let until = session.zone.minute(not_after_ms, session.out.lang);
         let node = identity.parse::<Identity>().is_ok_and(|identity| identity.is_node());
-        session.out.note(&Say::Certificates(CertificateSay::Revokes { identity, serial, until, node }));
+        session.out.note(&text!("pki-revokes", identity, serial, until, node));
     }
     machine_keys::warn_of_own(session, certificates);
-    session.confirm(yes, &Say::Ask { label })
+    session.confirm(yes, &text!("cli-ask", label))
 }
 
 /// Signs new lists.
@@ -170,9 +162,9 @@ pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failur
         table: Table::pairs(
             session.out.lang,
             vec![
-                (Word::Version, number.into()),
-                (Word::Until, until.into()),
-                (Word::Revoked, lists.revoked.to_string().into()),
+                (Phrase("version"), number.into()),
+                (Phrase("until"), until.into()),
+                (Phrase("revoked"), lists.revoked.to_string().into()),
             ],
         ),
     })?;
@@ -184,7 +176,7 @@ fn sign(authority: &Authority, days: u64, session: &Session) -> Result<SignedLis
     let lists = authority.sign_lists(lifetime, SystemTime::now())?;
     if !lists.without_key.is_empty() {
         let count = lists.without_key.len();
-        session.out.note(&Say::Certificates(CertificateSay::RootsWithoutKey { count }));
+        session.out.note(&text!("pki-roots-without-key", count));
     }
     Ok(lists)
 }

@@ -20,22 +20,23 @@ use clap::{Args, Subcommand};
 use plantao_client::identity::Identity;
 use plantao_client::pki::{Authority, IssuedRecord, LIST_LIFETIME};
 use plantao_client::transport::{Fingerprint, unix_seconds};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
-use plantao_text::{CertificateSay, Say, rotation as say};
+use plantao_text::say;
 use serde_json::{Map, json};
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-const NOT_BEGUN: &str = "every node has a certificate from the current root: begin with plantao pki rotate-ca start";
+const NOT_BEGUN: Phrase = Phrase("cli-every-node-certificate-from-current");
 
 /// The steps.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
-    /// Step 1: create a new root certificate, which nodes trust along with the old one
+    #[command(about = "help-pki-rotate-start")]
     Start(StepArgs),
-    /// Step 2: give every node a certificate signed by the new root
+    #[command(about = "help-pki-rotate-switch")]
     Switch(StepArgs),
-    /// Step 3: stop trusting the old root, once no node uses it
+    #[command(about = "help-pki-rotate-finish")]
     Finish(FinishArgs),
 }
 
@@ -44,8 +45,7 @@ pub(crate) enum RotateCommand {
 pub(crate) struct StepArgs {
     #[command(flatten)]
     authority: AuthorityArgs,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -54,8 +54,7 @@ pub(crate) struct StepArgs {
 pub(crate) struct FinishArgs {
     #[command(flatten)]
     step: StepArgs,
-    /// Finish even if people or programs still use certificates of the old root; nodes then reject them
-    #[arg(long)]
+    #[arg(long, help = "help-pki-rotate-finish-leave-behind")]
     leave_behind: bool,
 }
 
@@ -70,14 +69,14 @@ pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exi
 
 async fn start(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut authority, nodes) = open(args, session).await?;
-    session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
+    session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     let root = authority.add_root(SystemTime::now())?;
     let done = nodes.push_roots(&authority).await;
     let exit = report(session, "rotation", head("start", &root), &done)?;
     warn_of_pages(session, &nodes, &authority, &root).await?;
     take_roots(session, &authority)?;
     let bundle = authority.directory().join("ca.crt").display().to_string();
-    session.out.note(&Say::Certificates(CertificateSay::RootAdded { bundle }));
+    session.out.note(&text!("pki-root-added", bundle));
     Ok(exit)
 }
 
@@ -87,7 +86,7 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let root = authority.next_root().unwrap_or(authority.root());
     if let Some(one) = nodes.seen.iter().find(|one| !one.certificate.trusted_roots.iter().any(|known| is(known, &root)))
     {
-        let why = format!("{} does not trust the new root yet: plantao pki rotate-ca start", one.status.node_name);
+        let why = text!("cli-not-trust-new-root", node_name = one.status.node_name).to_string();
         return Err(Failure::NotThisStep { why });
     }
     trusted_here(session, &root)?;
@@ -97,14 +96,14 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
         warn_of_pages(session, &nodes, &authority, &root).await?;
     }
     if old.is_empty() && authority.next_root().is_none() && !is_begun {
-        return Err(Failure::NotThisStep { why: NOT_BEGUN.to_owned() });
+        return Err(Failure::NotThisStep { why: NOT_BEGUN.to_string() });
     }
     let others = left(session, &nodes, &authority, &root).await?.len();
-    let names = old.iter().map(|one| one.status.node_name.clone()).collect();
+    let names: Vec<_> = old.iter().map(|one| one.status.node_name.clone()).collect();
     if !old.is_empty() {
-        session.out.note(&Say::Certificates(CertificateSay::Switches { nodes: names, others }));
+        session.out.note(&text!("pki-switches", nodes = names, others));
     }
-    session.confirm(args.yes, &Say::Ask { label: nodes.label.clone() })?;
+    session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     authority.switch_root()?;
     let mut done = renew(session, &authority, &old, None).await;
     if done.iter().all(|one| one.outcome.is_ok()) {
@@ -115,13 +114,13 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     renew_own(session, &authority).await?;
     let left = left(session, &nodes, &authority, &root).await?;
     name_left(session, &left);
-    session.out.note(&Say::Certificates(CertificateSay::Switched { others: left.len() }));
+    session.out.note(&text!("pki-switched", others = left.len()));
     // Only a successor has records without a fingerprint, and `pki renew` finds a certificate by that.
     let is_adopted = |record: &IssuedRecord| {
         record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
     };
     if authority.list()?.iter().any(is_adopted) {
-        session.out.remark(&plantao_text::keys::issue_anew(session.out.lang));
+        session.out.remark(&say!(session.out.lang, "keys-issue-anew"));
     }
     Ok(exit)
 }
@@ -129,37 +128,34 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
 async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut authority, nodes) = open(&args.step, session).await?;
     if authority.next_root().is_some() {
-        let why = "the new root does not sign yet: plantao pki rotate-ca switch".to_owned();
+        let why = Phrase("cli-new-root-not-sign").to_string();
         return Err(Failure::NotThisStep { why });
     }
     let root = authority.root();
     if let Some(one) = nodes.seen.iter().find(|one| !is(&one.certificate.root, &root)) {
         let name = &one.status.node_name;
-        let why = format!("{name} shows a certificate under an old root: plantao pki rotate-ca switch");
+        let why = text!("cli-shows-certificate-under-old-root", name).to_string();
         return Err(Failure::NotThisStep { why });
     }
     let has_old_root = plantao_client::pki::roots_in(authority.roots_pem().as_bytes())?.len() > 1
         || nodes.seen.iter().any(|one| one.certificate.trusted_roots.len() > 1);
     if !has_old_root && authority.list()?.iter().all(|record| record.root == Some(root.to_string())) {
-        return Err(Failure::NotThisStep { why: NOT_BEGUN.to_owned() });
+        return Err(Failure::NotThisStep { why: NOT_BEGUN.to_string() });
     }
     let left = left(session, &nodes, &authority, &root).await?;
     let others = left.len();
     if others > 0 && !args.leave_behind {
         explain_operators(session, &left);
         let names = left.join(", ");
-        let why = format!(
-            "{others} certificates of people and programs are under an old root ({names}): renew or revoke them, or add \
-             --leave-behind"
-        );
+        let why = text!("cli-certificates-of-people-and-programs", others, names).to_string();
         return Err(Failure::NotThisStep { why });
     }
     trusted_here(session, &root)?;
     name_left(session, &left);
     if has_old_root {
-        session.out.note(&Say::Certificates(CertificateSay::Finishes { others }));
+        session.out.note(&text!("pki-finishes", others));
     }
-    session.confirm(args.step.yes, &Say::Ask { label: nodes.label.clone() })?;
+    session.confirm(args.step.yes, &text!("cli-ask", label = nodes.label))?;
     authority.retire_old_roots()?;
     let mut done = nodes.push_roots(&authority).await;
     if done.iter().all(|one| one.outcome.is_ok()) {
@@ -169,12 +165,12 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     take_roots(session, &authority)?;
     revoke_old(session, &authority).await?;
     if !has_old_root {
-        session.advise(&say::root_unchanged(session.out.lang));
+        session.advise(&say!(session.out.lang, "pki-root-unchanged"));
         return Ok(exit);
     }
     let bundle = authority.directory().join("ca.crt").display().to_string();
-    session.out.note(&Say::Certificates(CertificateSay::Finished { bundle }));
-    session.out.remark(&say::copy_stick(session.out.lang));
+    session.out.note(&text!("pki-finished", bundle));
+    session.out.remark(&say!(session.out.lang, "pki-copy-stick"));
     Ok(exit)
 }
 
@@ -203,7 +199,7 @@ fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
     if plantao_client::pki::roots_in(&pem)?.contains(root) {
         return Ok(());
     }
-    let why = format!("{} lacks the new root: put the CA's ca.crt in its place", ca.display());
+    let why = text!("cli-lacks-new-root", ca).to_string();
     Err(Failure::NotThisStep { why })
 }
 
@@ -211,7 +207,7 @@ fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
 fn take_roots(session: &Session, authority: &Authority) -> Result<(), Failure> {
     if let Some(context) = access::managed(session) {
         super::revoke::write(&context.ca, authority.roots_pem())?;
-        session.out.remark(&say::own_roots(session.out.lang));
+        session.out.remark(&say!(session.out.lang, "pki-own-roots"));
     }
     Ok(())
 }
@@ -222,7 +218,7 @@ async fn renew_own(session: &Session, authority: &Authority) -> Result<(), Failu
     let is_new = authority.list()?.iter().any(|record| record.serial == own.serial && record.root == root);
     if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
         access::renew(session, authority, &context, name).await?;
-        session.out.remark(&say::own_renewed(session.out.lang));
+        session.out.remark(&say!(session.out.lang, "pki-own-renewed"));
     }
     Ok(())
 }
@@ -235,7 +231,7 @@ async fn warn_of_pages(
 ) -> Result<(), Failure> {
     let behind = pages::await_trust(nodes, authority, &known(session).await?, root).await;
     if !behind.is_empty() {
-        session.out.line(&say::pages_behind(session.out.lang, behind.join(", ")));
+        session.out.line(&say!(session.out.lang, "pki-pages-behind", nodes = behind.join(", ")));
     }
     Ok(())
 }
@@ -283,14 +279,14 @@ fn not_renewed(issued: &[IssuedRecord], known: &[KnownCertificate], root: &str, 
 
 fn name_left(session: &Session, left: &[String]) {
     if !left.is_empty() {
-        session.out.remark(&say::left(session.out.lang, left.join(", ")));
+        session.out.remark(&say!(session.out.lang, "pki-left", names = left.join(", ")));
     }
     explain_operators(session, left);
 }
 
 fn explain_operators(session: &Session, left: &[String]) {
     if left.iter().any(|name| short(name).starts_with("operator/")) {
-        say::operators_left(session.out.lang).lines().for_each(|line| session.out.remark(line));
+        say!(session.out.lang, "pki-operators-left").lines().for_each(|line| session.out.remark(line));
     }
 }
 

@@ -5,9 +5,9 @@ use crate::cluster::ClusterCalls;
 use crate::failure::Failure;
 use crate::ids;
 use crate::output::{Cell, Column, Table, Tone};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word, audit};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
 /// Former people and programs too.
@@ -26,7 +26,7 @@ pub(super) fn find<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a Known
         [actor] => Ok(actor),
         _ => {
             let matches = found.iter().map(|one| format!("{} ({})", one.login, ids::text(&one.id))).collect();
-            Err(Failure::AmbiguousId { what: Word::Identity, text: text.to_owned(), matches })
+            Err(Failure::AmbiguousId { what: Phrase("identity"), text: text.to_owned(), matches })
         }
     }
 }
@@ -40,33 +40,39 @@ pub(super) fn value(actor: &KnownActor) -> Value {
 }
 
 pub(super) fn roles(lang: Lang, roles: &[String]) -> String {
-    roles.iter().map(|role| audit::told(lang, role)).collect::<Vec<_>>().join(", ")
+    roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
 }
 
 /// Whom a list leaves out.
 pub(super) fn limits(lang: Lang, is_partial: bool) -> impl Iterator<Item = String> {
-    is_partial.then(|| say::only_own_units(lang)).into_iter().chain([say::unused_certificates(lang)])
+    is_partial
+        .then(|| say!(lang, "privacy-only-own-units"))
+        .into_iter()
+        .chain([say!(lang, "privacy-unused-certificates")])
 }
 
-pub(super) fn kind(actor: &KnownActor) -> DeskWord {
-    if actor.program { DeskWord::Program } else { DeskWord::Person }
+pub(super) fn kind(actor: &KnownActor) -> Phrase {
+    if actor.program { Phrase("privacy-program") } else { Phrase("privacy-person") }
 }
 
 pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
     let row = |actor: &KnownActor| -> Vec<Cell> {
-        let units =
-            if actor.units.is_empty() { DeskWord::WholeNetwork.say(lang).into() } else { actor.units.join(", ") };
+        let units = if actor.units.is_empty() {
+            lang.word(Phrase("privacy-whole-network")).into()
+        } else {
+            actor.units.join(", ")
+        };
         vec![
-            kind(actor).say(lang).into(),
+            lang.word(kind(actor)).into(),
             actor.login.as_str().into(),
             if actor.program { "" } else { &actor.name }.into(),
             roles(lang, &actor.roles).into(),
             units.into(),
             actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
             if actor.invited {
-                DeskWord::Invited.say(lang).into()
+                lang.word(Phrase("privacy-invited")).into()
             } else if actor.unreviewed {
-                toned(DeskWord::Unreviewed.say(lang), Tone::Warn)
+                toned(lang.word(Phrase("privacy-unreviewed")), Tone::Warn)
             } else {
                 "".into()
             },
@@ -74,14 +80,14 @@ pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
         ]
     };
     let columns = vec![
-        Column::of(Word::Kind),
-        Column::of(DeskWord::Login.into()),
-        Column::of(Word::Name),
-        Column::of(DeskWord::Roles.into()),
-        Column::of(Word::Unit),
-        Column::number(DeskWord::IdleDays.into()),
-        Column::of(Word::State),
-        Column::of(Word::Id).wide(),
+        Column::of(Phrase("kind")),
+        Column::of(Phrase("privacy-login")),
+        Column::of(Phrase("name")),
+        Column::of(Phrase("privacy-roles")),
+        Column::of(Phrase("unit")),
+        Column::number(Phrase("privacy-idle-days")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("id")).wide(),
     ];
     Table::new(columns, actors.iter().map(row).collect())
 }

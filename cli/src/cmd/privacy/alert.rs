@@ -11,25 +11,23 @@ use crate::session::Session;
 use crate::when::rfc3339_if_set;
 use crate::{ids, input};
 use clap::Subcommand;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{Alert, AlertKind, AsOf, ReviewAlertRequest};
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::json;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum AlertCommand {
-    /// List the alerts that wait for a review, newest first
+    #[command(about = "help-privacy-alert-list")]
     List {
-        /// Include reviewed alerts
-        #[arg(long)]
+        #[arg(long, help = "help-privacy-alert-list-all")]
         all: bool,
     },
-    /// Close an alert by recording why the access was legitimate
+    #[command(about = "help-privacy-alert-review")]
     Review {
-        /// The number of the alert
+        #[arg(help = "help-privacy-alert-review-number")]
         number: u32,
-        /// What happened, without patients' names; - reads the standard input
-        #[arg(long, value_name = "TEXT")]
+        #[arg(long, value_name = "TEXT", help = "help-privacy-alert-review-explanation")]
         explanation: String,
     },
 }
@@ -52,13 +50,13 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
 
 fn describe(lang: Lang, alert: &Alert) -> (&'static str, String) {
     match alert.kind() {
-        AlertKind::ManyCharts => ("many_charts", say::alert_charts(lang, alert.count)),
-        AlertKind::Night => ("night", say::alert_night(lang)),
-        AlertKind::FailedSignIns => ("failed_sign_ins", say::alert_sign_ins(lang, alert.count)),
-        AlertKind::Lockout => ("lockout", say::alert_lockout(lang)),
-        AlertKind::RefusedReads => ("refused_reads", say::alert_refused(lang, alert.count)),
-        AlertKind::TwoPlaces => ("two_places", say::alert_two_places(lang)),
-        AlertKind::Unspecified => ("unknown", DeskWord::Unknown.say(lang).into()),
+        AlertKind::ManyCharts => ("many_charts", say!(lang, "privacy-alert-charts", count = alert.count)),
+        AlertKind::Night => ("night", say!(lang, "privacy-alert-night")),
+        AlertKind::FailedSignIns => ("failed_sign_ins", say!(lang, "privacy-alert-sign-ins", count = alert.count)),
+        AlertKind::Lockout => ("lockout", say!(lang, "privacy-alert-lockout")),
+        AlertKind::RefusedReads => ("refused_reads", say!(lang, "privacy-alert-refused", count = alert.count)),
+        AlertKind::TwoPlaces => ("two_places", say!(lang, "privacy-alert-two-places")),
+        AlertKind::Unspecified => ("unknown", lang.word(Phrase("unknown")).into()),
     }
 }
 
@@ -66,9 +64,9 @@ pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, alerts: &[Alert]) -> 
     let lang = reader.lang;
     let row = |alert: &Alert| {
         let state = match (alert.reviewed_ms, alert.incident) {
-            (0, 0) => toned(DeskWord::AwaitsReview.say(lang), Tone::Warn),
-            (_, 0) => DeskWord::Reviewed.say(lang).into(),
-            (_, incident) => format!("{} {incident}", DeskWord::Incident.say(lang)).into(),
+            (0, 0) => toned(lang.word(Phrase("privacy-awaits-review")), Tone::Warn),
+            (_, 0) => lang.word(Phrase("privacy-reviewed")).into(),
+            (_, incident) => format!("{} {incident}", lang.word(Phrase("privacy-incident"))).into(),
         };
         vec![
             alert.number.to_string().into(),
@@ -89,16 +87,16 @@ pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, alerts: &[Alert]) -> 
         })
     };
     let columns = vec![
-        Column::number(DeskWord::Number.into()),
-        Column::of(Word::At),
-        Column::of(Word::Actor),
-        Column::of(Word::What),
-        Column::of(Word::State),
-        Column::of(DeskWord::ReviewedBy.into()).wide(),
-        Column::of(DeskWord::Explanation.into()).wide(),
+        Column::number(Phrase("privacy-number")),
+        Column::of(Phrase("at")),
+        Column::of(Phrase("actor")),
+        Column::of(Phrase("what")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("privacy-reviewed-by")).wide(),
+        Column::of(Phrase("privacy-explanation")).wide(),
     ];
     let oldest = alerts.iter().rfind(|alert| alert.reviewed_ms == 0);
-    let footer = Vec::from_iter(oldest.map(|alert| say::alerts_wait(lang, alert.number)));
+    let footer = Vec::from_iter(oldest.map(|alert| say!(lang, "privacy-alerts-wait", number = alert.number)));
     Report {
         kind: "usage_alerts",
         head: list_head(at),

@@ -16,37 +16,35 @@ use crate::when::rfc3339_if_set;
 use clap::{Args, Subcommand};
 use plantao_client::desk::copy::{self, ExportError, Progress, Summary};
 use plantao_client::identity::Kind;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{AsOf, CopyRequest, CopyRequestStage, EndCopyRequestRequest, OpenCopyRequestRequest};
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word, size};
+use plantao_text::{Lang, say, size};
 use serde_json::{Map, json};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum CopyCommand {
-    /// List the requests, newest first; a clinician sees only their own
+    #[command(about = "help-privacy-copy-list")]
     List,
-    /// Record a patient's request, and let one clinician export the copy
+    #[command(about = "help-privacy-copy-request")]
     Request(RequestArgs),
-    /// Write the copy as a ZIP file; only the clinician of the request can
+    #[command(about = "help-privacy-copy-export")]
     Export {
-        /// The number of the request
+        #[arg(help = "help-privacy-copy-export-number")]
         number: u32,
-        /// The file to create; it must not exist
-        #[arg(long, value_name = "FILE")]
+        #[arg(long, value_name = "FILE", help = "help-privacy-copy-export-to")]
         to: PathBuf,
     },
-    /// Record that the patient has received the copy
+    #[command(about = "help-privacy-copy-deliver")]
     Deliver {
-        /// The number of the request
+        #[arg(help = "help-privacy-copy-export-number")]
         number: u32,
     },
-    /// Cancel a request, and end the clinician's permission
+    #[command(about = "help-privacy-copy-cancel")]
     Cancel {
-        /// The number of the request
+        #[arg(help = "help-privacy-copy-export-number")]
         number: u32,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
@@ -54,13 +52,11 @@ pub(super) enum CopyCommand {
 /// Whose copy, and who exports it.
 #[derive(Debug, Args)]
 pub(super) struct RequestArgs {
-    /// Patient
+    #[arg(help = "help-of-patient")]
     patient: String,
-    /// The clinician who exports: a login, or UNIT/ROLE/NAME of a certificate
-    #[arg(long, value_name = "LOGIN")]
+    #[arg(long, value_name = "LOGIN", help = "help-privacy-copy-request-clinician")]
     clinician: String,
-    /// When the patient asked: a day, a time, or how long ago, such as 2d (default: now)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-privacy-copy-request-received")]
     received: Option<String>,
     #[command(flatten)]
     write: Write,
@@ -79,7 +75,7 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
             ("copy.deliver", EndCopyRequestRequest { header: None, number, delivered: true })
         }
         CopyCommand::Cancel { number, yes } => {
-            session.confirm_text(yes, &say::ask_cancel_copy(lang, number))?;
+            session.confirm_text(yes, &say!(lang, "privacy-ask-cancel-copy", number))?;
             ("copy.cancel", EndCopyRequestRequest { header: None, number, delivered: false })
         }
     };
@@ -100,7 +96,12 @@ async fn open(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> R
     let request = OpenCopyRequestRequest { header: None, id, patient_id, clinician_id, received_ms };
     let written = cluster.open_copy_request(&header, request).await?;
     let change = Change { action: "copy.request", number: Some(written.version), changed: written.changed };
-    session.list(&change.report(lang, vec![say::copy_requested(lang, &clinician.name, written.version)]))
+    session.list(
+        &change.report(
+            lang,
+            vec![say!(lang, "privacy-copy-requested", clinician = clinician.name, number = written.version)],
+        ),
+    )
 }
 
 async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
@@ -120,18 +121,18 @@ async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Sessio
         error @ ExportError::File { .. } => Failure::Work { why: chain(&error) },
     })?;
     if summary.gaps > 0 {
-        session.advise(&say::copy_has_warnings(lang));
+        session.advise(&say!(lang, "privacy-copy-has-warnings"));
     }
     session.list(&self::exported(lang, number, &file.keep()?, &summary))
 }
 
-fn stage(request: &CopyRequest) -> (&'static str, Word, Tone) {
+fn stage(request: &CopyRequest) -> (&'static str, Phrase, Tone) {
     match request.stage() {
-        CopyRequestStage::AwaitsExport => ("awaits_export", DeskWord::AwaitsExport.into(), Tone::Warn),
-        CopyRequestStage::AwaitsDelivery => ("awaits_delivery", DeskWord::AwaitsDelivery.into(), Tone::Warn),
-        CopyRequestStage::Delivered => ("delivered", DeskWord::Delivered.into(), Tone::Plain),
-        CopyRequestStage::Cancelled => ("cancelled", Word::Cancelled, Tone::Plain),
-        CopyRequestStage::Unspecified => ("unknown", DeskWord::Unknown.into(), Tone::Plain),
+        CopyRequestStage::AwaitsExport => ("awaits_export", Phrase("privacy-awaits-export"), Tone::Warn),
+        CopyRequestStage::AwaitsDelivery => ("awaits_delivery", Phrase("privacy-awaits-delivery"), Tone::Warn),
+        CopyRequestStage::Delivered => ("delivered", Phrase("privacy-delivered"), Tone::Plain),
+        CopyRequestStage::Cancelled => ("cancelled", Phrase("cancelled"), Tone::Plain),
+        CopyRequestStage::Unspecified => ("unknown", Phrase("unknown"), Tone::Plain),
     }
 }
 
@@ -161,14 +162,14 @@ pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, requests: &[CopyReque
         })
     };
     let columns = vec![
-        Column::number(Word::Request),
-        Column::of(Word::Patient),
-        Column::of(DeskWord::Received.into()),
-        Column::of(DeskWord::Deadline.into()),
-        Column::of(DeskWord::Clinician.into()),
-        Column::of(Word::State),
-        Column::of(DeskWord::PermittedUntil.into()).wide(),
-        Column::of(Word::End).wide(),
+        Column::number(Phrase("request")),
+        Column::of(Phrase("patient")),
+        Column::of(Phrase("privacy-received")),
+        Column::of(Phrase("privacy-deadline")),
+        Column::of(Phrase("privacy-clinician")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("privacy-permitted-until")).wide(),
+        Column::of(Phrase("end")).wide(),
     ];
     Report {
         kind: "copy_requests",
@@ -180,24 +181,24 @@ pub(super) fn list(reader: &Reader<'_>, at: Option<&AsOf>, requests: &[CopyReque
 
 pub(super) fn exported(lang: Lang, number: u32, file: &str, summary: &Summary) -> Report {
     let counts = [
-        ("registrations", DeskWord::Registrations, summary.registrations),
-        ("bookings", DeskWord::Bookings, summary.bookings),
-        ("records", DeskWord::Records, summary.records),
-        ("consents", DeskWord::Consents, summary.consents),
-        ("images", DeskWord::Images, summary.images),
-        ("documents", DeskWord::Documents, summary.documents),
-        ("accesses", DeskWord::Accesses, summary.accesses),
+        ("registrations", Phrase("registrations"), summary.registrations),
+        ("bookings", Phrase("privacy-bookings"), summary.bookings),
+        ("records", Phrase("privacy-records"), summary.records),
+        ("consents", Phrase("privacy-consents"), summary.consents),
+        ("images", Phrase("images"), summary.images),
+        ("documents", Phrase("privacy-documents"), summary.documents),
+        ("accesses", Phrase("privacy-accesses"), summary.accesses),
     ];
     let mut value = json!({ "number": number, "file": file, "bytes": summary.bytes });
-    let mut fields = vec![(Word::File, file.into()), (Word::Size, size(lang, summary.bytes).into())];
+    let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), size(lang, summary.bytes).into())];
     for (key, word, count) in counts {
         value[key] = count.into();
-        fields.push((word.into(), count.to_string().into()));
+        fields.push((word, count.to_string().into()));
     }
     Report {
         kind: "patient_copy",
         head: Map::new(),
         items: Items::One("copy", value),
-        table: Table { footer: vec![say::copy_exported(lang, number)], ..Table::pairs(lang, fields) },
+        table: Table { footer: vec![say!(lang, "privacy-copy-exported", number)], ..Table::pairs(lang, fields) },
     }
 }

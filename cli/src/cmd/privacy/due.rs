@@ -6,9 +6,9 @@ use crate::failure::Failure;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{Duty, DutyKind, GetDeskResponse};
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::json;
 
 pub(super) async fn run(session: &Session) -> Result<Exit, Failure> {
@@ -22,27 +22,29 @@ fn describe(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
     let Duty { number, count, .. } = *duty;
     let show = format!("incident show {number}");
     match duty.kind() {
-        DutyKind::IncidentNotices => ("incident_notices", say::duty_notices(lang, number), show),
-        DutyKind::IncidentSupplement => ("incident_supplement", say::duty_supplement(lang, number), show),
-        DutyKind::IncidentDeclaration => ("incident_declaration", say::duty_declaration(lang, number), show),
-        DutyKind::IncidentClosing => ("incident_closing", say::duty_closing(lang, number), show),
-        DutyKind::PatientCopy => ("patient_copy", say::duty_copy(lang, number), "copy list".into()),
-        DutyKind::Alerts => ("alerts", say::duty_alerts(lang, count), "alert list".into()),
-        DutyKind::AccessReview => ("access_review", say::duty_review(lang), "review".into()),
-        DutyKind::Practice => ("practice", say::duty_practice(lang), "incident open simulado --practice".into()),
-        DutyKind::Residency => ("residency", say::duty_residency(lang, count), "residency".into()),
-        DutyKind::Statement => ("statement", say::duty_statement(lang), "inventory".into()),
-        DutyKind::Unspecified => ("unknown", DeskWord::Unknown.say(lang).into(), "--help".into()),
+        DutyKind::IncidentNotices => ("incident_notices", say!(lang, "privacy-duty-notices", number), show),
+        DutyKind::IncidentSupplement => ("incident_supplement", say!(lang, "privacy-duty-supplement", number), show),
+        DutyKind::IncidentDeclaration => ("incident_declaration", say!(lang, "privacy-duty-declaration", number), show),
+        DutyKind::IncidentClosing => ("incident_closing", say!(lang, "privacy-duty-closing", number), show),
+        DutyKind::PatientCopy => ("patient_copy", say!(lang, "privacy-duty-copy", number), "copy list".into()),
+        DutyKind::Alerts => ("alerts", say!(lang, "privacy-duty-alerts", count), "alert list".into()),
+        DutyKind::AccessReview => ("access_review", say!(lang, "privacy-duty-review"), "review".into()),
+        DutyKind::Practice => {
+            ("practice", say!(lang, "privacy-duty-practice"), "incident open simulado --practice".into())
+        }
+        DutyKind::Residency => ("residency", say!(lang, "privacy-duty-residency", count), "residency".into()),
+        DutyKind::Statement => ("statement", say!(lang, "privacy-duty-statement"), "inventory".into()),
+        DutyKind::Unspecified => ("unknown", lang.word(Phrase("unknown")).into(), "--help".into()),
     }
 }
 
 fn state(lang: Lang, duty: &Duty) -> Cell {
     match duty.days_left {
-        _ if !duty.due => DeskWord::Upcoming.say(lang).into(),
-        _ if duty.due_day.is_empty() => toned(DeskWord::Due.say(lang), Tone::Warn),
-        0 => toned(say::due_today(lang), Tone::Bad),
-        days @ 1.. => toned(say::days_left(lang, days), Tone::Warn),
-        days => toned(say::days_late(lang, days.unsigned_abs()), Tone::Bad),
+        _ if !duty.due => lang.word(Phrase("privacy-upcoming")).into(),
+        _ if duty.due_day.is_empty() => toned(lang.word(Phrase("privacy-due")), Tone::Warn),
+        0 => toned(say!(lang, "privacy-due-today"), Tone::Bad),
+        days @ 1.. => toned(say!(lang, "privacy-days-left", days), Tone::Warn),
+        days => toned(say!(lang, "privacy-days-late", days = days.unsigned_abs()), Tone::Bad),
     }
 }
 
@@ -50,7 +52,7 @@ pub(super) fn report(lang: Lang, desk: &GetDeskResponse) -> Report {
     let row = |duty: &Duty| {
         let (_, mut sentence, command) = describe(lang, duty);
         if duty.practice && duty.kind() != DutyKind::Practice {
-            sentence = format!("{sentence} ({})", DeskWord::Practice.say(lang));
+            sentence = format!("{sentence} ({})", lang.word(Phrase("privacy-practice")));
         }
         let command = if duty.due { format!("plantao privacy {command}") } else { String::new() };
         vec![sentence.into(), day(lang, &duty.due_day).into(), state(lang, duty), command.into()]
@@ -62,9 +64,11 @@ pub(super) fn report(lang: Lang, desk: &GetDeskResponse) -> Report {
             "practice": duty.practice,
         })
     };
-    let mut footer = Vec::from_iter(desk.duties.iter().all(|duty| !duty.due).then(|| say::nothing_due(lang)));
-    footer.extend((!desk.sends_mail).then(|| say::no_mail(lang)));
-    let columns = [DeskWord::Duty.into(), DeskWord::Deadline.into(), Word::State, Word::Fix].map(Column::of).into();
+    let mut footer =
+        Vec::from_iter(desk.duties.iter().all(|duty| !duty.due).then(|| say!(lang, "privacy-nothing-due")));
+    footer.extend((!desk.sends_mail).then(|| say!(lang, "privacy-no-mail")));
+    let columns =
+        [Phrase("privacy-duty"), Phrase("privacy-deadline"), Phrase("state"), Phrase("fix")].map(Column::of).into();
     let mut head = list_head(desk.as_of.as_ref());
     head.insert("sends_mail".to_owned(), desk.sends_mail.into());
     Report {

@@ -11,12 +11,12 @@ use crate::output::{Cell, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use plantao_client::desk::theft::state_words;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{
     ClassFacts, ClassStatement, DataClass, GetInventoryRequest, GetInventoryResponse, LockState, SetStatementRequest,
     Statement,
 };
-use plantao_text::Lang;
-use plantao_text::desk::{self as say, DeskWord};
+use plantao_text::{Lang, say};
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -26,14 +26,13 @@ use std::path::PathBuf;
 pub(super) struct InventoryArgs {
     #[command(subcommand)]
     command: Option<InventoryCommand>,
-    /// Write the report, its signature and the cluster's public key into this directory
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-erasure-report-out")]
     out: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 enum InventoryCommand {
-    /// Fill in the inventory's fields that the clinic must supply; other fields stay
+    #[command(about = "help-privacy-inventory-set")]
     Set(SetArgs),
 }
 
@@ -44,26 +43,19 @@ enum InventoryCommand {
     group(ArgGroup::new("of_class").args(["purpose", "legal_basis", "owner"]).multiple(true).requires("class"))
 )]
 struct SetArgs {
-    /// The controller: name and CNPJ
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-controller")]
     controller: Option<String>,
-    /// The data protection officer: name and contact
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-officer")]
     officer: Option<String>,
-    /// The companies that process data for the clinic
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-processors")]
     processors: Option<String>,
-    /// The class of data that the next three options describe
-    #[arg(long, value_name = "CLASS", requires = "of_class")]
+    #[arg(long, value_name = "CLASS", requires = "of_class", help = "help-privacy-inventory-set-class")]
     class: Option<Class>,
-    /// Why the clinic keeps this class
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-purpose")]
     purpose: Option<String>,
-    /// Its legal basis in the LGPD
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-legal-basis")]
     legal_basis: Option<String>,
-    /// Who is responsible for this class of data
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-owner")]
     owner: Option<String>,
 }
 
@@ -133,17 +125,17 @@ impl SetArgs {
     }
 }
 
-fn class(facts: &ClassFacts) -> (&'static str, DeskWord) {
+fn class(facts: &ClassFacts) -> (&'static str, Phrase) {
     match facts.class() {
-        DataClass::Patients => ("patients", DeskWord::Patients),
-        DataClass::Bookings => ("bookings", DeskWord::Bookings),
-        DataClass::Records => ("records", DeskWord::Records),
-        DataClass::Files => ("files", DeskWord::Files),
-        DataClass::Consents => ("consents", DeskWord::Consents),
-        DataClass::Staff => ("staff", DeskWord::Staff),
-        DataClass::Trail => ("trail", DeskWord::Trail),
-        DataClass::Backups => ("backups", DeskWord::Backups),
-        DataClass::Unspecified => ("unknown", DeskWord::Unknown),
+        DataClass::Patients => ("patients", Phrase("privacy-patients")),
+        DataClass::Bookings => ("bookings", Phrase("privacy-bookings")),
+        DataClass::Records => ("records", Phrase("privacy-records")),
+        DataClass::Files => ("files", Phrase("privacy-files")),
+        DataClass::Consents => ("consents", Phrase("privacy-consents")),
+        DataClass::Staff => ("staff", Phrase("privacy-staff")),
+        DataClass::Trail => ("trail", Phrase("privacy-trail")),
+        DataClass::Backups => ("backups", Phrase("privacy-backups")),
+        DataClass::Unspecified => ("unknown", Phrase("unknown")),
     }
 }
 
@@ -159,13 +151,14 @@ pub(super) const fn lock_word(state: LockState) -> &'static str {
 /// Its texts are sentences, so the table has one field on each line.
 pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
     let statement = inventory.statement.clone().unwrap_or_default();
-    let stated =
-        |text: &str| if text.is_empty() { toned(DeskWord::Missing.say(lang), Tone::Warn) } else { text.into() };
-    let row = |indent: &str, word: DeskWord, cell: Cell| vec![format!("{indent}{}", word.say(lang)).into(), cell];
+    let stated = |text: &str| {
+        if text.is_empty() { toned(lang.word(Phrase("privacy-missing")), Tone::Warn) } else { text.into() }
+    };
+    let row = |indent: &str, word: Phrase, cell: Cell| vec![format!("{indent}{}", lang.word(word)).into(), cell];
     let mut rows = vec![
-        row("", DeskWord::Controller, stated(&statement.controller)),
-        row("", DeskWord::Officer, stated(&statement.officer)),
-        row("", DeskWord::Processors, stated(&statement.processors)),
+        row("", Phrase("privacy-controller"), stated(&statement.controller)),
+        row("", Phrase("privacy-officer"), stated(&statement.officer)),
+        row("", Phrase("privacy-processors"), stated(&statement.processors)),
     ];
     let mut classes = Vec::new();
     for facts in &inventory.classes {
@@ -174,18 +167,19 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
         let retention = if is_english { &facts.retention_english } else { &facts.retention };
         rows.extend([
             row("", class(facts).1, facts.count.to_string().into()),
-            row("  ", DeskWord::Purpose, stated(&said.purpose)),
-            row("  ", DeskWord::LegalBasis, stated(&said.legal_basis)),
-            row("  ", DeskWord::Owner, stated(&said.owner)),
-            row("  ", DeskWord::Retention, retention.as_str().into()),
-            row("  ", DeskWord::Roles, actors::roles(lang, &facts.roles).into()),
+            row("  ", Phrase("privacy-purpose"), stated(&said.purpose)),
+            row("  ", Phrase("privacy-legal-basis"), stated(&said.legal_basis)),
+            row("  ", Phrase("privacy-owner"), stated(&said.owner)),
+            row("  ", Phrase("privacy-retention"), retention.as_str().into()),
+            row("  ", Phrase("privacy-roles"), actors::roles(lang, &facts.roles).into()),
         ]);
         rows.extend(
             (!facts.term_roles.is_empty())
-                .then(|| row("  ", DeskWord::TermRoles, actors::roles(lang, &facts.term_roles).into())),
+                .then(|| row("  ", Phrase("privacy-term-roles"), actors::roles(lang, &facts.term_roles).into())),
         );
         rows.extend(
-            (!facts.programs.is_empty()).then(|| row("  ", DeskWord::Programs, facts.programs.join(", ").into())),
+            (!facts.programs.is_empty())
+                .then(|| row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into())),
         );
         classes.push(json!({
             "class": class(facts).0, "count": facts.count, "purpose": said.purpose, "legal_basis": said.legal_basis,
@@ -207,7 +201,7 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
         rows.push(vec![computer.name.as_str().into(), toned(state_words(lang, computer.state()).0, tone)]);
         computers.push(json!({ "name": computer.name, "lock": lock_word(computer.state()) }));
     }
-    let lacks = (inventory.missing > 0).then(|| say::statement_lacks(lang, inventory.missing));
+    let lacks = (inventory.missing > 0).then(|| say!(lang, "privacy-statement-lacks", count = inventory.missing));
     let value = json!({
         "controller": statement.controller, "officer": statement.officer, "processors": statement.processors,
         "missing": inventory.missing, "classes": classes, "partial": inventory.partial,

@@ -34,26 +34,23 @@ pub(crate) struct PrivacyArgs {
 
 #[derive(Debug, Subcommand)]
 enum PrivacyCommand {
-    /// Show what is due; exit code 4 if something needs attention
+    #[command(about = "help-privacy-due")]
     Due,
-    /// Show or change the limits of alerts and the calendar of deadlines
+    #[command(about = "help-privacy-settings")]
     Settings(settings::SettingsArgs),
-    /// Patients' requests for a copy of their data
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-privacy-copy")]
     Copy(copy::CopyCommand),
-    /// Alerts on unusual use
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-privacy-alert")]
     Alert(alert::AlertCommand),
-    /// Record and follow security incidents
-    #[command(subcommand)]
+    #[command(subcommand, about = "help-privacy-incident")]
     Incident(incident::IncidentCommand),
-    /// Show the inventory of data, people, programs and copies
+    #[command(about = "help-privacy-inventory")]
     Inventory(inventory::InventoryArgs),
-    /// The country of each node and copy
+    #[command(about = "help-privacy-residency")]
     Residency(residency::ResidencyArgs),
-    /// Count one year's bookings and records, without identities
+    #[command(about = "help-privacy-statistics")]
     Statistics(statistics::StatisticsArgs),
-    /// Show who has access, or a signed quarterly review
+    #[command(about = "help-privacy-review")]
     Review(review::ReviewArgs),
 }
 

@@ -11,10 +11,10 @@ use crate::when::rfc3339_if_set;
 use crate::{ids, residence};
 use clap::{Args, Subcommand};
 use plantao_client::country::{Basis, Country};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{GetResidencyResponse, PlaceKind, Residence};
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
 /// `backup status` shows this many digits of a copy's id.
@@ -29,34 +29,34 @@ pub(super) struct ResidencyArgs {
 
 #[derive(Debug, Subcommand)]
 enum ResidencyCommand {
-    /// List the nodes and copies with their countries
+    #[command(about = "help-privacy-residency-list")]
     List,
-    /// Confirm in which country a node or a copy is
+    #[command(about = "help-privacy-residency-declare")]
     Declare {
-        /// Two letters, such as BR or US
+        #[arg(help = "help-privacy-residency-declare-country")]
         country: Country,
-        /// The node: its name or number
-        #[arg(long, value_name = "NODE", required_unless_present = "copy", conflicts_with = "copy")]
+        #[arg(
+            long,
+            value_name = "NODE",
+            required_unless_present = "copy",
+            conflicts_with = "copy",
+            help = "help-privacy-residency-declare-node"
+        )]
         node: Option<String>,
-        /// The copy: its name or id, as the list shows them
-        #[arg(long, value_name = "NAME")]
+        #[arg(long, value_name = "NAME", help = "help-privacy-residency-declare-copy")]
         copy: Option<String>,
-        /// For a country other than Brazil: record this legal basis (LGPD art. 33)
-        #[arg(long, value_name = "TEXT")]
+        #[arg(long, value_name = "TEXT", help = "help-residence-country-basis")]
         basis: Option<Basis>,
     },
-    /// Record why data may go to a country (LGPD art. 33)
+    #[command(about = "help-privacy-residency-basis")]
     Basis {
-        /// Two letters, such as BR or US
+        #[arg(help = "help-privacy-residency-declare-country")]
         country: Country,
-        /// The legal basis, such as the contract with its standard clauses
-        #[arg(required_unless_present = "remove")]
+        #[arg(required_unless_present = "remove", help = "help-privacy-residency-basis-text")]
         text: Option<Basis>,
-        /// Remove the basis; nodes and copies there keep working
-        #[arg(long, conflicts_with = "text")]
+        #[arg(long, conflicts_with = "text", help = "help-privacy-residency-basis-remove")]
         remove: bool,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
@@ -66,13 +66,13 @@ pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit, 
     let (action, written) = match args.command.unwrap_or(ResidencyCommand::List) {
         ResidencyCommand::List => return session.list(&report(lang, &cluster.residency().await?)),
         ResidencyCommand::Declare { country, node, copy, basis } => {
-            let (what, text) = node.map_or((Word::Disk, copy.unwrap_or_default()), |node| (Word::Node, node));
+            let (what, text) = node.map_or((Phrase("disk"), copy.unwrap_or_default()), |node| (Phrase("node"), node));
             let place = find(what, &text, &cluster.fresh().residency().await?.places)?;
             residence::ensure_basis(&country, basis.as_ref(), session).await?;
             ("residency.declare", residence::declare(place, &country, session).await?)
         }
         ResidencyCommand::Basis { country, text, remove, yes } => {
-            session.confirm_text(yes || !remove, &say::ask_remove_basis(lang, &country))?;
+            session.confirm_text(yes || !remove, &say!(lang, "privacy-ask-remove-basis", country))?;
             ("residency.basis", residence::set_basis(&country, text.as_ref(), &cluster, session).await?)
         }
     };
@@ -92,10 +92,10 @@ fn wire(place: &Residence) -> Place {
 }
 
 /// Disks that take turns at one mount point have the same name, so only their ids tell them apart.
-fn find(what: Word, text: &str, places: &[Residence]) -> Result<Place, Failure> {
+fn find(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
     let has_id = |place: &Residence| id(place) == text || text.len() >= ID_DIGITS_MIN && id(place).starts_with(text);
     let has_name = |place: &Residence| place.name.trim_end_matches('/') == text.trim_end_matches('/');
-    let of_kind = places.iter().filter(|place| is_node(place) == (what == Word::Node));
+    let of_kind = places.iter().filter(|place| is_node(place) == (what == Phrase("node")));
     let found: Vec<&Residence> = of_kind.filter(|place| has_id(place) || has_name(place)).collect();
     match found[..] {
         [] => Err(Failure::NotFound { what, text: text.to_owned() }),
@@ -110,9 +110,9 @@ fn lacks_basis(place: &Residence) -> bool {
 
 fn state(lang: Lang, place: &Residence) -> Cell {
     match place.confirmed_ms {
-        _ if lacks_basis(place) => toned(DeskWord::LacksBasis.say(lang), Tone::Bad),
-        0 => toned(DeskWord::Unconfirmed.say(lang), Tone::Warn),
-        _ => lang.word(Word::Confirmed).into(),
+        _ if lacks_basis(place) => toned(lang.word(Phrase("privacy-lacks-basis")), Tone::Bad),
+        0 => toned(lang.word(Phrase("privacy-unconfirmed")), Tone::Warn),
+        _ => lang.word(Phrase("confirmed")).into(),
     }
 }
 
@@ -142,17 +142,24 @@ pub(super) fn report(lang: Lang, residency: &GetResidencyResponse) -> Report {
         vec![lang.word(place_kind(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
     };
     let advice = |place: &Residence| match place.confirmed_ms {
-        _ if lacks_basis(place) => Some(say::place_lacks_basis(lang, &place.name, &place.country)),
+        _ if lacks_basis(place) => {
+            Some(say!(lang, "privacy-place-lacks-basis", name = place.name, country = place.country))
+        }
         0 => {
             let country = place.country.parse::<Country>().unwrap_or_default();
-            Some(say::confirm_place(lang, &place.name, residence::declare_command(&wire(place), country.as_str())))
+            Some(say!(
+                lang,
+                "privacy-confirm-place",
+                name = place.name,
+                command = residence::declare_command(&wire(place), country.as_str())
+            ))
         }
         _ => None,
     };
-    let footer = bases.iter().map(|one| say::basis_of(lang, &one.country, &one.basis));
+    let footer = bases.iter().map(|one| say!(lang, "privacy-basis-of", country = one.country, basis = one.basis));
     let footer = footer.chain(places.iter().filter_map(advice)).collect();
-    let mut columns = Vec::from([Word::Kind, Word::Name, Word::Country, Word::State].map(Column::of));
-    columns.push(Column::of(Word::Id).wide());
+    let mut columns = Vec::from([Phrase("kind"), Phrase("name"), Phrase("country"), Phrase("state")].map(Column::of));
+    columns.push(Column::of(Phrase("id")).wide());
     let mut head = list_head(as_of.as_ref());
     let bases = bases.iter().map(|one| json!({ "country": one.country, "basis": one.basis }));
     head.insert("bases".to_owned(), bases.collect());

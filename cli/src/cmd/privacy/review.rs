@@ -13,11 +13,11 @@ use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::when::rfc3339_if_set;
 use clap::{Args, Subcommand};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{
     AccessReview, GetAccessReviewRequest, GetAccessReviewResponse, SignAccessReviewRequest,
 };
-use plantao_text::Word;
-use plantao_text::desk as say;
+use plantao_text::say;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -30,28 +30,24 @@ const REVIEWS_SHOWN: usize = 4;
 pub(super) struct ReviewArgs {
     #[command(subcommand)]
     command: Option<ReviewCommand>,
-    /// The number of a signed review (default: today's access)
-    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..), help = "help-privacy-review-number")]
     number: Option<u32>,
-    /// Write the report, its signature and the cluster's public key into this directory
-    #[arg(long, value_name = "DIR", requires = "number")]
+    #[arg(long, value_name = "DIR", requires = "number", help = "help-erasure-report-out")]
     out: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 enum ReviewCommand {
-    /// Sign a record of everybody who has access now
+    #[command(about = "help-privacy-review-sign")]
     Sign(SignArgs),
 }
 
 /// What the signer adds.
 #[derive(Debug, Args)]
 struct SignArgs {
-    /// What was checked and changed; - reads the standard input
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-review-sign-remarks")]
     remarks: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
     #[command(flatten)]
     write: Write,
@@ -80,13 +76,13 @@ async fn sign(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Resu
             session.out.line(actors::table(lang, &today).text(lang, session.out.style, false).trim_end());
         }
         let programs = today.iter().filter(|actor| actor.program).count();
-        session.confirm_text(args.yes, &say::ask_sign(lang, today.len() - programs, programs))?;
+        session.confirm_text(args.yes, &say!(lang, "privacy-ask-sign", people = today.len() - programs, programs))?;
     }
     let header = session.header(&args.write)?;
     let request = SignAccessReviewRequest { header: None, id: header.request_id.to_wire(), remarks };
     let written = cluster.sign_access_review(&header, request).await?;
     let change = Change { action: "review.sign", number: Some(written.version), changed: written.changed };
-    session.list(&change.report(lang, vec![say::review_kept(lang, written.version)]))
+    session.list(&change.report(lang, vec![say!(lang, "privacy-review-kept", number = written.version)]))
 }
 
 fn value(review: &AccessReview) -> Value {
@@ -99,17 +95,23 @@ fn value(review: &AccessReview) -> Value {
 pub(super) fn report(reader: &Reader<'_>, answer: &GetAccessReviewResponse, files: &SignedFiles) -> Report {
     let lang = reader.lang;
     let signed = |review: &AccessReview| {
-        say::review_signed(lang, review.number, reader.zone.minute(review.signed_ms, lang), &review.signed_by)
+        say!(
+            lang,
+            "privacy-review-signed",
+            number = review.number,
+            at = reader.zone.minute(review.signed_ms, lang),
+            by = review.signed_by
+        )
     };
     let (title, footer): (_, Vec<_>) = match &answer.review {
         Some(review) => {
             let remarks =
-                (!review.remarks.is_empty()).then(|| format!("{}: {}", lang.word(Word::Remarks), review.remarks));
+                (!review.remarks.is_empty()).then(|| format!("{}: {}", lang.word(Phrase("remarks")), review.remarks));
             (signed(review), remarks.into_iter().chain(files.advice(lang)).collect())
         }
         None => {
             let earlier = answer.reviews.iter().take(REVIEWS_SHOWN).map(signed);
-            (say::review_today(lang), earlier.chain([say::review_next(lang)]).collect())
+            (say!(lang, "privacy-review-today"), earlier.chain([say!(lang, "privacy-review-next")]).collect())
         }
     };
     let footer = actors::limits(lang, answer.partial).chain(footer).collect();

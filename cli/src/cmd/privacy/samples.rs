@@ -10,7 +10,7 @@ use plantao_client::desk::copy::Summary;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::statistics_cell::What;
 use plantao_proto::public::v1::{self, AlertKind, CopyRequestStage, DataClass, DutyKind, PlaceKind};
-use plantao_text::{Lang, desk as say};
+use plantao_text::{Lang, say};
 
 const HOUR_MS: i64 = 3_600_000;
 
@@ -97,7 +97,7 @@ fn requests(lang: Lang) -> Report {
 
 fn requested(lang: Lang) -> Report {
     let change = Change { action: "copy.request", number: Some(4), changed: true };
-    change.report(lang, vec![say::copy_requested(lang, "Eduardo Rocha", 4)])
+    change.report(lang, vec![say!(lang, "privacy-copy-requested", clinician = "Eduardo Rocha", number = 4)])
 }
 
 fn exported(lang: Lang) -> Report {
@@ -231,7 +231,7 @@ fn affected(lang: Lang) -> Report {
 }
 
 fn sheet(lang: Lang) -> Report {
-    view::sheet(lang, "atingidos.csv", 137, say::sheet_has_contacts(lang))
+    view::sheet(lang, "atingidos.csv", 137, say!(lang, "privacy-sheet-has-contacts"))
 }
 
 fn drafts(lang: Lang) -> Report {

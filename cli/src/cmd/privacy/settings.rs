@@ -11,37 +11,29 @@ use crate::when;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use clap::{Args, value_parser};
 use jiff::civil::Date;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{DeskSettings, SetDeskSettingsRequest};
-use plantao_text::Lang;
-use plantao_text::desk::{self as say, DeskWord};
+use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 
 /// What to change. Without an option, the command only shows the settings.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct SettingsArgs {
-    /// Raise an alert if a person opens more than this many charts in an hour
-    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000), help = "help-privacy-settings-charts-per-hour")]
     charts_per_hour: Option<u32>,
-    /// The hour from which access raises a night alert; the same start and end hour turns the alert off
-    #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23))]
+    #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23), help = "help-privacy-settings-night-from")]
     night_from: Option<u32>,
-    /// The hour at which the night ends
-    #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23))]
+    #[arg(long, value_name = "HOUR", value_parser = value_parser!(u32).range(0..=23), help = "help-privacy-settings-night-until")]
     night_until: Option<u32>,
-    /// Raise an alert at this many failed sign-ins in ten minutes
-    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000), help = "help-privacy-settings-failed-sign-ins")]
     failed_sign_ins: Option<u32>,
-    /// Raise an alert at this many refused reads in ten minutes
-    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000))]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(5..=10_000), help = "help-privacy-settings-refused-reads")]
     refused_reads: Option<u32>,
-    /// A small business has twice the time to report an incident; high-risk processing excludes this
-    #[arg(long, value_name = "ANSWER", value_parser = PossibleValuesParser::new(["yes", "no"]).map(|it| it == "yes"))]
+    #[arg(long, value_name = "ANSWER", value_parser = PossibleValuesParser::new(["yes", "no"]).map(|it| it == "yes"), help = "help-privacy-settings-small-business")]
     small_business: Option<bool>,
-    /// Add a local holiday: MM-DD or DD/MM for each year, or one date; may be repeated
-    #[arg(long, value_name = "DATE", value_parser = holiday)]
+    #[arg(long, value_name = "DATE", value_parser = holiday, help = "help-privacy-settings-add-holiday")]
     add_holiday: Vec<String>,
-    /// Remove a local holiday; may be repeated
-    #[arg(long, value_name = "DATE", value_parser = holiday)]
+    #[arg(long, value_name = "DATE", value_parser = holiday, help = "help-privacy-settings-remove-holiday")]
     remove_holiday: Vec<String>,
 }
 
@@ -60,7 +52,7 @@ impl SettingsArgs {
     fn applied_to(self, before: DeskSettings) -> Result<DeskSettings, Failure> {
         let mut holidays = before.holidays;
         if self.remove_holiday.iter().any(|holiday| !holidays.contains(holiday)) {
-            let why = "the cluster has no such holiday".to_owned();
+            let why = Phrase("cli-cluster-no-such-holiday").to_string();
             return Err(Failure::BadValue { field: "--remove-holiday", why });
         }
         holidays.retain(|holiday| !self.remove_holiday.contains(holiday));
@@ -85,26 +77,26 @@ fn holiday(text: &str) -> Result<String, &'static str> {
     // In a leap year, every day of the calendar exists.
     let yearly = [format!("2024-{text}"), format!("{text}/2024")].iter().find_map(|text| date(text));
     let once = date(text).filter(|date| date.year() >= 2_000).map(|date| date.to_string());
-    once.or(yearly.map(|date| date.strftime("%m-%d").to_string())).ok_or("a holiday is MM-DD, DD/MM or a date")
+    once.or(yearly.map(|date| date.strftime("%m-%d").to_string())).ok_or(Phrase("cli-holiday-mm-dd").local())
 }
 
 pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
     let DeskSettings { charts_per_hour, night_from, night_until, failed_sign_ins, refused_reads, .. } = *settings;
     let night = match night_from == night_until {
-        true => DeskWord::Off.say(lang).to_owned(),
-        false => say::night_hours(lang, night_from, night_until),
+        true => lang.word(Phrase("privacy-off")).to_owned(),
+        false => say!(lang, "privacy-night-hours", from = night_from, until = night_until),
     };
     let holiday = |text: &String| match text.split_once('-') {
         Some((month, day)) if lang == Lang::PtBr && month.len() == 2 => format!("{day}/{month}"),
         _ => day(lang, text),
     };
     let fields = vec![
-        (DeskWord::ChartsPerHour.into(), charts_per_hour.to_string().into()),
-        (DeskWord::NightHours.into(), night.into()),
-        (DeskWord::FailedSignIns.into(), failed_sign_ins.to_string().into()),
-        (DeskWord::RefusedReads.into(), refused_reads.to_string().into()),
-        (DeskWord::SmallBusiness.into(), yes_or_no(lang, settings.small_business)),
-        (DeskWord::Holidays.into(), settings.holidays.iter().map(holiday).collect::<Vec<_>>().join(", ").into()),
+        (Phrase("privacy-charts-per-hour"), charts_per_hour.to_string().into()),
+        (Phrase("privacy-night-hours-word"), night.into()),
+        (Phrase("privacy-failed-sign-ins"), failed_sign_ins.to_string().into()),
+        (Phrase("privacy-refused-reads"), refused_reads.to_string().into()),
+        (Phrase("privacy-small-business"), yes_or_no(lang, settings.small_business)),
+        (Phrase("privacy-holidays"), settings.holidays.iter().map(holiday).collect::<Vec<_>>().join(", ").into()),
     ];
     let value = json!({
         "charts_per_hour": charts_per_hour, "night_from": night_from, "night_until": night_until,

@@ -10,21 +10,19 @@ use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
 use plantao_client::desk::sheets;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::statistics_cell::What;
 use plantao_proto::public::v1::{AppointmentState, GetStatisticsRequest, GetStatisticsResponse, StatisticsCell};
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::json;
 use std::path::PathBuf;
 
 /// Which year, and where to.
 #[derive(Debug, Args)]
 pub(super) struct StatisticsArgs {
-    /// The year to count
-    #[arg(long, value_name = "YEAR", value_parser = clap::value_parser!(u32).range(1_970..=9_998))]
+    #[arg(long, value_name = "YEAR", value_parser = clap::value_parser!(u32).range(1_970..=9_998), help = "help-privacy-statistics-year")]
     year: u32,
-    /// Write a spreadsheet (CSV) to this file instead; it must not exist
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-privacy-statistics-to")]
     to: Option<PathBuf>,
 }
 
@@ -34,7 +32,7 @@ pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &S
     let counted = cluster.client().get_statistics(GetStatisticsRequest { read: Some(cluster.read()), year }).await?;
     let Some(file) = file else { return session.list(&report(lang, year, &counted)) };
     let name = file.keep_with(sheets::statistics(year, &counted.cells).as_bytes())?;
-    session.list(&sheet(lang, &name, counted.cells.len(), say::small_cells_left_out(lang)))
+    session.list(&sheet(lang, &name, counted.cells.len(), say!(lang, "privacy-small-cells-left-out")))
 }
 
 fn booking_state(cell: &StatisticsCell) -> Option<AppointmentState> {
@@ -49,15 +47,15 @@ fn record_kind(cell: &StatisticsCell) -> Option<&str> {
 
 fn describe(lang: Lang, cell: &StatisticsCell) -> String {
     let state = match booking_state(cell) {
-        None => return format!("{}: {}", lang.word(Word::Record), record_kind(cell).unwrap_or_default()),
-        Some(AppointmentState::Booked) => Word::Booked,
-        Some(AppointmentState::Arrived) => Word::Arrived,
-        Some(AppointmentState::Closed) => Word::Closed,
-        Some(AppointmentState::Cancelled) => Word::Cancelled,
-        Some(AppointmentState::NoShow) => Word::NoShow,
-        Some(AppointmentState::Unspecified) => DeskWord::Unknown.into(),
+        None => return format!("{}: {}", lang.word(Phrase("record")), record_kind(cell).unwrap_or_default()),
+        Some(AppointmentState::Booked) => Phrase("booked"),
+        Some(AppointmentState::Arrived) => Phrase("arrived"),
+        Some(AppointmentState::Closed) => Phrase("closed"),
+        Some(AppointmentState::Cancelled) => Phrase("cancelled"),
+        Some(AppointmentState::NoShow) => Phrase("no-show"),
+        Some(AppointmentState::Unspecified) => Phrase("unknown"),
     };
-    format!("{}: {}", lang.word(Word::Appointment), lang.word(state))
+    format!("{}: {}", lang.word(Phrase("appointment")), lang.word(state))
 }
 
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {
@@ -73,12 +71,13 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
             "count": cell.count, "patients": cell.patients,
         })
     };
-    let mut columns =
-        Vec::from([DeskWord::Month.into(), Word::Unit, DeskWord::AgeBand.into(), Word::What].map(Column::of));
-    columns.extend([Word::Count, DeskWord::Patients.into()].map(Column::number));
+    let mut columns = Vec::from(
+        [Phrase("privacy-month"), Phrase("unit"), Phrase("privacy-age-band"), Phrase("what")].map(Column::of),
+    );
+    columns.extend([Phrase("count"), Phrase("privacy-patients")].map(Column::number));
     let mut head = list_head(counted.as_of.as_ref());
     head.insert("year".to_owned(), year.into());
-    let footer = vec![say::small_cells_left_out(lang)];
+    let footer = vec![say!(lang, "privacy-small-cells-left-out")];
     Report {
         kind: "statistics",
         head,

@@ -4,9 +4,9 @@ use crate::cmd::drill::view::verify_with;
 use crate::failure::Failure;
 use crate::output::{Cell, Items, Report, Table, Tone, files};
 use crate::when;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::SignedReport;
-use plantao_text::desk::DeskWord;
-use plantao_text::{Lang, Word};
+use plantao_text::Lang;
 use serde_json::{Map, Value, json};
 use std::path::Path;
 
@@ -30,7 +30,8 @@ pub(super) struct SignedFiles(pub(super) Option<[String; 3]>);
 impl SignedFiles {
     pub(super) fn write(out: Option<&Path>, name: &str, report: Option<&SignedReport>) -> Result<Self, Failure> {
         let Some(directory) = out else { return Ok(Self(None)) };
-        let report = report.ok_or_else(|| Failure::BadAnswer { why: "the object is missing in the answer".into() })?;
+        let report =
+            report.ok_or_else(|| Failure::BadAnswer { why: Phrase("cli-object-missing-in-answer").to_string() })?;
         let contents = [report.json.as_bytes(), &report.signature, report.public_key_pem.as_bytes()];
         Ok(Self(Some(files::write_signed(directory, name, contents)?)))
     }
@@ -59,9 +60,9 @@ impl Change {
     /// `next` says what to do afterwards.
     pub(super) fn report(&self, lang: Lang, next: Vec<String>) -> Report {
         let Self { action, number, changed } = *self;
-        let outcome = lang.word(if changed { Word::Confirmed } else { Word::AlreadySo });
-        let mut fields = vec![(Word::Outcome, outcome.into())];
-        fields.extend(number.map(|number| (DeskWord::Number.into(), number.to_string().into())));
+        let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
+        let mut fields = vec![(Phrase("outcome"), outcome.into())];
+        fields.extend(number.map(|number| (Phrase("privacy-number"), number.to_string().into())));
         Report {
             kind: "desk_change",
             head: Map::new(),
@@ -73,7 +74,7 @@ impl Change {
 
 /// A spreadsheet that was written to `file`.
 pub(super) fn sheet(lang: Lang, file: &str, rows: usize, advice: String) -> Report {
-    let fields = vec![(Word::File, file.into()), (Word::Rows, rows.to_string().into())];
+    let fields = vec![(Phrase("file"), file.into()), (Phrase("rows"), rows.to_string().into())];
     Report {
         kind: "sheet",
         head: Map::new(),

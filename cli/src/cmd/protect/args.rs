@@ -2,6 +2,7 @@
 
 use crate::when;
 use clap::{Args, Subcommand, ValueEnum};
+use plantao_message::Phrase;
 
 const HOUR_MS: u64 = 3_600_000;
 /// The bounds of the network.
@@ -11,13 +12,11 @@ const QUOTA_BYTES_MIN: u64 = 1 << 20;
 /// The commands about the clinic's other computers.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProtectCommand {
-    /// Make a computer's account and print its backup script; repeat it to print the script again
+    #[command(about = "help-protect-add")]
     Add {
-        /// The computer: lowercase letters, digits and hyphens, and no name of a person
-        #[arg(value_name = "COMPUTER", value_parser = name)]
+        #[arg(value_name = "COMPUTER", value_parser = name, help = "help-protect-add-computer")]
         computer: String,
-        /// The unit where the computer is
-        #[arg(long, value_name = "UNIT")]
+        #[arg(long, value_name = "UNIT", help = "help-protect-add-unit")]
         unit: String,
         #[command(flatten)]
         terms: Terms,
@@ -26,48 +25,43 @@ pub(crate) enum ProtectCommand {
         #[command(flatten)]
         delivery: Delivery,
     },
-    /// Show each computer's last protected backup
+    #[command(about = "help-protect-list")]
     List,
-    /// Change a computer's quota, or how often a backup is expected
-    #[command(mut_group("Terms", |group| group.required(true)))]
+    #[command(mut_group("Terms", |group| group.required(true)), about = "help-protect-set")]
     Set {
         #[command(flatten)]
         of: Named,
         #[command(flatten)]
         terms: Terms,
     },
-    /// Print the commands that bring a backup back to an empty computer
+    #[command(about = "help-protect-restore")]
     Restore {
         #[command(flatten)]
         of: Named,
-        /// Read the backups as they were at this time, or 3d ago, before an attack
-        #[arg(long, value_name = "TIME")]
+        #[arg(long, value_name = "TIME", help = "help-protect-restore-at")]
         at: Option<String>,
         #[command(flatten)]
         delivery: Delivery,
     },
-    /// Let restic delete old backups for an hour
+    #[command(about = "help-protect-prune")]
     Prune {
         #[command(flatten)]
         of: Named,
-        /// For how long, at most 1h
-        #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = pruning_ms)]
+        #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = pruning_ms, help = "help-protect-prune-for-ms")]
         for_ms: u32,
-        /// End the permission to delete now
-        #[arg(long, conflicts_with = "for_ms")]
+        #[arg(long, conflicts_with = "for_ms", help = "help-protect-prune-end")]
         end: bool,
     },
-    /// Bring back what restic deleted, or a removed computer
+    #[command(about = "help-protect-undelete")]
     Undelete {
         #[command(flatten)]
         of: Named,
-        /// Only what was deleted since this time, or in the last 3d
-        #[arg(long, value_name = "TIME")]
+        #[arg(long, value_name = "TIME", help = "help-protect-undelete-since")]
         since: Option<String>,
     },
-    /// After a loss of files, let restic repair its index
+    #[command(about = "help-protect-repair")]
     Repair(Named),
-    /// Replace the password of a computer's account and print the new script
+    #[command(about = "help-protect-renew")]
     Renew {
         #[command(flatten)]
         of: Named,
@@ -76,68 +70,55 @@ pub(crate) enum ProtectCommand {
         #[command(flatten)]
         delivery: Delivery,
     },
-    /// Close a computer's account; its backups are deleted after 30 days
+    #[command(about = "help-protect-remove")]
     Remove {
         #[command(flatten)]
         of: Named,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Named {
-    /// The computer, by its name
-    #[arg(value_name = "COMPUTER", value_parser = name)]
+    #[arg(value_name = "COMPUTER", value_parser = name, help = "help-protect-named-computer")]
     pub(super) computer: String,
 }
 
 /// `None` keeps what a known computer has.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct Terms {
-    /// Space for its backups, such as 500GiB; a new computer gets 100GiB
-    #[arg(long = "quota", value_name = "SIZE", value_parser = quota_bytes)]
+    #[arg(long = "quota", value_name = "SIZE", value_parser = quota_bytes, help = "help-protect-terms-quota-bytes")]
     pub(super) quota_bytes: Option<u64>,
-    /// Time between backups, such as 6h; a new computer gets 24h, and 0 never warns
-    #[arg(long = "every", value_name = "DURATION", value_parser = every_ms)]
+    #[arg(long = "every", value_name = "DURATION", value_parser = every_ms, help = "help-protect-terms-every-ms")]
     pub(super) every_ms: Option<u64>,
 }
 
 /// What a script backs up.
 #[derive(Debug, Default, Args)]
 pub(crate) struct Sources {
-    /// A folder to back up, with its whole path; may be repeated
-    #[arg(long, value_name = "PATH")]
+    #[arg(long, value_name = "PATH", help = "help-protect-sources-folder")]
     pub(super) folder: Vec<String>,
-    /// A PostgreSQL database to dump; may be repeated
-    #[arg(long, value_name = "DATABASE")]
+    #[arg(long, value_name = "DATABASE", help = "help-protect-sources-postgres")]
     pub(super) postgres: Vec<String>,
-    /// A MariaDB database to dump; may be repeated
-    #[arg(long, value_name = "DATABASE")]
+    #[arg(long, value_name = "DATABASE", help = "help-protect-sources-mariadb")]
     pub(super) mariadb: Vec<String>,
-    /// A Firebird database to dump, by its path or alias; may be repeated
-    #[arg(long, value_name = "DATABASE")]
+    #[arg(long, value_name = "DATABASE", help = "help-protect-sources-firebird")]
     pub(super) firebird: Vec<String>,
-    /// A SQLite file that is in use during the backup, with its whole path; may be repeated
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-protect-sources-sqlite")]
     pub(super) sqlite: Vec<String>,
-    /// A link, a mount point or a changing database file that a complete backup may lack; may be repeated
-    #[arg(long, value_name = "PATH")]
+    #[arg(long, value_name = "PATH", help = "help-protect-sources-omit")]
     pub(super) omit: Vec<String>,
 }
 
 /// What every command that prints passwords takes.
 #[derive(Debug, Args)]
 pub(crate) struct Delivery {
-    /// The operating system of the computer
-    #[arg(long, value_enum, value_name = "SYSTEM", default_value = "linux")]
+    #[arg(long, value_enum, value_name = "SYSTEM", default_value = "linux", help = "help-protect-delivery-os")]
     pub(super) os: Os,
-    /// Use the web app of this node; default: that of the computer's unit
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-protect-delivery-via")]
     pub(super) via: Option<String>,
-    /// How long to wait for a manager's confirmation; exit code 10 without it
-    #[arg(long = "wait", value_name = "DURATION", default_value = "1h", value_parser = every_ms)]
+    #[arg(long = "wait", value_name = "DURATION", default_value = "1h", value_parser = every_ms, help = "help-protect-delivery-wait-ms")]
     pub(super) wait_ms: u64,
 }
 
@@ -151,9 +132,7 @@ pub(crate) enum Os {
 fn name(text: &str) -> Result<String, &'static str> {
     let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let is_name = (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-');
-    is_name
-        .then(|| text.to_owned())
-        .ok_or("a name has 1 to 32 lowercase letters, digits and hyphens, and no hyphen first")
+    is_name.then(|| text.to_owned()).ok_or(Phrase("cli-name-1-to-32-lowercase").local())
 }
 
 fn quota_bytes(text: &str) -> Result<u64, &'static str> {
@@ -170,7 +149,7 @@ fn quota_bytes(text: &str) -> Result<u64, &'static str> {
         _ => None,
     };
     let bytes = unit_bytes.and_then(|unit_bytes| unit_bytes.checked_mul(number.parse().ok()?));
-    bytes.filter(|bytes| *bytes >= QUOTA_BYTES_MIN).ok_or("a size of at least 1MiB, such as 500MiB, 100GiB or 2TiB")
+    bytes.filter(|bytes| *bytes >= QUOTA_BYTES_MIN).ok_or(Phrase("cli-size-of-at-least-1mib").local())
 }
 
 fn span_ms(text: &str) -> Option<u64> {
@@ -178,12 +157,12 @@ fn span_ms(text: &str) -> Option<u64> {
 }
 
 fn every_ms(text: &str) -> Result<u64, &'static str> {
-    span_ms(text).filter(|ms| *ms <= EVERY_MS_MAX).ok_or("a time of at most 366d, such as 6h or 7d, or 0")
+    span_ms(text).filter(|ms| *ms <= EVERY_MS_MAX).ok_or(Phrase("cli-time-of-at-most-366d").local())
 }
 
 fn pruning_ms(text: &str) -> Result<u32, &'static str> {
     let ms = span_ms(text).filter(|ms| (1..=HOUR_MS).contains(ms));
-    ms.and_then(|ms| ms.try_into().ok()).ok_or("a time from 1s to 1h, such as 30min")
+    ms.and_then(|ms| ms.try_into().ok()).ok_or(Phrase("cli-time-from-1s-to-1h").local())
 }
 
 #[cfg(test)]

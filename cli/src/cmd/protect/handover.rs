@@ -10,7 +10,7 @@ use crate::cluster::ClusterCalls;
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_proto::public::v1::{self, Computer, RepositoryServer};
-use plantao_text::protect as say;
+use plantao_text::say;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -48,7 +48,7 @@ pub(super) async fn find_page(
             return Err(Failure::NoPage { nodes: servers.into_iter().map(|server| server.node).collect() });
         }
         if !std::mem::replace(&mut is_told, true) {
-            session.advise(&say::awaits_page(session.out.lang));
+            session.advise(&say!(session.out.lang, "computer-awaits-page"));
         }
         sleep(LOOK_EVERY).await;
     }
@@ -65,7 +65,7 @@ fn choose<'a>(servers: &'a [RepositoryServer], unit: Unit<'_>, via: Option<&str>
 /// Replaces the password of the account.
 pub(super) async fn renew(name: &str, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
     cluster.renew_account(&header(session)?, v1::RenewAccountRequest { header: None, name: name.into() }).await?;
-    session.advise(&say::account_renewed(session.out.lang, name));
+    session.advise(&say!(session.out.lang, "computer-account-renewed", name));
     Ok(())
 }
 
@@ -89,12 +89,12 @@ pub(super) async fn obtain(
                 return Ok(computer);
             }
             if !std::mem::replace(&mut is_told, true) {
-                clock.suspend(|| session.advise(&say::ask_manager(lang, name, number)));
+                clock.suspend(|| session.advise(&say!(lang, "computer-ask-manager", name, number)));
             }
             if Instant::now() >= until {
                 return Err(Failure::HandoverWaits);
             }
-            clock.set_message(say::awaits_manager(lang));
+            clock.set_message(say!(lang, "computer-awaits-manager"));
             sleep(LOOK_EVERY).await;
         }
     };

@@ -23,9 +23,9 @@ use crate::options::Write;
 use crate::session::Session;
 use args::{Delivery, Os, Sources, Terms};
 use handover::{Unit, find_page};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{self, BackupState, Computer};
-use plantao_text::protect::{self as say, ProtectWord};
-use plantao_text::{Word, size, span};
+use plantao_text::{say, size, span};
 use script::{Access, Choice};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -67,7 +67,7 @@ pub(crate) async fn in_use(cluster: &ClusterCalls) -> Result<Vec<Computer>, Fail
 
 fn pick(computers: Vec<Computer>, name: &str) -> Result<Computer, Failure> {
     let found = computers.into_iter().find(|computer| computer.name == name);
-    found.ok_or_else(|| Failure::NotFound { what: ProtectWord::Computer.into(), text: name.to_owned() })
+    found.ok_or_else(|| Failure::NotFound { what: Phrase("computer-computer"), text: name.to_owned() })
 }
 
 fn header(session: &Session) -> Result<Header, Failure> {
@@ -92,7 +92,7 @@ impl Run<'_> {
         let list = script::list(sources, delivery.os)?;
         let (unit_id, (_, units)) = (ids::unit(cluster, unit).await?.to_wire(), cluster.units().await?);
         let found = units.iter().find(|one| one.id == unit_id);
-        let slug = &found.ok_or_else(|| Failure::NotFound { what: Word::Unit, text: unit.to_owned() })?.slug;
+        let slug = &found.ok_or_else(|| Failure::NotFound { what: Phrase("unit"), text: unit.to_owned() })?.slug;
         // This comes first, so that a mistake leaves no account that warns of late backups.
         let server = find_page(Unit { id: &unit_id, slug }, delivery.via.as_deref(), cluster, session).await?;
         let request = v1::AddComputerRequest {
@@ -109,7 +109,13 @@ impl Run<'_> {
         {
             self.change(name, terms).await?;
             computer = self.find(name).await?;
-            session.advise(&say::terms_changed(lang, name, size(lang, computer.quota_bytes), span(computer.every_ms)));
+            session.advise(&say!(
+                lang,
+                "computer-terms-changed",
+                name,
+                quota = size(lang, computer.quota_bytes),
+                every = span(computer.every_ms)
+            ));
         }
         let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
@@ -138,12 +144,12 @@ impl Run<'_> {
         let is_stranded = delivery.via.is_some() && computer.waiting_bytes > 0;
         let as_of_ms = asked_ms.or(Some(computer.last_protected_ms).filter(|ms| is_stranded && *ms != 0));
         if computer.state() == BackupState::NeedsRepair {
-            session.advise(&say::files_were_lost(lang));
+            session.advise(&say!(lang, "computer-files-were-lost"));
         }
         match as_of_ms.map(|ms| view::time(&Reader::of(session), ms)) {
-            Some(time) if asked_ms.is_some() => session.advise(&say::reads_as_of(lang, time)),
-            Some(time) => session.advise(&say::reads_last_protected(lang, time)),
-            None if is_stranded => session.advise(&say::nothing_protected(lang)),
+            Some(time) if asked_ms.is_some() => session.advise(&say!(lang, "computer-reads-as-of", time)),
+            Some(time) => session.advise(&say!(lang, "computer-reads-last-protected", time)),
+            None if is_stranded => session.advise(&say!(lang, "computer-nothing-protected")),
             None => {}
         }
         let access = Access { as_of_ms, ..handover::obtain((name, server), delivery.wait_ms, cluster, session).await? };
@@ -153,7 +159,7 @@ impl Run<'_> {
         }
         let choice = Choice::of(&snapshots);
         self.print(&access, &access.restorer((delivery.os, lang), &choice), Some(&choice))?;
-        session.advise(&say::run_restore(lang));
+        session.advise(&say!(lang, "computer-run-restore"));
         Ok(Exit::Done)
     }
 
@@ -196,7 +202,7 @@ impl Run<'_> {
             return self.report(name, Change::Undelete { files, is_reopened }).await;
         }
         if before.pruning_until_ms != 0 {
-            session.advise(&say::pruning_ended(session.out.lang, name));
+            session.advise(&say!(session.out.lang, "computer-pruning-ended", name));
         }
         Err(Failure::NothingDeleted)
     }
@@ -206,7 +212,7 @@ impl Run<'_> {
         self.find(name).await?;
         let context = crate::context::resolve(&session.global)?.context;
         let label = if context.label.is_empty() { context.cluster } else { context.label };
-        session.confirm_text(yes, &say::ask_remove(session.out.lang, name, label))?;
+        session.confirm_text(yes, &say!(session.out.lang, "computer-ask-remove", name, label))?;
         let request = v1::RemoveComputerRequest { header: None, name: name.into() };
         let is_changed = self.cluster.remove_computer(&header(session)?, request).await?.changed;
         self.report(name, Change::Remove { is_changed }).await
@@ -230,11 +236,11 @@ impl Run<'_> {
         let (session, lang) = (self.session, self.session.out.lang);
         self.print(access, &access.installer((os, lang), list, every_ms), None)?;
         if list.is_empty() {
-            session.advise(&say::no_sources(lang));
+            session.advise(&say!(lang, "computer-no-sources"));
         }
         session.advise(&match os {
-            Os::Linux => say::install_linux(lang, &access.computer),
-            Os::Windows => say::install_windows(lang, &access.computer),
+            Os::Linux => say!(lang, "computer-install-linux", name = access.computer),
+            Os::Windows => say!(lang, "computer-install-windows", name = access.computer),
         });
         Ok(Exit::Done)
     }

@@ -7,6 +7,7 @@ use super::args::{Os, Sources};
 use crate::escape;
 use crate::failure::Failure;
 use crate::ids::hex;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{ComputerSecrets, ComputerSnapshot, ListSnapshotsResponse, RepositoryServer};
 use plantao_text::Lang;
 
@@ -101,16 +102,14 @@ pub(super) fn check_server(server: &RepositoryServer) -> Result<(), Failure> {
     if !server.address.is_empty() && is_made_of(&server.address, ".-_:[]") && is_made_of(&server.ca_pem, "+/=- \r\n") {
         return Ok(());
     }
-    Err(Failure::BadAnswer {
-        why: "the address or the certificate of the web app cannot be written into a script".to_owned(),
-    })
+    Err(Failure::BadAnswer { why: Phrase("cli-address-or-certificate-of-web").to_string() })
 }
 
 pub(super) fn check_secrets(secrets: &ComputerSecrets) -> Result<(), Failure> {
     if [&secrets.account_password, &secrets.restic_password].iter().all(|it| !it.is_empty() && is_made_of(it, "")) {
         return Ok(());
     }
-    Err(Failure::BadAnswer { why: "the passwords are not letters and digits".to_owned() })
+    Err(Failure::BadAnswer { why: Phrase("cli-passwords-not-letters-and-digits").to_string() })
 }
 
 fn is_made_of(text: &str, signs: &str) -> bool {
@@ -121,7 +120,7 @@ fn is_made_of(text: &str, signs: &str) -> bool {
 pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
     let Sources { folder, postgres, mariadb, firebird, sqlite, omit } = sources;
     if !omit.is_empty() && folder.is_empty() {
-        let why = "the script replaces the computer's whole list, so name its folders and databases too";
+        let why = Phrase("cli-script-replaces-computer-whole-list").local();
         return Err(Failure::BadValue { field: "--omit", why: why.to_owned() });
     }
     let mut list = String::new();
@@ -150,22 +149,14 @@ fn objection(kind: &str, name: &str, os: Os) -> Option<&'static str> {
     // pg_dump would take it as a connection string, and show its password to every user of the computer.
     let is_connection = kind == "postgres" && (name.contains('=') || name.contains("://"));
     Some(match (kind, os) {
-        _ if name.trim().is_empty() || escape::shown(name) != name => {
-            "it is empty, or has a line break or another control character"
-        }
+        _ if name.trim().is_empty() || escape::shown(name) != name => Phrase("cli-empty-or-line-break").local(),
         // Windows PowerShell does not escape it in the arguments of a program.
-        (_, Os::Windows) if name.contains('"') => "on Windows it cannot have a double quote",
-        ("folder" | "omit", Os::Linux) if !name.starts_with('/') => {
-            "a folder on Linux needs its whole path, such as /srv/exames; for Windows, add --os windows"
-        }
-        ("sqlite", Os::Windows) => "on Windows, name its folder instead, because the shadow copy covers it",
-        ("sqlite", Os::Linux) if !name.starts_with('/') => "a SQLite file needs its whole path",
-        ("folder", Os::Windows) if !is_whole_on_windows => {
-            "a folder on Windows needs its whole path, with its drive or its server"
-        }
-        _ if is_connection || name.starts_with('-') => {
-            "name only the database; its server and password go into the settings on the computer"
-        }
+        (_, Os::Windows) if name.contains('"') => Phrase("cli-on-windows-cannot-double-quote").local(),
+        ("folder" | "omit", Os::Linux) if !name.starts_with('/') => Phrase("cli-folder-on-linux-needs-whole").local(),
+        ("sqlite", Os::Windows) => Phrase("cli-on-windows").local(),
+        ("sqlite", Os::Linux) if !name.starts_with('/') => Phrase("cli-sqlite-file-needs-whole-path").local(),
+        ("folder", Os::Windows) if !is_whole_on_windows => Phrase("cli-folder-on-windows-needs-whole").local(),
+        _ if is_connection || name.starts_with('-') => Phrase("cli-name-only-database").local(),
         _ => return None,
     })
 }

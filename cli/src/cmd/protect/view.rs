@@ -6,10 +6,9 @@ use crate::ids;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::rfc3339_if_set;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse, ListSnapshotsResponse};
-use plantao_text::protect::{self as say, ProtectWord};
-use plantao_text::todo::items::old_script;
-use plantao_text::{Lang, Word, size, span};
+use plantao_text::{Lang, say, size, span};
 use serde_json::{Map, Value, json};
 
 const DAY_MS: i64 = 24 * 3_600_000;
@@ -27,7 +26,7 @@ pub(super) enum Change {
 
 pub(super) fn list(reader: &Reader<'_>, list: &ListComputersResponse) -> Report {
     let mut table = table(reader, &list.computers);
-    table.footer.extend(list.computers.is_empty().then(|| say::no_computers(reader.lang)));
+    table.footer.extend(list.computers.is_empty().then(|| say!(reader.lang, "computer-no-computers")));
     Report {
         kind: "computer_list",
         head: list_head(list.as_of.as_ref()),
@@ -49,43 +48,48 @@ pub(super) fn changed(reader: &Reader<'_>, computer: &Computer, change: Change) 
     };
     let (action, is_changed, lines) = match change {
         Change::Set { is_changed, has_other_period } => {
-            let lines = has_other_period.then(|| say::schedule_stays(lang, name, &computer.unit));
+            let lines = has_other_period.then(|| say!(lang, "computer-schedule-stays", name, unit = computer.unit));
             ("protect.set", is_changed, Vec::from_iter(lines))
         }
         Change::Prune => {
             let policy = policy(computer);
             let lines = vec![
-                say::on_computer(lang, name),
-                say::look_at_snapshots(lang),
+                say!(lang, "computer-on-computer", name),
+                say!(lang, "computer-look-at-snapshots"),
                 command("restic snapshots"),
-                say::try_policy(lang),
+                say!(lang, "computer-try-policy"),
                 command(&format!("restic forget {policy} --dry-run")),
-                say::then_prune(lang),
+                say!(lang, "computer-then-prune"),
                 // With `forget --prune`, restic may prune the data of a snapshot that the network did not let it delete.
                 command(&format!("restic forget {policy}")),
                 command("restic prune"),
-                say::on_windows(lang, &program, on_windows),
-                say::may_undelete(lang, name),
+                say!(lang, "computer-on-windows", linux = program, windows = on_windows),
+                say!(lang, "computer-may-undelete", name),
             ];
             ("protect.prune", true, lines)
         }
-        Change::PruningEnded => ("protect.prune", true, vec![say::pruning_ended(lang, name)]),
+        Change::PruningEnded => ("protect.prune", true, vec![say!(lang, "computer-pruning-ended", name)]),
         Change::Repair => {
-            table.footer.retain(|line| *line != say::do_repair(lang, name));
+            table.footer.retain(|line| *line != say!(lang, "computer-do-repair", name));
             let lines = vec![
-                say::on_computer(lang, name),
+                say!(lang, "computer-on-computer", name),
                 command("repair"),
-                say::repair_does(lang),
-                say::on_windows(lang, &program, on_windows),
-                say::after_repair(lang),
+                say!(lang, "computer-repair-does"),
+                say!(lang, "computer-on-windows", linux = program, windows = on_windows),
+                say!(lang, "computer-after-repair"),
             ];
             ("protect.repair", true, lines)
         }
         Change::Undelete { files, is_reopened } => {
-            let lines = [is_reopened.then(|| say::reopened(lang, name)), Some(say::files_restored(lang, files))];
+            let lines = [
+                is_reopened.then(|| say!(lang, "computer-reopened", name)),
+                Some(say!(lang, "computer-files-restored", count = files)),
+            ];
             ("protect.undelete", true, lines.into_iter().flatten().collect())
         }
-        Change::Remove { is_changed } => ("protect.remove", is_changed, vec![say::stop_schedule(lang, name)]),
+        Change::Remove { is_changed } => {
+            ("protect.remove", is_changed, vec![say!(lang, "computer-stop-schedule", name)])
+        }
     };
     table.footer.extend(lines);
     let files = if let Change::Undelete { files, .. } = change { Some(files) } else { None };
@@ -113,12 +117,14 @@ fn policy(computer: &Computer) -> String {
 pub(super) fn choice(reader: &Reader<'_>, found: &ListSnapshotsResponse) -> Vec<String> {
     let lang = reader.lang;
     let taken = match &found.last_complete {
-        Some(one) => say::takes_snapshot(lang, short_id(one), time(reader, one.arrived_at_ms)),
-        None => say::nothing_complete(lang),
+        Some(one) => say!(lang, "computer-takes-snapshot", id = short_id(one), time = time(reader, one.arrived_at_ms)),
+        None => say!(lang, "computer-nothing-complete"),
     };
     let newer = found.newer_incomplete.iter();
     std::iter::once(taken)
-        .chain(newer.map(|one| say::is_incomplete(lang, short_id(one), time(reader, one.arrived_at_ms))))
+        .chain(newer.map(|one| {
+            say!(lang, "computer-is-incomplete", id = short_id(one), time = time(reader, one.arrived_at_ms))
+        }))
         .collect()
 }
 
@@ -144,12 +150,18 @@ pub(crate) fn add_to_status(report: &mut Report, reader: &Reader<'_>, computers:
     }
     report.head.insert("computers".to_owned(), computers.iter().map(value).collect());
     report.table.footer.extend(computers.iter().map(|one| {
-        say::last_protected(reader.lang, &one.name, time(reader, one.last_protected_ms), state(reader.lang, one).text)
+        say!(
+            reader.lang,
+            "computer-last-protected",
+            name = one.name,
+            time = time(reader, one.last_protected_ms),
+            state = state(reader.lang, one).text
+        )
     }));
 }
 
 pub(super) fn time(reader: &Reader<'_>, ms: i64) -> String {
-    if ms == 0 { ProtectWord::Never.say(reader.lang).to_owned() } else { reader.zone.minute(ms, reader.lang) }
+    if ms == 0 { reader.lang.word(Phrase("computer-never")).to_owned() } else { reader.zone.minute(ms, reader.lang) }
 }
 
 fn table(reader: &Reader<'_>, computers: &[Computer]) -> Table {
@@ -169,48 +181,48 @@ fn table(reader: &Reader<'_>, computers: &[Computer]) -> Table {
         ]
     };
     let columns = vec![
-        Column::of(ProtectWord::Computer.into()),
-        Column::of(Word::Unit),
-        Column::of(Word::State),
-        Column::of(ProtectWord::LastProtected.into()),
-        Column::of(ProtectWord::LastBackup.into()).wide(),
-        Column::number(ProtectWord::Every.into()),
-        Column::number(ProtectWord::Used.into()),
-        Column::number(ProtectWord::Quota.into()),
-        Column::number(ProtectWord::Deleted.into()).wide(),
+        Column::of(Phrase("computer-computer")),
+        Column::of(Phrase("unit")),
+        Column::of(Phrase("state")),
+        Column::of(Phrase("computer-last-protected-word")),
+        Column::of(Phrase("computer-last-backup")).wide(),
+        Column::number(Phrase("computer-every")),
+        Column::number(Phrase("computer-used")),
+        Column::number(Phrase("computer-quota")),
+        Column::number(Phrase("computer-deleted")).wide(),
     ];
     let footer = computers.iter().flat_map(|one| advice(reader, one)).collect();
     Table { footer, ..Table::new(columns, computers.iter().map(row).collect()) }
 }
 
-fn state_names(computer: &Computer) -> (&'static str, ProtectWord, Tone) {
+fn state_names(computer: &Computer) -> (&'static str, Phrase, Tone) {
     match computer.state() {
-        BackupState::Protected => ("protected", ProtectWord::Protected, Tone::Good),
-        BackupState::OnlyInUnit => ("only_in_unit", ProtectWord::OnlyInUnit, Tone::Warn),
-        BackupState::NeedsRepair => ("needs_repair", ProtectWord::NeedsRepair, Tone::Bad),
-        BackupState::Removed => ("removed", ProtectWord::Removed, Tone::Plain),
-        BackupState::NoBackup | BackupState::Unspecified => ("no_backup", ProtectWord::NoBackup, Tone::Warn),
+        BackupState::Protected => ("protected", Phrase("computer-protected"), Tone::Good),
+        BackupState::OnlyInUnit => ("only_in_unit", Phrase("computer-only-in-unit"), Tone::Warn),
+        BackupState::NeedsRepair => ("needs_repair", Phrase("computer-needs-repair"), Tone::Bad),
+        BackupState::Removed => ("removed", Phrase("computer-removed"), Tone::Plain),
+        BackupState::NoBackup | BackupState::Unspecified => ("no_backup", Phrase("computer-no-backup"), Tone::Warn),
     }
 }
 
 /// The state of the newest snapshot. A computer whose backups have stopped since then is not called protected.
 fn state(lang: Lang, computer: &Computer) -> Cell {
     let (_, word, tone) = state_names(computer);
-    let mut text = word.say(lang).to_owned();
+    let mut text = lang.word(word).to_owned();
     if let Some(ms) = computer.time_left_ms.filter(|_| computer.state() == BackupState::OnlyInUnit) {
-        text = format!("{text}, {}", say::time_left(lang, span(ms)));
+        text = format!("{text}, {}", say!(lang, "computer-time-left", span = span(ms)));
     }
     let troubles = [
-        (computer.account_expired, ProtectWord::Expired),
-        (computer.failed_at_ms != 0, ProtectWord::Failed),
-        (computer.needs_script, ProtectWord::NeedsScript),
-        (computer.late, ProtectWord::Late),
+        (computer.account_expired, Phrase("computer-expired")),
+        (computer.failed_at_ms != 0, Phrase("not-done")),
+        (computer.needs_script, Phrase("computer-needs-script")),
+        (computer.late, Phrase("computer-late")),
     ];
     match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
-        Some((_, trouble)) if word == ProtectWord::Protected => {
-            Cell { text: trouble.say(lang).into(), tone: Tone::Bad }
+        Some((_, trouble)) if word == Phrase("computer-protected") => {
+            Cell { text: lang.word(trouble).into(), tone: Tone::Bad }
         }
-        Some((_, trouble)) => Cell { text: format!("{} ({text})", trouble.say(lang)), tone: Tone::Bad },
+        Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.word(trouble)), tone: Tone::Bad },
         None => Cell { text, tone },
     }
 }
@@ -218,27 +230,33 @@ fn state(lang: Lang, computer: &Computer) -> Cell {
 fn advice(reader: &Reader<'_>, one: &Computer) -> Vec<String> {
     let (lang, name, waiting) = (reader.lang, &one.name, size(reader.lang, one.waiting_bytes));
     let first = match one.state() {
-        BackupState::Removed => return vec![say::is_removed(lang, name, time(reader, one.restorable_until_ms))],
-        _ if one.account_expired => Some(say::do_renew(lang, name)),
-        _ if one.failed_at_ms != 0 => Some(say::do_read_log(lang, name, time(reader, one.failed_at_ms))),
-        _ if one.needs_script => Some(format!("■ {}", old_script(lang, name).replace('\n', " → "))),
-        BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
-            Some(say::do_look_at_links(lang, name, waiting))
+        BackupState::Removed => {
+            return vec![say!(lang, "computer-is-removed", name, time = time(reader, one.restorable_until_ms))];
         }
-        BackupState::OnlyInUnit => Some(say::copies_follow(lang, name, waiting)),
-        BackupState::NoBackup => Some(say::do_first_backup(lang, name)),
-        BackupState::Protected if one.late => Some(say::do_look_at_computer(lang, name)),
+        _ if one.account_expired => Some(say!(lang, "computer-do-renew", name)),
+        _ if one.failed_at_ms != 0 => {
+            Some(say!(lang, "computer-do-read-log", name, time = time(reader, one.failed_at_ms)))
+        }
+        _ if one.needs_script => Some(format!("■ {}", say!(lang, "todo-old-script", name).replace('\n', " → "))),
+        BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
+            Some(say!(lang, "computer-do-look-at-links", name, size = waiting))
+        }
+        BackupState::OnlyInUnit => Some(say!(lang, "computer-copies-follow", name, size = waiting)),
+        BackupState::NoBackup => Some(say!(lang, "computer-do-first-backup", name)),
+        BackupState::Protected if one.late => Some(say!(lang, "computer-do-look-at-computer", name)),
         _ => None,
     };
     let doubled = format!("{}GiB", one.quota_bytes.max(one.used_bytes).div_ceil(1 << 29));
     let lines = [
-        (one.state() == BackupState::NeedsRepair).then(|| say::do_repair(lang, name)),
+        (one.state() == BackupState::NeedsRepair).then(|| say!(lang, "computer-do-repair", name)),
         first,
-        (one.used_bytes > one.quota_bytes / 10 * 9).then(|| say::do_raise_quota(lang, name, doubled)),
-        (one.pruning_until_ms != 0).then(|| say::may_prune(lang, name, time(reader, one.pruning_until_ms))),
+        (one.used_bytes > one.quota_bytes / 10 * 9)
+            .then(|| say!(lang, "computer-do-raise-quota", name, size = doubled)),
+        (one.pruning_until_ms != 0)
+            .then(|| say!(lang, "computer-may-prune", name, time = time(reader, one.pruning_until_ms))),
         one.handover.as_ref().map(|open| match open.confirmed {
-            true => say::handover_confirmed(lang, name),
-            false => say::handover_waits(lang, name),
+            true => say!(lang, "computer-handover-confirmed", name),
+            false => say!(lang, "computer-handover-waits", name),
         }),
     ];
     lines.into_iter().flatten().collect()

@@ -5,13 +5,13 @@ use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
-use crate::session::Session;
+use crate::session::{Named, Session};
 use crate::when;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
+use plantao_message::{Phrase, text};
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole, RecoverQuorumRequest, RecoverQuorumResponse};
-use plantao_text::quorum::QuorumSay;
-use plantao_text::{Lang, Named, Say, Word};
+use plantao_text::Lang;
 use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -22,20 +22,15 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Who goes on, and why.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArgs {
-    /// The surviving node, by name or number; all others must join again as new nodes
-    #[arg(long, value_name = "NODE")]
+    #[arg(long, value_name = "NODE", help = "help-quorum-recover-keep")]
     keep: String,
-    /// The reason; its hash goes into the audit trail. Name no patient
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-quorum-recover-reason")]
     reason: String,
-    /// Only check whether the cluster would accept this; change nothing
-    #[arg(long)]
+    #[arg(long, help = "help-upgrade-finalize-dry-run")]
     dry_run: bool,
-    /// Confirm that you checked on site that the units behind the unreachable relay are lost too
-    #[arg(long)]
+    #[arg(long, help = "help-quorum-recover-units-lost")]
     units_lost: bool,
-    /// Confirm without a prompt: repeat the cluster's name
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-upgrade-finalize-confirm")]
     confirm: Option<String>,
 }
 
@@ -52,16 +47,16 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
         reason: args.reason,
         dry_run: true,
     };
-    let note = |say| session.out.note(&Say::Quorum(say));
+    let note = |say| session.out.note(&say);
     let would = node.recover_quorum(request.clone()).await.map_err(Failure::of_order)?;
     let lang = session.out.lang;
-    let silent = would.voters.iter().filter(|voter| !voter.answers).map(|voter| voter.name.clone()).collect();
+    let silent: Vec<_> = would.voters.iter().filter(|voter| !voter.answers).map(|voter| voter.name.clone()).collect();
     let at = session.zone.second(would.last_write_ms, lang);
-    note(QuorumSay::Plan { keep: before.node_name.clone(), incarnation: would.incarnation });
-    note(QuorumSay::Silent { names: silent });
-    note(QuorumSay::Loss { index: would.last_log_index, at });
+    note(text!("quorum-plan", keep = before.node_name, incarnation = would.incarnation));
+    note(text!("quorum-silent", names = silent));
+    note(text!("quorum-loss", index = would.last_log_index, at));
     if args.dry_run {
-        note(QuorumSay::WouldDo);
+        note(text!("quorum-would-do"));
         session.out.report(&report(lang, &before, &would, false))?;
         return Ok(Exit::Done);
     }
@@ -72,10 +67,10 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
         Err(error) if error.code().is_none() => would,
         Err(error) => return Err(Failure::of_order(error)),
     };
-    note(QuorumSay::Accepted);
+    note(text!("quorum-accepted"));
     follow(&node, done.incarnation, session).await?;
     session.out.report(&report(lang, &before, &done, true))?;
-    note(QuorumSay::Next);
+    note(text!("quorum-next"));
     Ok(Exit::Done)
 }
 
@@ -86,8 +81,7 @@ async fn refuse_for_lost_hub(cluster: &Cluster, session: &Session) -> Result<(),
         return Ok(());
     };
     plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
-    let why = "the other units may still be running, and unreachable only because the relay is down; add --units-lost \
-        only if they are lost too";
+    let why = Phrase("cli-other-units-may-still-running").local();
     Err(Failure::BadValue { field: "--keep", why: why.to_owned() })
 }
 
@@ -96,7 +90,7 @@ async fn find(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStat
     let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
     let mut found = nodes.into_iter().zip(asked).filter_map(|(node, answer)| Some((node, answer.ok()?)));
     let is_it = |status: &GetStatusResponse| status.node_name == wanted || status.node_id.to_string() == wanted;
-    let not_there = || Failure::NotFound { what: Word::Node, text: wanted.to_owned() };
+    let not_there = || Failure::NotFound { what: Phrase("node"), text: wanted.to_owned() };
     found.find(|(_, status)| is_it(status)).ok_or_else(not_there)
 }
 
@@ -126,7 +120,7 @@ fn report(lang: Lang, node: &GetStatusResponse, told: &RecoverQuorumResponse, do
             "applied_index": voter.answers.then_some(voter.applied_index),
         })
     });
-    let say = if done { QuorumSay::Done { incarnation: told.incarnation } } else { QuorumSay::WouldDo };
+    let say = if done { text!("quorum-done", incarnation = told.incarnation) } else { text!("quorum-would-do") };
     Report {
         kind: "quorum_recovery",
         head: Map::new(),
@@ -146,9 +140,9 @@ fn report(lang: Lang, node: &GetStatusResponse, told: &RecoverQuorumResponse, do
         table: Table::pairs(
             lang,
             vec![
-                (Word::Outcome, lang.say(&Say::Quorum(say)).into()),
-                (Word::Node, node.node_name.as_str().into()),
-                (Word::Index, told.last_log_index.to_string().into()),
+                (Phrase("outcome"), lang.say(&say).into()),
+                (Phrase("node"), node.node_name.as_str().into()),
+                (Phrase("index"), told.last_log_index.to_string().into()),
             ],
         ),
     }

@@ -15,22 +15,21 @@ use crate::session::Session;
 use crate::when::Zone;
 use clap::{Args, Subcommand};
 use plantao_client::id::Id;
+use plantao_message::{code, text};
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
-use plantao_text::{Say, remarks};
+use plantao_text::say;
 use scope::ScopeArgs;
 use view::Shown;
 
 /// Digits of a plan's number in a command: enough to tell two plans apart.
 const PLAN_DIGITS: usize = 8;
-/// The number of "the plan is not the one that was shown".
-const OTHER_PLAN: u32 = 2654;
 
 /// Undo.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RestoreCommand {
-    /// Show what would be undone, and change nothing
+    #[command(about = "help-restore-plan")]
     Plan(ScopeArgs),
-    /// Undo the selected changes
+    #[command(about = "help-restore-apply")]
     Apply(ApplyArgs),
 }
 
@@ -39,14 +38,11 @@ pub(crate) enum RestoreCommand {
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
     scope: ScopeArgs,
-    /// The reason, which is stored with every change
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-restore-apply-reason")]
     reason: String,
-    /// Only the plan that `undo plan` showed under this number; another one is refused
-    #[arg(long, value_name = "PLAN", value_parser = plan_number)]
+    #[arg(long, value_name = "PLAN", value_parser = plan_number, help = "help-restore-apply-plan")]
     plan: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
+    #[arg(long, help = "help-door-close-yes")]
     yes: bool,
 }
 
@@ -62,7 +58,7 @@ pub(crate) async fn run(command: RestoreCommand, session: &Session) -> Result<Ex
         RestoreCommand::Apply(args) => apply(args, session).await,
     };
     if matches!(ended, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
-        session.out.remark(&remarks::undo_needs_certificate(session.out.lang));
+        session.out.remark(&say!(session.out.lang, "cli-undo-needs-certificate"));
     }
     ended
 }
@@ -79,7 +75,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     let digest = ids::hex(&shown.plan.summary.plan_digest);
     if args.plan.as_ref().is_some_and(|seen| !digest.starts_with(seen)) {
         let why = format!("{} ≠ {}", args.plan.unwrap_or_default(), digest.get(..PLAN_DIGITS).unwrap_or(&digest));
-        return Err(Failure::Guard { code: OTHER_PLAN, why, help: None });
+        return Err(Failure::Guard { code: code::OTHER_PLAN, why, help: None });
     }
     let total = shown.plan.summary.returns + shown.plan.summary.cancels;
     if total == 0 {
@@ -94,7 +90,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     }
     let settings = context::resolve(&session.global)?.context;
     let label = if settings.label.is_empty() { settings.cluster } else { settings.label };
-    session.confirm(args.yes, &Say::Ask { label })?;
+    session.confirm(args.yes, &text!("cli-ask", label))?;
 
     let bar = session.out.progress(total, "{wide_bar} {pos}/{len} {eta}");
     let request = ApplyRestoreRequest {

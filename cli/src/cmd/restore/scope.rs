@@ -8,8 +8,8 @@ use crate::options::Global;
 use crate::when::Zone;
 use clap::{Args, ValueEnum};
 use plantao_client::id::{Id, LabelKind};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{DescribeRestoreScopeRequest, Module, RestoreScope};
-use plantao_text::Word;
 
 /// What can be undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -24,14 +24,11 @@ pub(super) enum Kind {
 pub(crate) struct ScopeArgs {
     #[command(flatten)]
     of: Of,
-    /// The time to go back to, in the unit's zone
-    #[arg(long, value_name = "TIME", required_unless_present = "since")]
+    #[arg(long, value_name = "TIME", required_unless_present = "since", help = "help-restore-scope-at")]
     at: Option<String>,
-    /// With --changed-by: undo that author's changes from this time on
-    #[arg(long, value_name = "TIME", conflicts_with = "at")]
+    #[arg(long, value_name = "TIME", conflicts_with = "at", help = "help-restore-scope-since")]
     since: Option<String>,
-    /// Also cancel appointments that anyone booked after the time of --at
-    #[arg(long)]
+    #[arg(long, help = "help-restore-scope-cancel-new")]
     cancel_new: bool,
 }
 
@@ -39,26 +36,19 @@ pub(crate) struct ScopeArgs {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = true)]
 struct Of {
-    /// This appointment: id or label
-    #[arg(long, value_name = "APPOINTMENT")]
+    #[arg(long, value_name = "APPOINTMENT", help = "help-restore-scope-of-appointment")]
     appointment: Option<String>,
-    /// This record: id or label
-    #[arg(long, value_name = "RECORD")]
+    #[arg(long, value_name = "RECORD", help = "help-restore-scope-of-record")]
     record: Option<String>,
-    /// This patient, with appointments and records
-    #[arg(long, value_name = "PATIENT")]
+    #[arg(long, value_name = "PATIENT", help = "help-restore-scope-of-patient")]
     patient: Option<String>,
-    /// Appointments that are on this day in the unit's zone, or were at the time of --at
-    #[arg(long, value_name = "DATE")]
+    #[arg(long, value_name = "DATE", help = "help-restore-scope-of-day")]
     day: Option<String>,
-    /// Everything that belongs to this unit, now or at the time of --at
-    #[arg(long, value_name = "UNIT")]
+    #[arg(long, value_name = "UNIT", help = "help-restore-scope-of-unit")]
     unit: Option<String>,
-    /// Only this kind
-    #[arg(long, value_enum, value_name = "MODULE")]
+    #[arg(long, value_enum, value_name = "MODULE", help = "help-restore-scope-of-module")]
     module: Option<Kind>,
-    /// Only this author's changes: a login or UNIT/ROLE/NAME, as `agenda history` shows it
-    #[arg(long, value_name = "IDENTITY")]
+    #[arg(long, value_name = "IDENTITY", help = "help-restore-scope-of-changed-by")]
     changed_by: Option<String>,
 }
 
@@ -96,7 +86,7 @@ impl ScopeArgs {
             (Some(text), []) => return Err(Failure::UnknownAuthor { text }),
             (Some(text), many) => {
                 let matches = many.iter().map(|id| ids::text(id)).collect();
-                return Err(Failure::AmbiguousId { what: Word::Identity, text, matches });
+                return Err(Failure::AmbiguousId { what: Phrase("identity"), text, matches });
             }
         }
         let zone = zones.shared_by(&found.unit_ids);
@@ -128,8 +118,8 @@ impl ScopeArgs {
             Some(Kind::Records) => Module::Records,
         };
         Ok(RestoreScope {
-            appointment_id: direct(Word::Appointment, LabelKind::Appointment, &of.appointment)?,
-            record_id: direct(Word::Record, LabelKind::Record, &of.record)?,
+            appointment_id: direct(Phrase("appointment"), LabelKind::Appointment, &of.appointment)?,
+            record_id: direct(Phrase("record"), LabelKind::Record, &of.record)?,
             patient_id,
             unit_id: ids::unit_option(cluster, of.unit.as_deref()).await?.map(Id::to_wire).unwrap_or_default(),
             module: module.into(),

@@ -10,10 +10,10 @@ use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when;
 use plantao_client::services::RestorePlan;
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::public::v1::apply_restore_response::Done as Restored;
 use plantao_proto::public::v1::{Appointment, Module, RestoreAction, RestoreItem, RestoreObstacle};
-use plantao_text::restore::{Counts, Obstacle, RestoreSay};
-use plantao_text::{Lang, Say, Word, remarks};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -48,8 +48,29 @@ pub(super) struct Shown {
     pub(super) command: String,
 }
 
-fn told(lang: Lang, say: RestoreSay) -> String {
-    lang.say(&Say::Restore(say))
+/// Things of each kind.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+struct Counts {
+    appointments: u64,
+    patients: u64,
+    records: u64,
+}
+
+impl Counts {
+    /// Such as "357 appointments, 3 patients and 1 record".
+    fn text(self) -> Text {
+        let counted = [
+            (self.appointments > 0).then(|| text!("undo-appointments", count = self.appointments)),
+            (self.patients > 0).then(|| text!("undo-patients", count = self.patients)),
+            (self.records > 0).then(|| text!("undo-records", count = self.records)),
+        ];
+        let mut first = Vec::from_iter(counted.into_iter().flatten());
+        match first.pop() {
+            None => text!("undo-nothing"),
+            Some(only) if first.is_empty() => only,
+            Some(last) => text!("cli-both", one = first, other = last),
+        }
+    }
 }
 
 impl Shown {
@@ -74,7 +95,7 @@ impl Shown {
         if self.plan.items.iter().any(|item| Self::is_to_do(&item)) {
             let digest = self.digest();
             let command = format!("{} --plan {}", self.command, digest.get(..PLAN_DIGITS).unwrap_or(&digest));
-            footer.push(told(people.lang, RestoreSay::Next { command }));
+            footer.push(say!(people.lang, "undo-next", command));
         }
         self.report("restore_plan", None, people, footer)
     }
@@ -90,16 +111,16 @@ impl Shown {
         let lang = people.lang;
         let mut footer = Vec::new();
         if done.0 == Counts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
-            footer.push(told(lang, RestoreSay::NothingToDo));
+            footer.push(say!(lang, "undo-nothing-to-do"));
         } else {
-            footer.push(told(lang, RestoreSay::Returned(done.0)));
+            footer.push(say!(lang, "undo-returned", what = done.0.text()));
             if self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
-                footer.push(told(lang, RestoreSay::NothingLeft));
+                footer.push(say!(lang, "undo-nothing-left"));
             }
         }
         let again = self.plan.summary.returns + self.plan.summary.cancels;
         if again > 0 {
-            footer.push(told(lang, RestoreSay::TryAgain(again)));
+            footer.push(say!(lang, "undo-try-again", count = again));
         }
         footer.extend(self.limits(lang));
         self.report("restore", Some(done), people, footer)
@@ -112,12 +133,12 @@ impl Shown {
         }
         let summary = &self.plan.summary;
         let lines = [
-            (back != Counts::default()).then_some(RestoreSay::WouldReturn(back)),
-            (summary.cancels > 0).then_some(RestoreSay::WouldCancel(summary.cancels)),
-            (summary.returns + summary.cancels == 0).then_some(RestoreSay::NothingToDo),
-            (summary.left > 0).then_some(RestoreSay::Stays(summary.left)),
+            (back != Counts::default()).then_some(text!("undo-would-return", what = back.text())),
+            (summary.cancels > 0).then_some(text!("undo-would-cancel", count = summary.cancels)),
+            (summary.returns + summary.cancels == 0).then_some(text!("undo-nothing-to-do")),
+            (summary.left > 0).then_some(text!("undo-stays", count = summary.left)),
         ];
-        lines.into_iter().flatten().map(|say| told(lang, say)).chain(self.limits(lang)).collect()
+        lines.into_iter().flatten().map(|say| lang.say(say)).chain(self.limits(lang)).collect()
     }
 
     /// What stands in the way of the caller or the network, not of a single item.
@@ -127,17 +148,27 @@ impl Shown {
         for denied in &summary.denied {
             add(by_roles.entry(denied.roles.clone()).or_default(), denied.module(), denied.count);
         }
-        let mut lines: Vec<String> =
-            by_roles.into_iter().map(|(roles, what)| told(lang, RestoreSay::Denied { what, roles })).collect();
-        lines
-            .extend(self.asked.merges.iter().map(|(duplicate, main)| remarks::undo_keeps_merge(lang, duplicate, main)));
+        let mut lines: Vec<String> = by_roles
+            .into_iter()
+            .map(|(roles, what)| {
+                say!(
+                    lang,
+                    "undo-denied",
+                    what = what.text(),
+                    roles = roles.into_iter().reduce(|one, other| say!(lang, "cli-either", one, other))
+                )
+            })
+            .collect();
+        lines.extend(
+            self.asked.merges.iter().map(|(duplicate, main)| say!(lang, "cli-undo-keeps-merge", duplicate, main)),
+        );
         lines
     }
 
     /// The time that is restored, in the zone in which it was read.
     fn title(&self, lang: Lang) -> String {
         let Asked { zone, at_ms, .. } = &self.asked;
-        told(lang, RestoreSay::Title { at: format!("{}, {}", zone.minute(*at_ms, lang), zone.names_at(*at_ms)) })
+        say!(lang, "undo-title", at = format!("{}, {}", zone.minute(*at_ms, lang), zone.names_at(*at_ms)))
     }
 
     /// Without items. It still says the time: a wrong zone is one reason to find nothing.
@@ -193,13 +224,13 @@ impl Shown {
             ]
         };
         let columns = vec![
-            Column::of(Word::What),
-            Column::of(Word::Patient),
-            Column::of(Word::Now),
-            Column::of(Word::Then),
-            Column::of(Word::At).wide(),
-            Column::of(Word::Author).wide(),
-            Column::of(Word::Id).wide(),
+            Column::of(Phrase("what")),
+            Column::of(Phrase("patient")),
+            Column::of(Phrase("now")),
+            Column::of(Phrase("then")),
+            Column::of(Phrase("at")).wide(),
+            Column::of(Phrase("author")).wide(),
+            Column::of(Phrase("id")).wide(),
         ];
         let title = self.title(people.lang);
         Table { title: Some(title), ..Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()) }
@@ -209,12 +240,12 @@ impl Shown {
 fn subject(people: &People<'_>, item: &RestoreItem) -> String {
     let word = |word| people.lang.word(word).to_owned();
     match item.module() {
-        Module::Agenda => word(Word::Appointment),
+        Module::Agenda => word(Phrase("appointment")),
         Module::Records => {
             let at = people.zone.of_unit(&item.unit_id).minute_named(item.authored_ms, people.lang);
-            format!("{} {} {at}", word(Word::Record), item.record_kind)
+            format!("{} {} {at}", word(Phrase("record")), item.record_kind)
         }
-        _ => word(Word::Patient),
+        _ => word(Phrase("patient")),
     }
 }
 
@@ -225,19 +256,19 @@ fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
     let now = match (&item.now, item.module()) {
         (Some(now), _) if !is_only_amended(item) => place(people, now, item.then.as_ref()),
         (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name.clone(),
-        _ => told(lang, RestoreSay::Version(item.seen_version)),
+        _ => say!(lang, "undo-version", version = item.seen_version),
     };
     let then = match item.action() {
-        RestoreAction::Cancel => plain(told(lang, RestoreSay::WillBeCancelled)),
+        RestoreAction::Cancel => plain(say!(lang, "undo-will-be-cancelled")),
         RestoreAction::Leave | RestoreAction::Unspecified => {
             let is_expected = item.obstacle() == RestoreObstacle::MadeSince;
             let tone = if is_expected { Tone::Plain } else { Tone::Warn };
-            Cell { text: told(lang, RestoreSay::Left(obstacle(item))), tone }
+            Cell { text: lang.say(obstacle(item)), tone }
         }
         RestoreAction::Return => plain(match (&item.then, item.module()) {
             (Some(then), _) if !is_only_amended(item) => place(people, then, item.now.as_ref()),
             (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name_then.clone(),
-            _ => told(lang, RestoreSay::AsInVersion(item.to_version)),
+            _ => say!(lang, "undo-as-in-version", version = item.to_version),
         }),
     };
     (now, then)
@@ -265,17 +296,17 @@ fn place(people: &People<'_>, one: &Appointment, other: Option<&Appointment>) ->
     text
 }
 
-fn obstacle(item: &RestoreItem) -> Obstacle {
+fn obstacle(item: &RestoreItem) -> Phrase {
     match item.obstacle() {
-        RestoreObstacle::Unspecified => Obstacle::Unknown,
-        RestoreObstacle::ChangedLater => Obstacle::ChangedLater,
-        RestoreObstacle::MadeSince => Obstacle::MadeSince,
-        RestoreObstacle::SlotTaken => Obstacle::SlotTaken,
-        RestoreObstacle::WaitsForAnother => Obstacle::WaitsForAnother,
-        RestoreObstacle::CircleTooLarge => Obstacle::CircleTooLarge,
-        RestoreObstacle::DuplicatePatient => Obstacle::DuplicatePatient,
-        RestoreObstacle::Retired => Obstacle::Retired,
-        RestoreObstacle::NotKept => Obstacle::NotKept,
+        RestoreObstacle::Unspecified => Phrase("undo-stays-unknown"),
+        RestoreObstacle::ChangedLater => Phrase("undo-stays-changed-later"),
+        RestoreObstacle::MadeSince => Phrase("undo-stays-made-since"),
+        RestoreObstacle::SlotTaken => Phrase("undo-stays-slot-taken"),
+        RestoreObstacle::WaitsForAnother => Phrase("undo-stays-waits-for-another"),
+        RestoreObstacle::CircleTooLarge => Phrase("undo-stays-circle-too-large"),
+        RestoreObstacle::DuplicatePatient => Phrase("undo-stays-duplicate-patient"),
+        RestoreObstacle::Retired => Phrase("undo-stays-retired"),
+        RestoreObstacle::NotKept => Phrase("undo-stays-not-kept"),
     }
 }
 

@@ -8,6 +8,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use plantao_proto::public::v1::claim::Weight;
 use plantao_proto::public::v1::{BackupState, Computer};
@@ -114,7 +115,10 @@ async fn ask_once(cluster: &Cluster, patience_min: Duration) -> Vec<Asked> {
     let (nodes, began, policy) = (cluster.admin_nodes(), Instant::now(), cluster.policy());
     let mut asked: Vec<_> = nodes
         .iter()
-        .map(|node| Asked { address: node.address().to_owned(), answer: Err("no answer in time".to_owned()) })
+        .map(|node| Asked {
+            address: node.address().to_owned(),
+            answer: Err(Phrase("service-no-answer-in-time").to_string()),
+        })
         .collect();
     let mut asking: FuturesUnordered<_> =
         nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();

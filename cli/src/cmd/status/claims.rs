@@ -1,12 +1,13 @@
 //! Shows the claims that the nodes have judged, for `status` and `doctor`.
 
 use super::Status;
+use plantao_message::Text;
 use plantao_proto::admin::v1::GetStatusResponse;
 use plantao_proto::public::v1::Claim;
 use plantao_proto::public::v1::claim::Weight;
 use plantao_text::claims::{self as say, causes};
 use plantao_text::warnings::Kind;
-use plantao_text::{Lang, Say};
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
 /// A row with more subjects gives their number, if nothing is wrong with them.
@@ -31,7 +32,7 @@ impl Status {
                 None => groups.push(vec![claim]),
             }
         }
-        let heads = Vec::from_iter(say::heads(lang).lines().map(str::to_owned));
+        let heads = Vec::from_iter(say!(lang, "claim-heads").lines().map(str::to_owned));
         let rows = Vec::from_iter(std::iter::once(heads).chain(groups.iter().map(|group| row(group, lang))));
         let [first, second] = [0, 1].map(|at| rows.iter().map(|row| row[at].chars().count()).max().unwrap_or(0));
         let lines = rows.iter().map(|row| format!("{:first$}  {:second$}  {}", row[0], row[1], row[2]));
@@ -66,7 +67,7 @@ impl Status {
     }
 
     /// A line with the remedy for each alarm that has no other.
-    pub(super) fn unexplained_alarms(&self) -> impl Iterator<Item = Say> {
+    pub(super) fn unexplained_alarms(&self) -> impl Iterator<Item = Text> {
         let answers = || self.nodes.iter().filter_map(|node| node.own.as_ref());
         let is_explained = move |claim: &Claim| {
             let explains = |own: &GetStatusResponse| {
@@ -81,9 +82,8 @@ impl Status {
     }
 }
 
-pub(crate) fn alarm_line(claim: &Claim) -> Say {
-    let [portuguese, english] = [Lang::PtBr, Lang::En].map(|lang| causes::lines(lang, &claim.cause, &claim.values));
-    Say::Worded { node: claim.subject.clone(), code: 0, portuguese, english }
+pub(crate) fn alarm_line(claim: &Claim) -> Text {
+    super::warning_line(&claim.subject, "", |lang| causes::lines(lang, &claim.cause, &claim.values))
 }
 
 fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
@@ -95,8 +95,8 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
         _ => ('?', false),
     };
     let about = match group.len() {
-        _ if first.subject.is_empty() => say::network(lang),
-        count if is_calm && count > NAMES_MAX => say::many(lang, count),
+        _ if first.subject.is_empty() => say!(lang, "claim-network"),
+        count if is_calm && count > NAMES_MAX => say!(lang, "claim-many", count),
         _ => Vec::from_iter(group.iter().map(|claim| claim.subject.as_str())).join(", "),
     };
     let why = causes::lines(lang, &first.cause, &first.values).0;

@@ -4,8 +4,8 @@ use super::{Node, Status, votes};
 use plantao_client::config::KnownNode;
 use plantao_client::topology::Topology;
 use plantao_proto::admin::v1::Link;
-use plantao_text::Lang;
-use plantao_text::links::{self as say, Hub};
+use plantao_text::links::Hub;
+use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -42,12 +42,12 @@ impl Pair {
 
     pub(crate) fn told(&self, lang: Lang) -> String {
         match &self.way {
-            Way::Direct => say::direct(lang),
-            Way::OneSided { caller } => say::reverse(lang, caller),
-            Way::Relayed { relay } => say::relayed(lang, relay),
-            Way::Cut { relay: Some(relay) } => say::bridged(lang, relay),
-            Way::Cut { relay: None } => say::cut(lang),
-            Way::Silent => say::silent(lang),
+            Way::Direct => say!(lang, "link-direct"),
+            Way::OneSided { caller } => say!(lang, "link-reverse", caller),
+            Way::Relayed { relay } => say!(lang, "link-relayed", relay),
+            Way::Cut { relay: Some(relay) } => say!(lang, "link-bridged", relay),
+            Way::Cut { relay: None } => say!(lang, "link-cut"),
+            Way::Silent => say!(lang, "link-silent"),
         }
     }
 
@@ -85,7 +85,7 @@ impl Status {
     /// Nothing is broken, so this is advice and does not fail `--check`.
     pub(super) fn hubs_told(&self, lang: Lang) -> Vec<String> {
         let is_cut = self.links.values().any(|link| link.cut);
-        let told = |hub: &Hub| if is_cut { say::hub_during_cut(lang, &hub.name) } else { hub.told(lang) };
+        let told = |hub: &Hub| if is_cut { say!(lang, "link-hub-during-cut", name = hub.name) } else { hub.told(lang) };
         self.hubs(&[]).iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()
     }
 

@@ -1,7 +1,7 @@
 //! Fixed answers: three nodes in good order, and the same with one of them lost.
 
 use super::*;
-use crate::golden::{MOMENT, zone};
+use crate::golden::{MOMENT, refused, zone};
 use crate::output::Report;
 use plantao_proto::admin::v1::{LeadPause, LeadPolicy, Warning};
 use plantao_text::Lang;
@@ -131,8 +131,14 @@ fn degraded() -> Vec<Asked> {
     sealed.certificate_not_after_ms = MOMENT + 9 * DAY_MS + 1;
     let ends = "this node's certificate expires in 9 days, and a third of its life or less is left";
     let help = "renew it on the computer that has the CA: plantao pki renew --nodes";
-    sealed.warnings = vec![Warning { code: 2301, message: ends.into(), help: help.into(), ..Default::default() }];
-    asked(vec![Ok(leader), Ok(sealed), Err("connection refused")])
+    sealed.warnings = vec![Warning {
+        code: 2301,
+        message: ends.into(),
+        help: help.into(),
+        case: "CERTIFICATE_ENDS".into(),
+        values: vec!["9".into()],
+    }];
+    asked(vec![Ok(leader), Ok(sealed), Err(&refused())])
 }
 
 /// The units do not reach each other, the off-site node reaches both; the off-site node's word on the units' calls is
@@ -161,7 +167,7 @@ fn cut() -> Vec<Asked> {
 
 fn lost() -> Vec<Asked> {
     let alone = GetStatusResponse { leader_contact_ms: 41_000, ..own(2, NodeRole::Candidate, 918_204) };
-    asked(vec![Err("connection refused"), Ok(alone), Err("connection refused")])
+    asked(vec![Err(&refused()), Ok(alone), Err(&refused())])
 }
 
 pub(crate) fn good(lang: Lang) -> Report {
@@ -198,7 +204,7 @@ fn a_node_that_the_leader_hears_is_not_called_silent() {
     let mut asked = healthy();
     asked[2].answer = Err("timed out".into());
     let told = Status::merge(&asked).unwrap().warnings(&|_| String::new());
-    assert!(matches!(&told[..], [Say::NodeUnreached { .. }]), "{told:?}");
+    assert!(matches!(&told[..], [only] if only.english().contains("does not answer this computer")), "{told:?}");
 }
 
 #[test]
@@ -207,7 +213,7 @@ fn a_cut_link_is_tested_towards_the_end_that_can_be_called() {
     let links = asked.iter_mut().flat_map(|one| &mut one.answer.as_mut().unwrap().links);
     links.filter(|link| link.to_node_id == 2).for_each(|link| link.reverse = true);
     let told = Status::merge(&asked).unwrap().cut_links(&|_| String::new());
-    assert!(matches!(&told[..], [Say::LinkCut(link)] if link.address == "10.0.0.1:7001"), "{told:?}");
+    assert!(matches!(&told[..], [link] if link.english().ends_with("nc -vz 10.0.0.1 7001")), "{told:?}");
 }
 
 // `resume` and `switchover` need a leader, and no node is stopped that could be started.
@@ -222,7 +228,7 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
         }
         change(&mut own);
         let [jardins, cofre] = own;
-        let status = Status::merge(&asked(vec![Err("connection refused"), Ok(jardins), Ok(cofre)])).unwrap();
+        let status = Status::merge(&asked(vec![Err(&refused()), Ok(jardins), Ok(cofre)])).unwrap();
         Lang::En.say(&status.warnings(&|_| String::new())[0])
     };
     assert!(told(&|_| {}).contains("plantao failover --to jardins"), "{}", told(&|_| {}));
@@ -332,4 +338,12 @@ fn without_a_leader_only_a_slow_disk_takes_the_spare_away() {
         Status::merge(&asked(Vec::from([1, 2, 3].map(answer)))).unwrap().spare()
     };
     assert_eq!([spare("NO_MAJORITY"), spare("SLOW_DISK")], [Some(1), Some(0)]);
+}
+
+#[test]
+fn only_an_address_goes_into_a_command() {
+    assert_eq!(super::listener_test("[fd00::2]:7402"), "nc -vz fd00::2 7402");
+    for bad in ["", "10.0.0.2", "x;reboot:1", "$(reboot):1", "x:1 2"] {
+        assert_eq!(super::listener_test(bad), "plantao status -o wide", "{bad}");
+    }
 }

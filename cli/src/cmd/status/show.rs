@@ -5,9 +5,9 @@ use crate::cmd::{door, lock};
 use crate::exit::Exit;
 use crate::output::{Cell, Column, Items, Report, Table, Tone, label_beside};
 use crate::when::{self, Zone};
+use plantao_message::{Phrase, Text, text};
 use plantao_proto::admin::v1::{GetStatusResponse, LeadPause, Link, NodeCopies, NodeRole};
-use plantao_text::see::SeeWord;
-use plantao_text::{Lang, Say, Word, remarks, span};
+use plantao_text::{Lang, say, span};
 use serde_json::{Map, Value, json};
 
 /// How a status is shown.
@@ -28,19 +28,24 @@ impl Status {
         let warnings = self.warnings(&|at| view.zone.second(at, view.lang));
         let word = match self.exit() {
             // Nothing is broken, so `--check` passes: scripts wait with it for their first node.
-            Exit::Done if self.spare() == Some(0) => Word::Fragile,
-            Exit::Done => Word::Ok,
+            Exit::Done if self.spare() == Some(0) => Phrase("fragile"),
+            Exit::Done => Phrase("ok"),
             // An election takes seconds; a lost majority is another matter.
-            Exit::NoLeader if self.is_electing() => Word::Electing,
-            Exit::NoLeader if self.spare().is_some() => Word::NoLeader,
-            Exit::NoLeader => Word::NoQuorum,
-            _ if self.has_stopped() => Word::WorkStopped,
-            _ => Word::Attention,
+            Exit::NoLeader if self.is_electing() => Phrase("electing"),
+            Exit::NoLeader if self.spare().is_some() => Phrase("no-leader"),
+            Exit::NoLeader => Phrase("no-quorum"),
+            _ if self.has_stopped() => Phrase("work-stopped"),
+            _ => Phrase("attention"),
         };
-        let situation = Say::Situation { word, voters: self.voters, alive: self.alive, spare: self.spare() };
+        let spare = match self.spare() {
+            None => "none".to_owned(),
+            Some(0) if self.voters < 3 => "few".to_owned(),
+            Some(spare) => spare.to_string(),
+        };
+        let situation = text!("cli-situation", word, voters = self.voters, alive = self.alive, spare);
         let title = format!(
             "{}: {} ({}){} · {}",
-            view.lang.word(Word::Cluster),
+            view.lang.word(Phrase("cluster")),
             self.cluster_name,
             self.cluster_id,
             label_beside(&self.cluster_name, view.label),
@@ -65,24 +70,24 @@ impl Status {
             footer,
             ..Table::new(
                 vec![
-                    Column::of(Word::Node),
-                    Column::of(Word::Role),
-                    Column::of(Word::State),
-                    Column::number(Word::Lag),
-                    Column::number(Word::See(SeeWord::Rpo)),
-                    Column::number(Word::See(SeeWord::Images)),
-                    Column::number(Word::See(SeeWord::Clock)),
-                    Column::number(Word::CertificateLeft),
-                    Column::of(Word::Site),
-                    Column::of(Word::Country).wide(),
-                    Column::of(Word::Medium),
-                    Column::number(Word::Contact).wide(),
-                    Column::number(Word::Term).wide(),
-                    Column::number(Word::Applied).wide(),
-                    Column::number(Word::Committed).wide(),
-                    Column::of(Word::Engine).wide(),
-                    Column::of(Word::Version).wide(),
-                    Column::of(Word::Address).wide(),
+                    Column::of(Phrase("node")),
+                    Column::of(Phrase("role")),
+                    Column::of(Phrase("state")),
+                    Column::number(Phrase("lag")),
+                    Column::number(Phrase("health-rpo")),
+                    Column::number(Phrase("images")),
+                    Column::number(Phrase("clock")),
+                    Column::number(Phrase("certificate-left")),
+                    Column::of(Phrase("site")),
+                    Column::of(Phrase("country")).wide(),
+                    Column::of(Phrase("medium")),
+                    Column::number(Phrase("contact")).wide(),
+                    Column::number(Phrase("term")).wide(),
+                    Column::number(Phrase("applied")).wide(),
+                    Column::number(Phrase("committed")).wide(),
+                    Column::of(Phrase("engine")).wide(),
+                    Column::of(Phrase("version")).wide(),
+                    Column::of(Phrase("address")).wide(),
                 ],
                 self.nodes.iter().map(|node| node.row(self, view)).collect(),
             )
@@ -90,13 +95,13 @@ impl Status {
         Report { kind: "status", head: self.head(word), items: self.items(view.now_ms), table }
     }
 
-    fn head(&self, word: Word) -> Map<String, Value> {
+    fn head(&self, word: Phrase) -> Map<String, Value> {
         let moment = |at| when::rfc3339(at).unwrap_or_default();
         let situation = match word {
-            Word::Ok => "ok",
-            Word::Electing => "electing",
-            Word::NoLeader => "no_leader",
-            Word::NoQuorum => "no_quorum",
+            Phrase("ok") => "ok",
+            Phrase("electing") => "electing",
+            Phrase("no-leader") => "no_leader",
+            Phrase("no-quorum") => "no_quorum",
             _ => "attention",
         };
         let value = json!({
@@ -214,16 +219,16 @@ impl Status {
 }
 
 impl Node {
-    fn state(&self, status: &Status) -> (Word, Tone) {
+    fn state(&self, status: &Status) -> (Phrase, Tone) {
         match &self.own {
-            None if !self.alive => (Word::StateSilent, Tone::Bad),
-            _ if self.member.disk_fails => (Word::StateDiskFails, Tone::Bad),
-            Some(own) if self.member.keyed && !own.unsealed => (Word::StateSealed, Tone::Warn),
-            _ if status.leader.is_none() || status.is_stranded(self) => (Word::StateNoLeader, Tone::Bad),
-            _ if self.lag.is_some_and(|lag| lag > BEHIND_ENTRIES) => (Word::StateBehind, Tone::Warn),
-            _ if self.member.lacks_evidence => (Word::StateUnproved, Tone::Warn),
-            _ if self.role(status) == NodeRole::Leader => (Word::StateActive, Tone::Good),
-            _ => (Word::StateUpToDate, Tone::Good),
+            None if !self.alive => (Phrase("state-silent"), Tone::Bad),
+            _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
+            Some(own) if self.member.keyed && !own.unsealed => (Phrase("state-sealed"), Tone::Warn),
+            _ if status.leader.is_none() || status.is_stranded(self) => (Phrase("state-no-leader"), Tone::Bad),
+            _ if self.lag.is_some_and(|lag| lag > BEHIND_ENTRIES) => (Phrase("state-behind"), Tone::Warn),
+            _ if self.member.lacks_evidence => (Phrase("state-unproved"), Tone::Warn),
+            _ if self.role(status) == NodeRole::Leader => (Phrase("state-active"), Tone::Good),
+            _ => (Phrase("state-up-to-date"), Tone::Good),
         }
     }
 
@@ -235,18 +240,19 @@ impl Node {
             Tone::Bad => '■',
         };
         let role = match self.role(status) {
-            NodeRole::Unspecified => Word::RoleUnknown,
-            NodeRole::Leader => Word::RoleLeader,
-            NodeRole::Voter => Word::RoleVoter,
-            NodeRole::Learner => Word::RoleLearner,
-            NodeRole::Candidate => Word::RoleCandidate,
+            NodeRole::Unspecified => Phrase("role-unknown"),
+            NodeRole::Leader => Phrase("role-leader"),
+            NodeRole::Voter => Phrase("role-voter"),
+            NodeRole::Learner => Phrase("role-learner"),
+            NodeRole::Candidate => Phrase("role-candidate"),
         };
         let dash = || "–".to_owned();
         let own = self.own.as_ref();
         let number = |of: fn(&GetStatusResponse) -> u64| own.map_or_else(dash, |own| of(own).to_string());
         let is_leader = self.role(status) == NodeRole::Leader;
         let behind = self.member.behind_ms.map(span);
-        let lag = self.lag.filter(|_| !is_leader).map_or_else(dash, |lag| remarks::lacking(view.lang, lag));
+        let lag =
+            self.lag.filter(|_| !is_leader).map_or_else(dash, |lag| say!(view.lang, "cli-lacking", entries = lag));
         let images = status.copies.get(&self.member.node_id).and_then(|copies| share(copies, view.lang));
         let clock = self.member.clock_offset_ms.map(|offset| format!("{offset:+} ms"));
         let contact = match self.member.last_contact_ms {
@@ -261,7 +267,7 @@ impl Node {
             behind.unwrap_or_else(dash).into(),
             images.unwrap_or_else(dash).into(),
             clock.unwrap_or_else(dash).into(),
-            self.certificate_days(view.now_ms).map_or_else(dash, |days| remarks::life_left(view.lang, days)).into(),
+            self.certificate_days(view.now_ms).map_or_else(dash, |days| view.lang.say(life_left(days))).into(),
             self.member.site.as_str().into(),
             self.member.country.as_str().into(),
             self.member.medium.as_str().into(),
@@ -313,4 +319,9 @@ fn role_name(role: NodeRole) -> &'static str {
         NodeRole::Learner => "learner",
         NodeRole::Candidate => "candidate",
     }
+}
+
+/// How long a certificate still lasts.
+fn life_left(days: i64) -> Text {
+    if days < 730 { text!("cli-days", days = days) } else { text!("cli-years", years = (days + 182) / 365) }
 }

@@ -216,7 +216,7 @@ pub(super) mod tests {
             ("centro".to_owned(), "jardins".to_owned(), true),
             ("centro".to_owned(), "cofre\u{1b}".to_owned(), false),
         ];
-        let table = samples::attention(lang).table;
+        let table = crate::golden::in_language(lang, || samples::attention(lang)).table;
         for (second, (behind, total)) in [(0, (0, 100)), (4, (812, 500))] {
             let told = Told {
                 table: &table,

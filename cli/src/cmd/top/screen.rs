@@ -11,8 +11,8 @@
 
 use super::model::{Model, Row};
 use crate::output::Tone;
-use plantao_text::see::{See, SeeWord};
-use plantao_text::{Say, Word};
+use plantao_message::Phrase;
+use plantao_text::say;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Style};
@@ -52,16 +52,16 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &Model) {
     let [lag, rate, links] =
         Layout::horizontal([Constraint::Percentage(35), Constraint::Percentage(35), Constraint::Percentage(30)])
             .areas(middle);
-    draw_histories(frame, &panel(model, Word::Lag), &model.lags(), lag);
-    draw_histories(frame, &panel(model, Word::OpsPerSecond), &model.rates(), rate);
+    draw_histories(frame, &panel(model, Phrase("lag")), &model.lags(), lag);
+    draw_histories(frame, &panel(model, Phrase("ops-per-second")), &model.rates(), rate);
     draw_links(frame, model, links);
     let lines: Vec<Line<'_>> = model.alerts.iter().map(|line| Line::styled(line.as_str(), style_of(line))).collect();
     let text = Paragraph::new(lines).wrap(Wrap { trim: false });
-    frame.render_widget(text.block(Block::bordered().title(panel(model, Word::See(SeeWord::Situation)))), alerts);
+    frame.render_widget(text.block(Block::bordered().title(panel(model, Phrase("health-situation")))), alerts);
     let bottom = if model.typing || !model.filter.is_empty() {
         format!("/{}", model.filter)
     } else {
-        model.lang.say(&Say::See(See::Keys))
+        say!(model.lang, "health-keys")
     };
     frame.render_widget(Line::from(bottom), keys);
     if model.help {
@@ -69,7 +69,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &Model) {
     }
 }
 
-fn panel(model: &Model, word: Word) -> String {
+fn panel(model: &Model, word: Phrase) -> String {
     format!(" {} ", model.lang.word(word))
 }
 
@@ -116,7 +116,7 @@ fn draw_nodes(frame: &mut Frame<'_>, model: &Model, rows: &[&Row], area: Rect) {
     let widths: Vec<u16> = (0..model.heads.len()).map(width).take_while(fits).collect();
     let cells = |texts: &[String]| ratatui::widgets::Row::new(texts.iter().take(widths.len()).cloned());
     let body: Vec<_> = rows.iter().map(|row| cells(&row.cells).style(tone(row.tone))).collect();
-    let block = list(panel(model, Word::Nodes), area, rows.len(), 1);
+    let block = list(panel(model, Phrase("nodes")), area, rows.len(), 1);
     let table = Table::new(body, widths.iter().copied().map(Constraint::Length)).header(cells(&model.heads));
     frame.render_widget(table.column_spacing(COLUMN_GAP).block(block), area);
 }
@@ -138,7 +138,7 @@ fn draw_histories(frame: &mut Frame<'_>, title: &str, nodes: &[(&str, Vec<Option
 
 fn draw_links(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let links = model.links();
-    let block = list(panel(model, Word::See(SeeWord::Links)), area, links.len(), 0);
+    let block = list(panel(model, Phrase("health-links")), area, links.len(), 0);
     let lines = links.into_iter().map(|(from, to, works)| {
         let (mark, style) = if *works { ('●', tone(Tone::Good)) } else { ('■', tone(Tone::Bad)) };
         Line::styled(format!("{mark} {from} ⇄ {to}"), style)
@@ -147,7 +147,7 @@ fn draw_links(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 }
 
 fn draw_help(frame: &mut Frame<'_>, model: &Model) {
-    let text = model.lang.say(&Say::See(See::TopHelp));
+    let text = say!(model.lang, "health-top-help");
     let height = u16::try_from(text.lines().count()).unwrap_or(u16::MAX).saturating_add(3);
     let area = frame.area();
     let width = area.width.saturating_sub(8).min(72);

@@ -12,6 +12,8 @@
 //! ```
 //! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/backups.md).
 
+use plantao_message::{Phrase, text};
+
 mod bucket;
 mod bucket_warning;
 mod catalog;
@@ -68,7 +70,7 @@ pub const DAY_MS: i64 = 86_400_000;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The disk or the bucket failed.
-    #[error("{path} cannot be read or written")]
+    #[error("{}", text!("client-archive-io", path))]
     Io {
         /// Of the file or the place.
         path: String,
@@ -77,13 +79,13 @@ pub enum Error {
         source: std::io::Error,
     },
     /// A file is not what the signed lists say.
-    #[error("{path} is missing or damaged")]
+    #[error("{}", text!("client-archive-damaged", path))]
     Damaged {
         /// Below the place.
         path: String,
     },
     /// A file that was read back differs from what was written.
-    #[error("{path} differs from what was just written to it")]
+    #[error("{}", text!("client-archive-not-kept", path))]
     NotKept {
         /// The path of the file.
         path: String,
@@ -95,13 +97,13 @@ pub enum Error {
         finding: String,
     },
     /// Files of two networks are never mixed.
-    #[error("{place} holds the archive of another cluster")]
+    #[error("{}", text!("client-archive-foreign", place))]
     Foreign {
         /// Directory or bucket.
         place: String,
     },
     /// A restore from the place would not give the network's state.
-    #[error("{place} holds another timeline of this cluster")]
+    #[error("{}", text!("client-archive-other-history", place))]
     OtherHistory {
         /// Directory or bucket.
         place: String,
@@ -109,19 +111,19 @@ pub enum Error {
         histories: Vec<History>,
     },
     /// A node or its archive was put back to an earlier state, so its files cannot continue those of the place.
-    #[error("{place} holds newer backup files than the node itself")]
+    #[error("{}", text!("client-archive-rewound", place))]
     Rewound {
         /// Directory or bucket.
         place: String,
     },
     /// There is no head.
-    #[error("{place} holds no finished archive")]
+    #[error("{}", text!("client-archive-empty", place))]
     Empty {
         /// Directory or bucket.
         place: String,
     },
     /// There is no head, but a copy lies one folder further down, or the place is a part of one.
-    #[error("{place} is not the folder of the copy; give {folder} instead")]
+    #[error("{}", text!("client-archive-wrong-folder", place, folder))]
     WrongFolder {
         /// The directory.
         place: String,
@@ -129,13 +131,13 @@ pub enum Error {
         folder: String,
     },
     /// One writer at a time.
-    #[error("another program writes to {place}")]
+    #[error("{}", text!("client-archive-in-use", place))]
     InUse {
         /// The directory.
         place: String,
     },
     /// Something about the place must be changed first.
-    #[error("{place} cannot hold a copy")]
+    #[error("{}", text!("client-archive-unfit", place))]
     Unfit {
         /// Directory or bucket.
         place: String,
@@ -152,25 +154,20 @@ pub enum Error {
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "the messages say it")]
 pub enum Unfit {
-    #[error("it is the data directory of a node")]
+    #[error("{}", Phrase("client-unfit-data-directory"))]
     DataDirectory,
-    #[error("the disk was unplugged")]
+    #[error("{}", Phrase("client-unfit-unplugged"))]
     Unplugged,
-    #[error("the disk has FAT32, whose folders are full after about nine working days; format it as exFAT or ext4")]
+    #[error("{}", Phrase("client-unfit-fat"))]
     Fat,
-    #[error("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set")]
+    #[error("{}", Phrase("client-unfit-no-credentials"))]
     NoCredentials,
-    #[error("the bucket needs object lock with a default retention of 30 days or more")]
+    #[error("{}", Phrase("client-unfit-no-object-lock"))]
     NoObjectLock,
-    #[error(
-        "the provider has moved its files to cold storage, where a restore cannot read them; \
-         remove the lifecycle rule that does so, and make a new copy in an empty folder of the bucket, or thaw the files first"
-    )]
+    #[error("{}", Phrase("client-unfit-cold-storage"))]
     ColdStorage,
-    #[error(
-        "chunks cannot be deleted from a bucket; to drop the unused ones, make a new copy in an empty folder of the bucket"
-    )]
+    #[error("{}", Phrase("client-unfit-never-forgets"))]
     NeverForgets,
-    #[error("its last backup did not note which chunks are unused; run plantao backup attach on it first")]
+    #[error("{}", Phrase("client-unfit-notes-outdated"))]
     NotesOutdated,
 }

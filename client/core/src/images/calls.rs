@@ -8,6 +8,7 @@ use crate::retry::{self, Intent};
 use crate::services::limited;
 use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::image_service_client::ImageServiceClient;
 use plantao_proto::rpc::{Decoded, Unary};
@@ -45,7 +46,7 @@ impl Cluster {
                 return self.begin_upload(request).await;
             }
             let (_, upload) = begun?;
-            upload.ok_or(Error::Protocol("an upload is missing"))
+            upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))
         })
     }
 
@@ -57,7 +58,7 @@ impl Cluster {
         Box::pin(async move {
             let request = v1::UploadStatusRequest { upload_id: upload_id.to_wire() };
             let response = self.patient_read(STATUS_TIME_MAX, request).await?;
-            response.upload.ok_or(Error::Protocol("an upload is missing"))
+            response.upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))
         })
     }
 

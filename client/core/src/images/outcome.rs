@@ -3,12 +3,8 @@
 use super::IMAGE_BYTES_MAX;
 use super::source::SourceError;
 use crate::error::Error;
+use plantao_message::{Phrase, code, text};
 use std::time::Duration;
-
-/// Of [`PutError::CutShort`]. No node gives it.
-const CODE_CUT_SHORT: u32 = 9120;
-/// Of [`PutError::UnknownType`]. No node gives it either.
-const CODE_UNKNOWN_TYPE: u32 = 9123;
 
 /// The options of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -54,28 +50,28 @@ pub enum Progress {
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
     /// No byte.
-    #[error("the image is empty")]
+    #[error("{}", Phrase("client-put-empty"))]
     Empty,
     /// Above [`IMAGE_BYTES_MAX`].
-    #[error("the image has {bytes} bytes, {IMAGE_BYTES_MAX} are allowed")]
+    #[error("{}", text!("client-put-too-large", bytes, image_bytes_max = IMAGE_BYTES_MAX))]
     TooLarge {
         /// The size of the image in bytes.
         bytes: u64,
     },
     /// No type was given, and the first bytes are of none that is taken.
-    #[error("the first bytes are not those of a JPEG, PNG, WebP, HEIC, TIFF, BMP or DICOM file")]
+    #[error("{}", Phrase("client-put-unknown-type"))]
     UnknownType,
     /// The file was copied only in part; nothing was sent.
-    #[error("the image is incomplete: its end is missing")]
+    #[error("{}", Phrase("client-put-cut-short"))]
     CutShort,
     /// The source.
     #[error(transparent)]
     Source(#[from] SourceError),
     /// Another digest than was said; what had been sent was given up.
-    #[error("the SHA-256 of the image is not the one that was given")]
+    #[error("{}", Phrase("client-put-other-digest"))]
     OtherDigest,
     /// Sent whole, and not on two sites within the patience. Nothing is promised; the same again goes on.
-    #[error("the image was uploaded, but is not acknowledged yet: {message}")]
+    #[error("{}", text!("client-put-waiting", message))]
     Waiting {
         /// What it waits for.
         message: String,
@@ -90,8 +86,8 @@ impl PutError {
     pub fn code(&self) -> Option<u32> {
         match self {
             Self::Call(error) => error.code(),
-            Self::CutShort => Some(CODE_CUT_SHORT),
-            Self::UnknownType => Some(CODE_UNKNOWN_TYPE),
+            Self::CutShort => Some(code::IMAGE_CUT_SHORT),
+            Self::UnknownType => Some(code::NOT_AN_IMAGE),
             _ => None,
         }
     }
@@ -105,15 +101,13 @@ impl PutError {
     pub fn help(&self) -> &str {
         match self {
             Self::Empty => "copy or export the file again",
-            Self::CutShort => "copy or export the file again, and wait until the copy is finished",
+            Self::CutShort => Phrase("client-copy-or-export-file-again").local(),
             Self::TooLarge { .. } => "split the study, or export it with another encoding",
-            Self::UnknownType => "convert it to JPEG or PNG",
+            Self::UnknownType => Phrase("client-convert-to-jpeg-or-png").local(),
             Self::Source(SourceError::Read(_)) => "check the file and its permissions",
             Self::Source(SourceError::Changed) => "wait until nothing writes the file any more, and send it again",
             Self::OtherDigest => "copy or export the file again: it does not match the given SHA-256",
-            Self::Waiting { .. } => {
-                "send it again: it resumes where it stopped; `plantao status` shows which site is missing"
-            }
+            Self::Waiting { .. } => Phrase("client-send-again").local(),
             Self::Call(error) => error.help(),
         }
     }

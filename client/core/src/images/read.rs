@@ -6,7 +6,9 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use bytes::Bytes;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
+use plantao_proto::refusal::worded_status;
 use sha2::{Digest, Sha256};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -26,10 +28,10 @@ pub enum ReadError {
     #[error(transparent)]
     Call(#[from] Error),
     /// Where the bytes go.
-    #[error("the image cannot be saved")]
+    #[error("{}", Phrase("client-read-sink"))]
     Sink(#[source] io::Error),
     /// What came is not what was sent once.
-    #[error("the image does not match its SHA-256")]
+    #[error("{}", Phrase("client-read-other-digest"))]
     OtherDigest,
 }
 
@@ -69,7 +71,7 @@ impl Cluster {
                 let message = self.request(asked.clone());
                 async move {
                     let opening = async { client(channel).read_image(message).await };
-                    let late = |_| Status::deadline_exceeded("no answer in time");
+                    let late = |_| worded_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time"));
                     tokio::time::timeout(timeout, opening).await.map_err(late)?
                 }
             });

@@ -3,6 +3,7 @@
 
 use super::{CHUNK_BYTES, HEAD_BYTES, chunk_count};
 use bytes::Bytes;
+use plantao_message::Phrase;
 use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io;
@@ -68,10 +69,10 @@ impl ImageSource for FileSource {
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
     /// The operating system said no.
-    #[error("the image cannot be read")]
+    #[error("{}", Phrase("client-source-read"))]
     Read(#[source] io::Error),
     /// It is shorter than when it was opened.
-    #[error("the image changed while it was read")]
+    #[error("{}", Phrase("client-source-changed"))]
     Changed,
 }
 

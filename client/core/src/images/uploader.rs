@@ -20,9 +20,11 @@ use crate::id::Id;
 use crate::retry;
 use crate::services::{LINEARIZABLE, limited, written};
 use bytes::Bytes;
+use plantao_message::{Phrase, code};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::finish_upload_response::Result as Finish;
 use plantao_proto::public::v1::put_image_request::Part;
+use plantao_proto::refusal::worded_status;
 use std::future::Future;
 use std::pin::pin;
 use std::time::{Duration, Instant};
@@ -47,14 +49,9 @@ const LOSSES_MAX: u32 = 64;
 const WAIT_MIN: Duration = Duration::from_millis(50);
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// The upload takes nothing any more.
-const CODE_UPLOAD_CLOSED: u32 = 1601;
-/// Its lease is over.
-const CODE_LEASE_OVER: u32 = 1602;
-/// The id is taken.
-const CODE_EXISTS: u32 = 1202;
 /// Codes that mean: ask where it stands and go on.
-const CODES_RESUME: [u32; 5] = [CODE_UPLOAD_CLOSED, CODE_LEASE_OVER, 1620, 1626, 1627];
+const CODES_RESUME: [u32; 5] =
+    [code::UPLOAD_CLOSED, code::LEASE_OVER, code::CHUNK_OUT_OF_ORDER, code::UPLOAD_INCOMPLETE, code::UPLOAD_TAKEN_OVER];
 
 /// A file as its sender describes it.
 #[derive(Clone)]
@@ -230,9 +227,9 @@ impl<'a> Uploader<'a> {
                         return Ok(());
                     }
                 }
-                Err(Error::Refused(refusal)) if refusal.code == CODE_UPLOAD_CLOSED => self.next_try()?,
+                Err(Error::Refused(refusal)) if refusal.code == code::UPLOAD_CLOSED => self.next_try()?,
                 // The image may be there, from an upload with another id.
-                Err(Error::Refused(refusal)) if refusal.code == CODE_EXISTS => {
+                Err(Error::Refused(refusal)) if refusal.code == code::ALREADY_EXISTS => {
                     let request = v1::GetImageRequest { read: Some(LINEARIZABLE), image_id: self.file.id.to_wire() };
                     let found = self.cluster.get_image(request).await.ok().and_then(|answer| answer.image);
                     match found.and_then(|image| Id::from_wire(&image.upload_id).ok()) {
@@ -320,7 +317,8 @@ impl<'a> Uploader<'a> {
         };
         match self.stream(call, tx, wrap, None::<fn([u8; 32]) -> v1::UploadRequest>).await? {
             Ok(response) => {
-                let upload = response.into_inner().upload.ok_or(Error::Protocol("an upload is missing"))?;
+                let upload =
+                    response.into_inner().upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))?;
                 // A node that takes nothing and says so with an upload would be asked for ever.
                 if upload.next_sequence <= first && self.moved.elapsed() > self.options.patience {
                     return Err(Error::Protocol("an upload that accepts no data").into());
@@ -379,7 +377,7 @@ impl<'a> Uploader<'a> {
         }
         match begun {
             Ok(_) => {}
-            Err(Error::Refused(refusal)) if matches!(refusal.code, CODE_UPLOAD_CLOSED | CODE_EXISTS) => {
+            Err(Error::Refused(refusal)) if matches!(refusal.code, code::UPLOAD_CLOSED | code::ALREADY_EXISTS) => {
                 return Ok(None);
             }
             Err(error) => return Err(error.into()),
@@ -441,7 +439,7 @@ impl<'a> Uploader<'a> {
         fed?;
         match timeout_at(tokio::time::Instant::now() + ANSWER_MAX, call).await {
             Ok(answer) => Ok(answer),
-            Err(_) => Ok(Err(Status::deadline_exceeded("no answer in time"))),
+            Err(_) => Ok(Err(worded_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")))),
         }
     }
 
@@ -489,7 +487,7 @@ impl<'a> Uploader<'a> {
                     None => return Err(Error::Protocol("an acknowledgement of an unknown kind").into()),
                 },
                 Ok(Err(status)) => status,
-                Err(_) => Status::deadline_exceeded("no answer in time"),
+                Err(_) => worded_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")),
             };
             self.doubt(&status, at);
             match self.judge(&status, at) {
@@ -513,7 +511,7 @@ impl<'a> Uploader<'a> {
     fn done(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
         self.cluster.note_outcome(committed.outcome.as_ref());
         written(committed.outcome.clone(), self.upload, 1)?;
-        let image = committed.image.as_ref().ok_or(Error::Protocol("an image is missing"))?;
+        let image = committed.image.as_ref().ok_or(Error::Protocol(Phrase("client-image-missing").local()))?;
         if image.id != self.file.id.as_bytes().as_slice() {
             return Err(Error::Protocol("the acknowledgement of another image").into());
         }

@@ -1,5 +1,6 @@
 //! Why the authority refused or failed.
 
+use plantao_message::{Phrase, text};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -7,7 +8,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file of the authority or of a leaf.
-    #[error("cannot read {}", path.display())]
+    #[error("{}", text!("system-cannot-read", path))]
     Read {
         /// The file that could not be read.
         path: PathBuf,
@@ -16,7 +17,7 @@ pub enum Error {
         source: io::Error,
     },
     /// A file or directory that has to be written.
-    #[error("cannot write {}", path.display())]
+    #[error("{}", text!("system-cannot-write", path))]
     Write {
         /// The file or directory that could not be written.
         path: PathBuf,
@@ -25,103 +26,103 @@ pub enum Error {
         source: io::Error,
     },
     /// Nothing is overwritten but by a renewal.
-    #[error("{} already exists", path.display())]
+    #[error("{}", text!("client-pki-already-exists", path))]
     AlreadyExists {
         /// The path that already exists.
         path: PathBuf,
     },
     /// `authority.json` is not what this program writes.
-    #[error("the CA's index is damaged or of a newer version")]
+    #[error("{}", Phrase("client-pki-index"))]
     Index,
     /// `ca.crt` is no PEM.
-    #[error("the CA's bundle of roots is damaged")]
+    #[error("{}", Phrase("client-pki-bundle"))]
     Bundle,
     /// The index names a root that the bundle lacks.
-    #[error("the bundle of roots lacks the current root")]
+    #[error("{}", Phrase("client-pki-root-missing"))]
     RootMissing,
     /// The root's key is damaged or another's.
-    #[error("the key of the current root is damaged or belongs to another root")]
+    #[error("{}", Phrase("client-pki-root-key"))]
     RootKey,
     /// Every certificate of the last years is in the index, and it is full.
-    #[error("the index of issued certificates is full")]
+    #[error("{}", Phrase("client-pki-index-full"))]
     IndexFull,
     /// rcgen refused.
-    #[error("the certificate cannot be signed")]
+    #[error("{}", Phrase("client-pki-sign"))]
     Sign(#[source] rcgen::Error),
     /// The operating system gave no random bytes.
-    #[error("no random bytes from the operating system")]
+    #[error("{}", Phrase("client-pki-entropy"))]
     Entropy,
     /// The clock says a year that no certificate can hold.
-    #[error("the time is outside of what a certificate can hold")]
+    #[error("{}", Phrase("client-pki-date"))]
     Date,
     /// The identity is of another cluster than the authority.
-    #[error("the identity belongs to another cluster than this CA")]
+    #[error("{}", Phrase("client-pki-other-cluster"))]
     OtherCluster,
     /// People and programs are not servers.
-    #[error("only a node's certificate has host names or addresses")]
+    #[error("{}", Phrase("client-pki-names-of-aprogram"))]
     NamesOfAProgram,
     /// Above [`super::NAMES_MAX`].
-    #[error("more than {} host names and addresses", super::NAMES_MAX)]
+    #[error("{}", text!("client-pki-too-many-names", names_max = super::NAMES_MAX))]
     TooManyNames,
     /// Not a host name nor an address.
-    #[error("not a host name of lowercase letters, digits, hyphens and dots, nor an address")]
+    #[error("{}", Phrase("client-pki-name"))]
     Name,
     /// Below a second or above [`super::LIFETIME_MAX`].
-    #[error("the lifetime is not between one second and 398 days")]
+    #[error("{}", Phrase("client-pki-lifetime"))]
     Lifetime,
     /// A leaf must end before its root.
-    #[error("the certificate would outlive its root, which ends at Unix second {root_not_after}")]
+    #[error("{}", text!("client-pki-outlives-root", root_not_after))]
     OutlivesRoot {
         /// The root's last second.
         root_not_after: i64,
     },
     /// `ca` and `root-…` are the authority's own.
-    #[error("the file name is reserved for the CA")]
+    #[error("{}", Phrase("client-pki-reserved-name"))]
     ReservedName,
     /// The file to renew is no leaf of a cluster.
-    #[error("{} is not the certificate of a cluster", path.display())]
+    #[error("{}", text!("client-pki-not-acertificate", path))]
     NotACertificate {
         /// The file that was to be renewed.
         path: PathBuf,
     },
     /// A key that others could have copied.
-    #[error("other users can read {}: run chmod 600, and preferably create a new key", path.display())]
+    #[error("{}", text!("client-pki-key-readable", path))]
     KeyReadable {
         /// The path of the key file.
         path: PathBuf,
     },
     /// Not a key that signs reports.
-    #[error("{} is not an Ed25519 key in PEM", path.display())]
+    #[error("{}", text!("client-pki-report-key", path))]
     ReportKey {
         /// The path of the key file.
         path: PathBuf,
     },
     /// Neither a serial number nor an identity of a certificate that is not past its end.
-    #[error("no certificate of this serial number or identity is in use")]
+    #[error("{}", Phrase("client-pki-unknown-certificate"))]
     UnknownCertificate,
     /// More than one serial number begins like this.
-    #[error("{count} serial numbers begin like this: give more digits")]
+    #[error("{}", text!("client-pki-ambiguous-serial", count))]
     AmbiguousSerial {
         /// The number of serial numbers that match.
         count: usize,
     },
     /// Below an hour or above [`super::LIST_LIFETIME_MAX`].
-    #[error("the lifetime of a revocation list is not between one hour and 90 days")]
+    #[error("{}", Phrase("client-pki-list-lifetime"))]
     ListLifetime,
     /// Not a request, not signed by its own key, or for another identity.
-    #[error("the request for a certificate is damaged or asks for another identity")]
+    #[error("{}", Phrase("client-pki-request"))]
     Request,
     /// The leaf to renew is not in the index.
-    #[error("the certificate was not issued by this CA")]
+    #[error("{}", Phrase("client-pki-not-issued-here"))]
     NotIssuedHere,
     /// A protected authority was opened without its passphrase.
-    #[error("the CA is encrypted and needs the recovery key")]
+    #[error("{}", Phrase("client-pki-locked"))]
     Locked,
     /// A typing error, another network's paper, or a damaged key file.
-    #[error("this recovery key does not open the CA")]
+    #[error("{}", Phrase("client-pki-wrong-passphrase"))]
     WrongPassphrase,
     /// Cut off or mistyped.
-    #[error("this is not a complete invitation: copy the whole line that `plantao member add` printed")]
+    #[error("{}", Phrase("client-pki-invitation"))]
     Invitation,
 }
 

@@ -8,6 +8,7 @@ use crate::connect::OpenError;
 use crate::identity::Slug;
 use crate::transport::CredentialsPaths;
 use crate::{Cluster, ConnectOptions};
+use plantao_message::Phrase;
 use std::path::Path;
 use std::time::SystemTime;
 
@@ -35,7 +36,7 @@ pub enum AccessError {
     #[error(transparent)]
     Open(#[from] OpenError),
     /// The context is saved and works for 30 days, which is enough to recover a lost majority.
-    #[error("the cluster did not admit the certificate")]
+    #[error("{}", Phrase("client-access-not-admitted"))]
     NotAdmitted(#[source] crate::Error),
 }
 

@@ -7,6 +7,7 @@ use super::{
     Authority, BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, Error, date, files, lock, roots_of, seconds, signing_root,
 };
 use crate::transport::{Fingerprint, unix_seconds};
+use plantao_message::Phrase;
 use rcgen::{CertificateRevocationListParams, KeyIdMethod, RevokedCertParams, SerialNumber};
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
@@ -71,7 +72,7 @@ impl RevocationReason {
 
 /// The text was none of [`RevocationReason::ALL`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a reason is key-compromise, superseded, cessation-of-operation, affiliation-changed or privilege-withdrawn")]
+#[error("{}", Phrase("client-parse-reason"))]
 pub struct ParseReasonError;
 
 impl FromStr for RevocationReason {

@@ -4,6 +4,7 @@ use super::once::admin_calls;
 use crate::connect::{AdminNode, Cluster};
 use crate::error::Error;
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::proof_service_client::ProofServiceClient;
 use std::time::Duration;
@@ -22,10 +23,10 @@ const COPIES_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Debug, thiserror::Error)]
 pub enum TransferError {
     /// No admin endpoint answered as the leader.
-    #[error("no node that answers is the leader")]
+    #[error("{}", Phrase("client-transfer-no-leader"))]
     NoLeader,
     /// The leader refused, or did not answer.
-    #[error("the leader did not hand over")]
+    #[error("{}", Phrase("client-transfer-call"))]
     Call(#[source] Error),
 }
 

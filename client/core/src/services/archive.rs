@@ -7,8 +7,10 @@ use crate::error::Error;
 use bytes::{Bytes, BytesMut};
 use futures_util::future::BoxFuture;
 use futures_util::{Stream, TryStreamExt as _};
+use plantao_message::Phrase;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::archive_service_client::ArchiveServiceClient;
+use plantao_proto::refusal::worded_status;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
@@ -135,5 +137,5 @@ pub async fn receive_file<S: Stream<Item = Result<Bytes, Status>> + Unpin>(
 }
 
 fn late() -> Status {
-    Status::deadline_exceeded("no answer in time")
+    worded_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time"))
 }

@@ -6,6 +6,7 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::repository_service_client::RepositoryServiceClient;
 use plantao_proto::rpc::{Call, Decoded};
@@ -70,7 +71,7 @@ impl Cluster {
             (answer.outcome, answer.secrets)
         };
         let (_, secrets) = self.write_telling(&header, Call::new(request), split).await?;
-        secrets.ok_or(Error::Protocol("the secrets are missing"))
+        secrets.ok_or(Error::Protocol(Phrase("client-secrets-missing").local()))
     }
 
     /// Stores a file of a repository. Each of its `pieces` but the last has 1 MiB.

@@ -4,6 +4,7 @@ use crate::connect::Cluster;
 use crate::error::Error;
 use crate::id::Id;
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
 
 /// As many as a node takes at once.
@@ -28,7 +29,7 @@ impl Cluster {
                     return Err(Error::Protocol("the number of ids differs from the number of labels"));
                 }
                 for id in found {
-                    ids.push(Id::from_wire(&id).map_err(|_| Error::Protocol("an id has the wrong length"))?);
+                    ids.push(Id::from_wire(&id).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))?);
                 }
             }
             Ok(ids)

@@ -45,11 +45,12 @@ pub use people::{Acting, Amended, Invited, are_staff, roles_of, secret};
 pub use watch::{WatchError, WatchEvent};
 
 use crate::connect::Cluster;
-use crate::error::{Answer, CODE_EXPIRED, CODE_NO_SUCH_OBJECT, Error, Held, Refusal};
+use crate::error::{Answer, Error, Held, Refusal};
 use crate::id::Id;
 use crate::retry::{self, Answered, Intent, WRITE_LIFETIME_MAX};
 use crate::transport::MESSAGE_BYTES_MAX;
 use futures_util::future::BoxFuture;
+use plantao_message::{Phrase, code};
 use plantao_proto::public::v1;
 use plantao_proto::rpc::{Call, Decoded, Unary};
 use std::future::Future;
@@ -227,11 +228,13 @@ fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>)
     // this node lacks may wait in another node's outbox, with the earlier try behind it.
     match written(outcome, request_id, answered.attempts) {
         Err(Error::Refused(refusal))
-            if ((refusal.code == CODE_EXPIRED || refusal.is_provisional) && answered.doubtful)
-                || (refusal.code == CODE_NO_SUCH_OBJECT && answered.may_wait) =>
+            if ((refusal.code == code::REQUEST_EXPIRED || refusal.is_provisional) && answered.doubtful)
+                || (refusal.code == code::UNKNOWN_OBJECT && answered.may_wait) =>
         {
             let last = Answer {
                 grpc: Code::Ok,
+                text: refusal.text,
+                help_text: None,
                 message: refusal.message,
                 code: Some(refusal.code),
                 help: Some(refusal.help),
@@ -245,7 +248,7 @@ fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>)
 
 /// What an outcome says.
 pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempts: u32) -> Result<Written, Error> {
-    let outcome = outcome.ok_or(Error::Protocol("an outcome is missing"))?;
+    let outcome = outcome.ok_or(Error::Protocol(Phrase("client-outcome-missing").local()))?;
     let index = outcome.index;
     match outcome.outcome.ok_or(Error::Protocol("an outcome of an unknown kind"))? {
         v1::write_outcome::Outcome::Confirmed(confirmed) => Ok(Written {
@@ -272,7 +275,7 @@ pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempt
         }),
         v1::write_outcome::Outcome::Conflict(conflict) => {
             let resource = conflict.resource.ok_or(Error::Protocol("a conflict without a resource"))?;
-            let id = |bytes| Id::from_wire(bytes).map_err(|_| Error::Protocol("an id has the wrong length"));
+            let id = |bytes| Id::from_wire(bytes).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()));
             let held =
                 Held { kind: resource.kind(), id: id(&resource.id)?, holder: id(&conflict.holder_appointment_id)? };
             Ok(Written {
@@ -305,8 +308,8 @@ mod tests {
             let answered = Answered { message, attempts: 2, doubtful: true, may_wait, endpoint: String::new() };
             decided(Id::from_bytes([1; 16]), answered)
         };
-        assert!(matches!(refused(CODE_NO_SUCH_OBJECT, true), Err(Error::Unknown { .. })));
-        assert!(matches!(refused(CODE_NO_SUCH_OBJECT, false), Err(Error::Refused(_))));
+        assert!(matches!(refused(code::UNKNOWN_OBJECT, true), Err(Error::Unknown { .. })));
+        assert!(matches!(refused(code::UNKNOWN_OBJECT, false), Err(Error::Refused(_))));
         assert!(matches!(refused(1202, true), Err(Error::Refused(_))));
     }
 }

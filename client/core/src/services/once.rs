@@ -4,6 +4,8 @@ use super::typed;
 use crate::connect::AdminNode;
 use crate::error::{Answer, Error};
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
+use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc::{Call, Decoded, Unary};
 use std::time::Duration;
 use tonic::{Code, Request, Response, Status};
@@ -56,7 +58,9 @@ impl AdminNode {
         Box::pin(async move {
             let sent = call.send(self.channel(), envelope);
             let answer = tokio::time::timeout(timeout + Duration::from_millis(100), sent).await;
-            let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
+            let answer = answer.unwrap_or_else(|_| {
+                Err(worded_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")))
+            });
             answer.map(Response::into_inner).map_err(|status| self.error(&status))
         })
     }

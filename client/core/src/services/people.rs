@@ -4,6 +4,7 @@ use super::LINEARIZABLE;
 use crate::identity::Kind;
 use crate::{Cluster, Error, Id};
 use futures_util::future::BoxFuture;
+use plantao_message::Phrase;
 use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
 use plantao_proto::public::v1;
 use plantao_proto::rpc::{Call, Decoded};
@@ -107,7 +108,7 @@ impl Cluster {
     async fn invited(&self, secret: &str, is_meant: impl FnMut(&v1::Person) -> bool) -> Result<Invited, Error> {
         let people = self.list_people(v1::ListPeopleRequest { read: Some(LINEARIZABLE) }).await?.people;
         let person = people.into_iter().find(is_meant).unwrap_or_default();
-        let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol("an id has the wrong length"))?;
+        let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))?;
         Ok(Invited { person, token: format!("{id}.{secret}") })
     }
 
@@ -147,6 +148,6 @@ impl Cluster {
             }
             request.after_sequence = all.last().and_then(|last| last.entry.as_ref()).map_or(0, |entry| entry.sequence);
         }
-        Err(Error::Protocol("the audit trail is too long: choose a later start"))
+        Err(Error::Protocol(Phrase("client-audit-trail-too-long").local()))
     }
 }

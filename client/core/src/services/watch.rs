@@ -4,6 +4,7 @@
 use crate::connect::Cluster;
 use crate::error::Error;
 use futures_util::stream::{self, Stream};
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::change_service_client::ChangeServiceClient;
 use plantao_proto::public::v1::watch_response::Event;
@@ -39,13 +40,13 @@ pub enum WatchEvent {
 #[derive(Debug, thiserror::Error)]
 pub enum WatchError {
     /// What was asked for is not kept any more: list afresh, then watch from that index.
-    #[error("the cluster no longer keeps changes that old")]
+    #[error("{}", Phrase("client-watch-compacted"))]
     Compacted {
         /// Log index.
         list_from_index: u64,
     },
     /// No stream could be had within the deadline of a read, or a node refused it.
-    #[error("the watch was lost")]
+    #[error("{}", Phrase("client-watch-lost"))]
     Lost(#[source] Error),
 }
 

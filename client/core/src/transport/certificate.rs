@@ -2,6 +2,7 @@
 
 use super::marks::{DESCRIPTION, Marks};
 use crate::identity::{Identity, ParseIdentityError};
+use plantao_message::Phrase;
 use sha2::{Digest, Sha256};
 use std::fmt;
 use std::str::FromStr;
@@ -11,19 +12,19 @@ use x509_parser::extensions::GeneralName;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum LeafError {
     /// Not one X.509 certificate in DER.
-    #[error("the certificate cannot be parsed")]
+    #[error("{}", Phrase("client-leaf-encoding"))]
     Encoding,
     /// No URI among its names.
-    #[error("the certificate has no identity: a URI in its subject alternative names")]
+    #[error("{}", Phrase("client-leaf-no-identity"))]
     NoIdentity,
     /// More than one URI: SPIFFE allows exactly one, and two would leave a choice of who it is.
-    #[error("the certificate has more than one URI in its subject alternative names")]
+    #[error("{}", Phrase("client-leaf-many-identities"))]
     ManyIdentities,
     /// It may sign other certificates or lists. SPIFFE allows that to no certificate that speaks for somebody (X509-SVID, 5.2).
-    #[error("this is a CA certificate, which cannot be used to connect")]
+    #[error("{}", Phrase("client-leaf-authority"))]
     Authority,
     /// The URI is no identity of ours.
-    #[error("the identity in the certificate is not valid")]
+    #[error("{}", Phrase("client-leaf-identity"))]
     Identity(#[source] ParseIdentityError),
 }
 
@@ -51,7 +52,7 @@ impl Fingerprint {
 
 /// The text was not 64 hexadecimal digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a fingerprint is 64 hexadecimal digits")]
+#[error("{}", Phrase("client-parse-fingerprint"))]
 pub struct ParseFingerprintError;
 
 impl FromStr for Fingerprint {

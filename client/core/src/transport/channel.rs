@@ -14,6 +14,7 @@ use super::{ALPN_H2, FRAME_BYTES_MAX, HEADER_BYTES_MAX, TlsVersions, provider};
 use http::Uri;
 use http::uri::Authority;
 use hyper_util::rt::TokioIo;
+use plantao_message::{Phrase, text};
 use rustls::ClientConfig;
 use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
@@ -243,10 +244,10 @@ impl Default for ChannelOptions {
 #[derive(Debug, thiserror::Error)]
 pub enum ChannelError {
     /// Not `host:port`.
-    #[error("the address is not host:port")]
+    #[error("{}", Phrase("service-address-not-host-port"))]
     Address,
     /// tonic refused the endpoint.
-    #[error("cannot connect to the address")]
+    #[error("{}", Phrase("client-channel-endpoint"))]
     Endpoint(#[source] tonic::transport::Error),
 }
 
@@ -254,22 +255,22 @@ pub enum ChannelError {
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
     /// TCP: refused, unreachable, or the name is unknown.
-    #[error("cannot reach the server")]
+    #[error("{}", Phrase("client-connect-tcp"))]
     Tcp(#[source] io::Error),
     /// TLS: the server's certificate was refused (its source says why), or it speaks something else.
-    #[error("no secure connection with the server")]
+    #[error("{}", Phrase("client-connect-clock"))]
     Handshake(#[source] io::Error),
     /// The server's certificate does not fit this computer's clock.
-    #[error("no secure connection with the server")]
+    #[error("{}", Phrase("client-connect-clock"))]
     Clock(#[source] ClockFault),
     /// rustls refused the configuration.
-    #[error("the credentials cannot be used for a connection")]
+    #[error("{}", Phrase("client-connect-configuration"))]
     Configuration(#[source] rustls::Error),
     /// TLS worked, but the other side does not speak HTTP/2.
-    #[error("the server does not speak HTTP/2")]
+    #[error("{}", Phrase("client-connect-not-http2"))]
     NotHttp2,
     /// Not done within the time.
-    #[error("no connection within {0:?}")]
+    #[error("{}", text!("client-connect-timeout", value = format!("{_0:?}")))]
     Timeout(Duration),
 }
 
@@ -336,7 +337,8 @@ impl tower::Service<Uri> for Connector {
 
     fn call(&mut self, _: Uri) -> Self::Future {
         if self.shunned_until.is_some_and(|until| Instant::now() < until) {
-            let shunned = ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, "no answer in time"));
+            let shunned =
+                ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, Phrase("service-no-answer-in-time").local()));
             return Box::pin(std::future::ready(Err(shunned)));
         }
         let connecting = (self.dial)();

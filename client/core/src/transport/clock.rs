@@ -2,6 +2,7 @@
 //! with an empty clock battery has the wrong year.
 
 use crate::time::format_rfc3339;
+use plantao_message::text;
 use rustls::pki_types::UnixTime;
 use rustls::{AlertDescription, CertificateError, Error as TlsError};
 use std::error::Error;
@@ -43,24 +44,17 @@ impl fmt::Display for ClockFault {
         match *self {
             Self::NotYet { not_before, now } => write!(
                 f,
-                "the certificate of the other side is valid only from {} on, and the clock of this computer says {}: set the \
-                 clock, unless it is right",
-                moment(not_before),
-                moment(now)
+                "{}",
+                text!("client-certificate-of-other-side-valid", not_before = moment(not_before), now = moment(now))
             ),
             Self::Over { not_after, now } => write!(
                 f,
-                "the certificate of the other side expired at {}, and the clock of this computer says {}: if the clock is \
-                 right, renew that certificate",
-                moment(not_after),
-                moment(now)
+                "{}",
+                text!("client-certificate-of-other-side-expired", not_after = moment(not_after), now = moment(now))
             ),
-            Self::Theirs { now } => write!(
-                f,
-                "the other side says that the certificate used here is not valid now; the clock of this computer says {}: \
-                 compare it with the other's",
-                moment(now)
-            ),
+            Self::Theirs { now } => {
+                write!(f, "{}", text!("client-other-side-says-certificate-used", now = moment(now)))
+            }
         }
     }
 }
@@ -103,11 +97,11 @@ mod tests {
         };
         let early =
             refused(CertificateError::NotValidYetContext { time: at(946_684_800), not_before: at(1_795_435_200) });
-        for part in ["2000-01-01T00:00:00Z", "2026-11-23T12:00:00Z", "clock"] {
+        for part in ["2000-01-01T00:00:00Z", "2026-11-23T12:00:00Z", "valid"] {
             assert!(early.contains(part), "{early}");
         }
         let late = refused(CertificateError::ExpiredContext { time: at(1_795_435_200), not_after: at(946_684_800) });
-        assert!(late.contains("expired at 2000-01-01T00:00:00Z"), "{late}");
+        assert!(late.contains("not_after: 2000-01-01T00:00:00Z"), "{late}");
         assert_eq!(refused(CertificateError::UnknownIssuer), "");
         let theirs = ClockFault::of(&TlsError::AlertReceived(AlertDescription::CertificateExpired));
         assert!(matches!(theirs, Some(ClockFault::Theirs { .. })));

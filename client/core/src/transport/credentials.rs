@@ -5,6 +5,7 @@
 use super::certificate::{Fingerprint, Leaf, LeafError};
 use super::clock::moment;
 use super::{provider, unix_seconds};
+use plantao_message::{Phrase, text};
 use rustls::pki_types::pem::{self, SectionKind};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer};
 use rustls::pki_types::{PrivateSec1KeyDer, UnixTime};
@@ -54,7 +55,7 @@ impl fmt::Display for CredentialsFile {
 #[derive(Debug, thiserror::Error)]
 pub enum CredentialsError {
     /// Missing, unreadable, or no plain file.
-    #[error("cannot read the {file} file {}", path.display())]
+    #[error("{}", text!("client-credentials-read", file, path))]
     Read {
         /// The role of the file that could not be read.
         file: CredentialsFile,
@@ -65,7 +66,7 @@ pub enum CredentialsError {
         source: io::Error,
     },
     /// The key's mode lets the group or everybody in.
-    #[error("the key file {} can be read by other users: its mode is {mode:o}, 600 is needed", path.display())]
+    #[error("{}", text!("client-credentials-key-readable-by-others", path, mode = format!("{mode:o}")))]
     KeyReadableByOthers {
         /// The path of the key file.
         path: PathBuf,
@@ -73,36 +74,32 @@ pub enum CredentialsError {
         mode: u32,
     },
     /// Above the limit for any such file.
-    #[error("the {0} file is larger than {FILE_BYTES_MAX} bytes")]
+    #[error("{}", text!("client-credentials-too-large", value = _0, file_bytes_max = FILE_BYTES_MAX))]
     TooLarge(CredentialsFile),
     /// PEM that starts and does not end, is no base64, or has a label that does not belong there.
-    #[error("the {0} file is damaged or holds something else")]
+    #[error("{}", text!("client-credentials-damaged", value = _0))]
     Damaged(CredentialsFile),
     /// No PEM block at all.
-    #[error("the {0} file holds no PEM block")]
+    #[error("{}", text!("client-credentials-empty", value = _0))]
     Empty(CredentialsFile),
     /// More blocks than allowed: one key, four certificates, sixteen roots.
-    #[error("the {0} file holds too many PEM blocks")]
+    #[error("{}", text!("client-credentials-too-many-blocks", value = _0))]
     TooManyBlocks(CredentialsFile),
     /// A key under a passphrase: the daemon has nobody to ask.
-    #[error("the key is encrypted with a passphrase")]
+    #[error("{}", Phrase("client-credentials-encrypted-key"))]
     EncryptedKey,
     /// A key of a kind that the crypto provider does not have.
-    #[error("the key type is not supported")]
+    #[error("{}", Phrase("client-credentials-unsupported-key"))]
     UnsupportedKey,
     /// Certificate and key are not a pair; also seen while a renewal replaces one after the other.
-    #[error("the key does not belong to the certificate")]
+    #[error("{}", Phrase("client-credentials-key-of-another-certificate"))]
     KeyOfAnotherCertificate,
     /// The leaf has no identity.
-    #[error("the certificate does not belong to a Plantão cluster")]
+    #[error("{}", Phrase("client-credentials-leaf"))]
     Leaf(#[source] LeafError),
     /// Past its life, or the clock of this computer is ahead.
     #[error(
-        "the certificate expired at {}, and the clock of this computer says {}: set the clock, or renew the certificate if the \
-         clock is right",
-        moment(*not_after),
-        moment(*now)
-    )]
+        "{}", text!("client-credentials-expired", not_after = moment(*not_after), now = moment(*now)))]
     Expired {
         /// Its last second.
         not_after: i64,
@@ -111,10 +108,7 @@ pub enum CredentialsError {
     },
     /// Before its life, or the clock of this computer is behind.
     #[error(
-        "the certificate is valid only from {} on, and the clock of this computer says {}: set the clock",
-        moment(*not_before),
-        moment(*now)
-    )]
+        "{}", text!("client-credentials-not-yet-valid", not_before = moment(*not_before), now = moment(*now)))]
     NotYetValid {
         /// Its first second.
         not_before: i64,
@@ -122,15 +116,11 @@ pub enum CredentialsError {
         now: i64,
     },
     /// A root that is no certificate of an authority.
-    #[error("the roots file holds a certificate that is not a CA certificate")]
+    #[error("{}", Phrase("client-credentials-not-aroot"))]
     NotARoot,
     /// Every root in the file is outside its validity.
     #[error(
-        "the clock of this computer says {}, and the last root in the roots file is valid from {} to {}: set the clock first",
-        moment(*now),
-        moment(*not_before),
-        moment(*not_after)
-    )]
+        "{}", text!("client-credentials-roots-expired", now = moment(*now), not_before = moment(*not_before), not_after = moment(*not_after)))]
     RootsExpired {
         /// First second of the last root in the file.
         not_before: i64,
@@ -140,7 +130,7 @@ pub enum CredentialsError {
         now: i64,
     },
     /// The leaf does not chain to these roots for the use as a client.
-    #[error("the certificate was not issued for authentication by a trusted CA")]
+    #[error("{}", Phrase("client-credentials-not-signed-by-roots"))]
     NotSignedByRoots(#[source] rustls::Error),
 }
 
@@ -306,15 +296,13 @@ impl Leaf {
 fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, CredentialsError> {
     let failed = |source| CredentialsError::Read { file, path: path.to_owned(), source };
     if !path.exists() && crate::lock::KeyFolder::of(path).is_some() {
-        return Err(failed(io::Error::other(
-            "this server is locked: type its unlock code in its web app, or run plantaod lock card",
-        )));
+        return Err(failed(io::Error::other(Phrase("server-server-locked").local())));
     }
     let opened = File::open(path).map_err(failed)?;
     // Of the open file and not of the path, so that the mode is that of the bytes which are read.
     let metadata = opened.metadata().map_err(failed)?;
     if !metadata.is_file() {
-        return Err(failed(io::Error::new(io::ErrorKind::InvalidInput, "not a plain file")));
+        return Err(failed(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
     }
     let mode = metadata.permissions().mode() & 0o777;
     if file == CredentialsFile::Key && mode & 0o077 != 0 {

@@ -1,6 +1,7 @@
 //! The certificate of the door. It comes from a public authority, so it has a DNS name and none of our identities.
 
 use super::{Network, provider};
+use plantao_message::Phrase;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject as _;
@@ -27,13 +28,13 @@ pub struct DoorKey {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DoorKeyError {
     /// The chain is empty or damaged.
-    #[error("the file holds no certificate in PEM")]
+    #[error("{}", Phrase("cli-file-holds-no-certificate"))]
     Certificate,
     /// The key is damaged, encrypted, or that of another certificate.
-    #[error("the key must match the certificate, and be in PEM without a password")]
+    #[error("{}", Phrase("client-door-key-key"))]
     Key,
     /// The certificate does not cover the door's name.
-    #[error("the certificate is for another name")]
+    #[error("{}", Phrase("service-certificate-for-another-name"))]
     Name,
 }
 

@@ -9,6 +9,7 @@
 //! is good: without a list nothing is revoked. Nothing here reads a file or decides when a list replaces another.
 
 use super::provider;
+use plantao_message::{Phrase, text};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer};
 use sha2::{Digest, Sha256};
@@ -32,32 +33,32 @@ const LISTS_MAX: usize = 16;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RevocationError {
     /// Above [`REVOCATION_BYTES_MAX`].
-    #[error("the revocation list is larger than {REVOCATION_BYTES_MAX} bytes")]
+    #[error("{}", text!("client-revocation-too-large", revocation_bytes_max = REVOCATION_BYTES_MAX))]
     TooLarge,
     /// No PEM, no X.509 revocation list, something else beside it, or more than sixteen lists.
-    #[error("the revocation list is damaged or holds something else")]
+    #[error("{}", Phrase("client-revocation-damaged"))]
     Damaged,
     /// It only changes another list, or is about some certificates only: without the rest it would bring revoked ones back.
-    #[error("the revocation list is partial; a complete list is needed")]
+    #[error("{}", Phrase("client-revocation-partial"))]
     Partial,
     /// It has no number or no end, which every list of an authority has.
-    #[error("the revocation list has no number or no expiry date")]
+    #[error("{}", Phrase("client-revocation-incomplete"))]
     Incomplete,
     /// Nobody whom we trust made it.
-    #[error("the revocation list is not from a trusted CA")]
+    #[error("{}", Phrase("client-revocation-foreign"))]
     Foreign,
     /// It names a root that is trusted, and is not signed by it.
-    #[error("the signature of the revocation list is invalid")]
+    #[error("{}", Phrase("client-revocation-signature"))]
     Signature,
     /// Of the future, or the clock of this machine is behind.
-    #[error("the revocation list is valid only from Unix second {this_update} on")]
+    #[error("{}", text!("client-revocation-not-yet-valid", this_update))]
     NotYetValid {
         /// Its first second.
         this_update: i64,
     },
 
     /// An older list would bring revoked certificates back.
-    #[error("revocation list {found} is not newer than list {in_use}, which is in use")]
+    #[error("{}", text!("client-revocation-not-newer", found, in_use))]
     NotNewer {
         /// Number of the one that is offered.
         found: u64,
@@ -65,7 +66,7 @@ pub enum RevocationError {
         in_use: u64,
     },
     /// A root that has a list here has none in the new file.
-    #[error("the new file lacks the revocation list of a root that is trusted here")]
+    #[error("{}", Phrase("client-revocation-lacking"))]
     Lacking,
 }
 

@@ -6,6 +6,7 @@ use super::provider;
 use super::revocation::Revocations;
 use super::time_floor::TimeFloor;
 use crate::identity::{Identity, Slug};
+use plantao_message::{Phrase, text};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
@@ -29,16 +30,16 @@ pub enum ExpectedServer {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ServerRefused {
     /// Its certificate has no identity of ours.
-    #[error("the server's certificate carries no identity")]
+    #[error("{}", Phrase("client-server-refused-leaf"))]
     Leaf(#[source] LeafError),
     /// It belongs to another cluster under the same root.
-    #[error("the server belongs to another cluster")]
+    #[error("{}", Phrase("client-server-refused-other-cluster"))]
     OtherCluster,
     /// A person, a program, or a node without a number.
-    #[error("the server is not a numbered node")]
+    #[error("{}", Phrase("client-server-refused-not-anode"))]
     NotANode,
     /// Another node, e.g. because an address was given to a new machine.
-    #[error("expected node {expected}, but node {found} answered")]
+    #[error("{}", text!("client-server-refused-unexpected-node", expected, found))]
     UnexpectedNode {
         /// The one that was called.
         expected: u64,
@@ -46,7 +47,7 @@ pub enum ServerRefused {
         found: u64,
     },
     /// Somebody else answers at the address of an invitation.
-    #[error("the server is not the node that made the invitation")]
+    #[error("{}", Phrase("client-server-refused-not-pinned"))]
     NotPinned,
 }
 

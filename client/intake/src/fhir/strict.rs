@@ -6,6 +6,7 @@ use super::resource::{end_of, is_fhir_id, start_of};
 use super::shapes::{self, Member};
 use super::split::compact;
 use crate::item::Moment;
+use plantao_message::Phrase;
 
 /// Deep questionnaires in a Bundle reach about 20.
 const DEPTH_MAX: usize = 32;
@@ -97,7 +98,7 @@ fn check_object(fields: &Object<'_>, members: &[Member]) -> Result<(), Malformed
     }
     match members.iter().find(|member| member.is_required && !seen.contains(&(member.name, false))) {
         Some(member) => Err(Malformed { path: format!(".{}", member.name), why: "is required".into() }),
-        None if seen.is_empty() => malformed("is empty"),
+        None if seen.is_empty() => malformed(Phrase("client-parse-slug-empty").local()),
         None => Ok(()),
     }
 }

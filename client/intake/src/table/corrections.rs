@@ -16,6 +16,7 @@ use crate::fault::Fault;
 use crate::item::Status;
 use crate::outline::{Meaning, Outline, TableKind, Verdict};
 use crate::values::{self, DateOrder, key};
+use plantao_message::Phrase;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -81,18 +82,15 @@ pub struct CorrectionsError {
 pub enum CorrectionsFault {
     #[error("this is not TOML; put names of files, titles and words into double quotes, and name each only once")]
     Syntax,
-    #[error(
-        "the key is not known; write kind, dates, duration, columns, statuses, notes or struck; \
-         the last two take “import” or “ignore”"
-    )]
+    #[error("{}", Phrase("intake-corrections-unknown-key"))]
     UnknownKey,
-    #[error("the kind is not known; write patients, practitioners, agenda, records, files or ignore")]
+    #[error("{}", Phrase("intake-corrections-unknown-kind"))]
     UnknownKind,
-    #[error("the meaning is not known; write one such as name, cpf or birth_date, or keep")]
+    #[error("{}", Phrase("intake-corrections-unknown-meaning"))]
     UnknownMeaning,
-    #[error("the status is not known; write booked, confirmed, arrived, fulfilled, cancelled or noshow")]
+    #[error("{}", Phrase("intake-corrections-unknown-status"))]
     UnknownStatus,
-    #[error("the order of dates is not known; write day or month")]
+    #[error("{}", Phrase("intake-corrections-bad-date-order"))]
     BadDateOrder,
     #[error("the duration is not a number of minutes from 1 to {BOOKING_MINUTES_MAX}")]
     BadDuration,

@@ -19,6 +19,7 @@ use crate::time::{ZONE_DEFAULT, find_zone};
 use crate::{Error, Id, fhir, patients};
 use bytes::Bytes;
 use jiff::tz::TimeZone;
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{self, copy_item::Item};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -27,7 +28,9 @@ use std::io;
 
 /// A longer list of resources continues in another file.
 const LIST_BYTES_MAX: usize = 2 << 20;
-const OUT_OF_ORDER: Error = Error::Protocol("the items of the copy are out of order");
+fn out_of_order() -> Error {
+    Error::Protocol(Phrase("client-items-of-copy-out").local())
+}
 
 /// An image or a document whose bytes are still to be copied.
 pub(super) struct Original {
@@ -111,7 +114,7 @@ impl Contents {
         names.into_iter().for_each(|entry| self.directory.learn(entry));
         for item in items {
             // A newer node may know a kind that this program would leave out of the copy.
-            match item.item.ok_or(Error::Protocol("the copy has an item that needs a newer program"))? {
+            match item.item.ok_or(Error::Protocol(Phrase("client-copy-item-needs-newer-program").local()))? {
                 Item::Patient(patient) => self.add_registration(&patient, &item.earlier, archive)?,
                 Item::Access(access) => self.add_access(&access, archive)?,
                 Item::Appointment(booking) => self.add_booking(&booking, &item.earlier, archive)?,
@@ -126,7 +129,7 @@ impl Contents {
     /// Writes everything but the originals.
     pub(super) fn finish(mut self, archive: &mut Archive) -> Result<(Summary, Vec<Original>), ExportError> {
         if self.group.is_empty() {
-            return Err(OUT_OF_ORDER.into());
+            return Err(out_of_order().into());
         }
         self.end_record(archive)?;
         let medicines = self.about_medicines();
@@ -184,7 +187,7 @@ impl Contents {
         self.group
             .contains(&patient)
             .then_some(patient)
-            .ok_or(Error::Protocol("the copy has an item of another patient"))
+            .ok_or(Error::Protocol(Phrase("client-copy-item-of-another-patient").local()))
     }
 
     fn add_registration(
@@ -287,7 +290,7 @@ impl Contents {
         }
         // A gap would drop a version, or show an old one as the current one.
         if head.version as usize != self.versions.len() + 1 {
-            return Err(OUT_OF_ORDER.into());
+            return Err(out_of_order().into());
         }
         let unit = self.directory.unit(&head.unit_id)?;
         let summary = readable::Summary::of(&head.kind, &document, head.authored_ms, self.directory.place(unit).zone);
@@ -336,7 +339,7 @@ impl Contents {
 }
 
 fn id(wire: &[u8]) -> Result<Id, Error> {
-    Id::from_wire(wire).map_err(|_| Error::Protocol("an id is malformed"))
+    Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("client-id-malformed").local()))
 }
 
 /// Writes the files of a document under names that begin with `name`, and gives its text with links to them.

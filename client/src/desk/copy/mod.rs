@@ -23,6 +23,7 @@ use archive::Archive;
 use bytes::Bytes;
 use contents::{Contents, Original};
 use futures_util::future::BoxFuture;
+use plantao_message::{Phrase, text};
 use plantao_proto::public::v1;
 use std::io::{self, Write};
 use std::sync::mpsc;
@@ -76,10 +77,10 @@ pub enum ExportError {
     #[error(transparent)]
     Call(#[from] Error),
     /// `out` failed.
-    #[error("the patient's copy cannot be written; check the free space or the download, and export again")]
+    #[error("{}", Phrase("client-export-write"))]
     Write(#[from] io::Error),
     /// An image or a document is missing or damaged.
-    #[error("file {id} cannot be read, so the patient's copy is incomplete; export again")]
+    #[error("{}", text!("client-export-file", id))]
     File {
         /// The image or document.
         id: Id,
@@ -174,7 +175,7 @@ impl Export<'_> {
                 return Ok(contents);
             }
         }
-        Err(Error::Protocol("the list has no end").into())
+        Err(Error::Protocol(Phrase("client-list-no-end").local()).into())
     }
 
     async fn copy(&mut self, original: &Original) -> Result<(), ExportError> {
@@ -194,9 +195,10 @@ impl Export<'_> {
         // The download compares the bytes with the SHA-256 of its header. The list of checksums has that of the item.
         match read.await {
             Ok(header) if header.image.as_ref().is_some_and(|image| image.sha256 == original.sha256[..]) => Ok(()),
-            Ok(_) | Err(ReadError::OtherDigest) => {
-                Err(ExportError::File { id, source: Error::Protocol("the bytes differ from their SHA-256") })
-            }
+            Ok(_) | Err(ReadError::OtherDigest) => Err(ExportError::File {
+                id,
+                source: Error::Protocol(Phrase("client-bytes-differ-from-their-sha").local()),
+            }),
             Err(ReadError::Call(source)) => Err(ExportError::File { id, source }),
             Err(ReadError::Sink(error)) => Err(error.into()),
         }

@@ -8,7 +8,7 @@ use crate::time::TIME_MS_MIN;
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use plantao_proto::public::v1::{self, MediaType};
-use plantao_text::Lang;
+use plantao_text::{Lang, say};
 
 /// About 25,000 accesses.
 const PAGE_BYTES_MAX: usize = 4 << 20;
@@ -259,7 +259,7 @@ pub(super) fn consent(consent: &v1::Consent, place: &Place<'_>, body: &Html) -> 
 }
 
 pub(super) fn file(file: &v1::Image, path: &str, place: &Place<'_>) -> Html {
-    let (mut html, kind) = (Html::default(), plantao_text::audit::told(Lang::PtBr, &file.kind));
+    let (mut html, kind) = (Html::default(), say!(Lang::PtBr, "audit-key", key = file.kind));
     let class = if file.media_type() == MediaType::Document { "Documento" } else { "Imagem" };
     let title = format!("{} · {class}: {kind} · {}", place.when(file.taken_ms), place.name);
     html.markup("<article>")

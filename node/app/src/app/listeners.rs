@@ -4,10 +4,11 @@
 use super::budgets::Budgets;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
-use plantao_node_raft::refusal::error_status;
+use plantao_message::code;
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
 use plantao_node_services::tasks::{Supervisor, Task, TaskReport};
 use plantao_node_services::telemetry::{RequestCounts, RequestMeter};
+use plantao_proto::refusal::error_status;
 use plantao_proto::rpc::Router;
 use std::convert::Infallible;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -173,5 +174,5 @@ impl Service<Request<Body>> for SwappableService {
 
 /// What a node answers that cannot serve yet: programs take it as a reason to try another one, and know that nothing was done.
 pub(super) fn not_yet(text: String) -> Status {
-    error_status(Code::Unavailable, text, 2106, "wait a moment, or ask another node", true)
+    error_status(Code::Unavailable, text, code::MEMBER_VERIFIES, "wait a moment, or ask another node", true)
 }

@@ -9,6 +9,7 @@ use futures_util::future::BoxFuture;
 use plantao_client_core::identity::Identity;
 use plantao_client_core::lock::KeyFolder;
 use plantao_client_core::transport::{CredentialsPaths, TlsVersions};
+use plantao_message::{Phrase, text};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_raft::consensus::clocks::PeerClocks;
@@ -80,12 +81,12 @@ pub struct Core {
 /// The source is refused.
 pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
     let is_boxed = source.file().is_some_and(|file| !file.exists() && KeyFolder::of(file).is_some());
-    anyhow::ensure!(!is_boxed, "this server is locked: type its unlock code in its web app, or run plantaod lock card");
+    anyhow::ensure!(!is_boxed, Phrase("server-server-locked"));
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY");
     let rules = SourceRules { data_dir: &config.node.data_dir, credentials_dir: credentials.as_deref().map(Path::new) };
     source.read(rules).map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("a key cannot be used; {help}"))
+        anyhow::Error::new(error).context(text!("server-key-cannot-used", help))
     })
 }
 
@@ -110,7 +111,7 @@ pub fn certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<
     };
     let confirmed = time_floor::saved(&DataDir::new(&config.node.data_dir));
     TlsReloader::start_after(confirmed, paths, config.tls.revoked_file(), TlsVersions::Only13, clock.clone())
-        .context("the certificates cannot be used")
+        .context(Phrase("server-certificates-cannot-used"))
 }
 
 fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
@@ -127,12 +128,12 @@ fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
 pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
     let loaded = SlotFile::new(&data.slots(), "storage").load().map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("the storage key slot cannot be read; {help}"))
+        anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-read", help))
     })?;
     let secret = slot_secret(config, &config.slots.storage)?;
     loaded.slot.open_storage(identity.cluster, identity.node, &secret).map_err(|error| {
         let help = error.help();
-        anyhow::Error::new(error).context(format!("the storage key slot cannot be decrypted; {help}"))
+        anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-decrypted", help))
     })
 }
 

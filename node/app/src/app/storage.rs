@@ -12,6 +12,7 @@ use super::opening::owner;
 use super::platform::Storage;
 use anyhow::Context;
 use plantao_domain::upgrade;
+use plantao_message::Phrase;
 use plantao_node_base::work::TaskHandle;
 use plantao_node_raft::consensus::offline;
 use plantao_node_store::crypto::StorageSeal;
@@ -82,7 +83,7 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
         let (options, engines) = (options.clone(), Arc::clone(&engines));
         move || {
             let log = parts.open_log(&data, &identity, &seal)?;
-            let snapshots = Snapshots::find(&data.snapshots(), seal).context("the snapshots cannot be read")?;
+            let snapshots = Snapshots::find(&data.snapshots(), seal).context(Phrase("server-snapshots-cannot-read"))?;
             let found = match distrust {
                 Some(reason) => rebuild::rebuild(&options, &snapshots, engines, reason).map(Found::Opened),
                 None => rebuild::find(&options, &snapshots, engines),

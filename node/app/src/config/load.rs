@@ -2,6 +2,7 @@
 //! here.
 
 use super::{Config, Fault, Values, address, keys};
+use plantao_message::text;
 use plantao_node_base::config::forms::{address as socket, path};
 use plantao_node_store::crypto::{SlotSource, slot_form};
 use std::collections::BTreeMap;
@@ -19,20 +20,20 @@ const CHUNK_DIR: &str = "chunks.directory";
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The file cannot be read.
-    #[error("cannot read the configuration {path}")]
+    #[error("{}", text!("server-load-read", path))]
     Read {
         path: PathBuf,
         #[source]
         source: plantao_node_store::storage::fs::FsError,
     },
     /// It is no text.
-    #[error("the configuration {path} is not UTF-8 text")]
+    #[error("{}", text!("server-load-not-text", path))]
     NotText { path: PathBuf },
     /// It is no TOML.
-    #[error("the configuration {path} is not TOML: {message}")]
+    #[error("{}", text!("server-load-syntax", path, message))]
     Syntax { path: PathBuf, message: String },
     /// Values are missing or wrong: all of them.
-    #[error("the configuration has {} fault(s):\n  {}", faults.len(), list(faults))]
+    #[error("{}", text!("server-load-faults", count = faults.len(), faults = list(faults)))]
     Faults {
         /// Unknown keys, then the others in the order of the reference.
         faults: Vec<Fault>,

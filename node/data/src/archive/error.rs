@@ -2,18 +2,19 @@
 
 use plantao_client_core::archive::{self, History, Period};
 use plantao_client_core::time::format_rfc3339;
+use plantao_message::{Phrase, text};
 use plantao_node_store::storage::state;
 
 /// Why a run of the archive stopped. The next run tries again.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WriteError {
-    #[error("the disk is nearly full")]
+    #[error("{}", Phrase("request-write-no-space"))]
     NoSpace,
-    #[error("the cluster has rotated its keys, so this series has ended")]
+    #[error("{}", Phrase("request-write-rotated"))]
     Rotated,
     #[error(transparent)]
     Files(#[from] archive::Error),
-    #[error("the log or the database cannot be read")]
+    #[error("{}", Phrase("request-write-input"))]
     Input(#[source] Box<dyn std::error::Error + Send + Sync>),
 }
 
@@ -32,8 +33,7 @@ pub struct Paper {
 
 impl std::fmt::Display for Paper {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "recovery key {}", self.number)?;
-        self.made_ms.map_or(Ok(()), |ms| write!(f, ", made at {}", time(ms)))
+        write!(f, "{}", text!("request-recovery-key-of-archive", number = self.number, made = self.made_ms.map(time)))
     }
 }
 
@@ -44,7 +44,7 @@ pub enum ReadError {
     #[error(transparent)]
     Files(#[from] archive::Error),
     /// The secret is another network's.
-    #[error("the recovery key does not open this archive: the cluster {network} wrote it for {paper}")]
+    #[error("{}", text!("request-read-other-secret", network, paper))]
     OtherSecret {
         /// What the archive calls its network.
         network: String,
@@ -52,22 +52,19 @@ pub enum ReadError {
         paper: Paper,
     },
     /// A series has no signature of this network.
-    #[error("this cluster did not sign {series}: it is foreign or was replaced. Move it away, or use another copy")]
+    #[error("{}", text!("request-read-foreign", series))]
     Foreign {
         /// With its place.
         series: String,
     },
     /// Several branches went on after a fork, and none was chosen.
-    #[error("the archive holds several timelines of this cluster: choose one with --history ID")]
+    #[error("{}", Phrase("request-read-forked"))]
     Forked(Vec<History>),
     /// The chosen history is not among these.
-    #[error(
-        "this id does not identify exactly one of the timelines that this recovery key opens: choose one with --history \
-         ID, or use that timeline's recovery key"
-    )]
+    #[error("{}", Phrase("request-read-no-such-history"))]
     NoSuchHistory(Vec<History>),
     /// The time is before the archive, in a gap, or after its end.
-    #[error("the archive does not hold {}: it holds {}. Choose such a time, or add another copy with --from", time(*at_ms), list(periods))]
+    #[error("{}", text!("request-read-not-covered", at_ms = time(*at_ms), periods = list(periods)))]
     NotCovered {
         /// What was asked for.
         at_ms: i64,
@@ -76,38 +73,32 @@ pub enum ReadError {
     },
     /// Files are damaged in every copy, or need a newer paper.
     #[error(
-        "no copy gives these parts:\n  \
-         {}\nIf a line names another recovery key, use that one. Otherwise add another copy with --from, or continue \
-         without them with --accept-loss",
-        .0.join("\n  ")
-    )]
+        "{}", text!("request-read-loss", value = _0.join("\n  ")))]
     Loss(Vec<String>),
     /// Too much is damaged for any state.
-    #[error("no snapshot is whole, so nothing can be rebuilt. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
+    #[error("{}", text!("request-read-no-snapshot", value = _0.join("\n  ")))]
     NoSnapshot(Vec<String>),
     /// The rows are of a time before a rotation, and no set of keys is whole.
-    #[error("no copy has a good version of the cluster's keys. Add another copy with --from. Damaged:\n  {}", .0.join("\n  "))]
+    #[error("{}", text!("request-read-no-keys", value = _0.join("\n  ")))]
     NoKeys(Vec<String>),
     /// A file of `--erasures` is something else.
-    #[error("this file is not a complete erasure list: save the attachment of the last erasure e-mail again")]
+    #[error("{}", Phrase("request-read-no-erasure-list"))]
     NoErasureList,
     /// It belongs to another network.
-    #[error("this is the erasure list of another cluster")]
+    #[error("{}", Phrase("request-read-foreign-erasure-list"))]
     ForeignErasureList,
     /// The rules of this program do not lead to the rows that the node had.
     #[error(
-        "replaying entry {index} gives different data than the cluster had: use the version that wrote the archive, or a \
-         newer one"
-    )]
+        "{}", text!("request-read-diverged", index))]
     Diverged {
         /// Of the entry.
         index: u64,
     },
     /// The disk for the rows fails.
-    #[error("the database cannot be written: check the disk and its free space")]
+    #[error("{}", Phrase("request-read-state"))]
     State(#[from] state::Error),
     /// The same, when reading.
-    #[error("the database cannot be read back: check the disk")]
+    #[error("{}", Phrase("request-read-view"))]
     View(#[from] plantao_domain::ViewFault),
 }
 
@@ -128,7 +119,9 @@ fn time(ms: i64) -> String {
 fn list(periods: &[Period]) -> String {
     // People read whole seconds, and the first one that they read must lie within the period.
     let first = |one: &Period| (one.from_ms.saturating_add(999) / 1_000 * 1_000).min(one.to_ms);
-    let each: Vec<String> =
-        periods.iter().map(|one| format!("from {} to {}", time(first(one)), time(one.to_ms))).collect();
-    each.join(" and ")
+    let each: Vec<String> = periods
+        .iter()
+        .map(|one| text!("request-from-to", one = time(first(one)), to_ms = time(one.to_ms)).to_string())
+        .collect();
+    each.into_iter().reduce(|one, other| text!("cli-both", one, other).to_string()).unwrap_or_default()
 }

@@ -14,6 +14,7 @@ use plantao_client_core::archive::{Catalog, FileKind};
 use plantao_domain::upgrade::{self, LEVEL_NEWEST};
 use plantao_domain::view::Row;
 use plantao_domain::{ClusterId, ClusterTime, LogId, NodeId, Overlay, codec, privacy, rows};
+use plantao_message::text;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{StorageKey, StorageSeal};
 use plantao_node_store::storage::checkpoint::Owner;
@@ -83,7 +84,7 @@ pub fn replay(
     if !replay.apply_log(catalogs, last)? {
         let index = store.meta().applied.unwrap_or_default().index;
         let time = plantao_client_core::time::format_rfc3339(store.meta().last_time).unwrap_or_default();
-        sources.note_loss(replay.unreadable.drain(..).chain([format!("the changes after {time} (entry {index})")]));
+        sources.note_loss(replay.unreadable.drain(..).chain([text!("request-changes-after", time, index).to_string()]));
     }
     let (meta, (erased, lost_keys)) = (store.meta(), replay.put_keys_back(catalogs)?);
     let EntryId { term, index, .. } = meta.applied.unwrap_or_default();
@@ -248,7 +249,9 @@ impl Replay<'_> {
         let (erased, at) = (&sources.erasures().verified, ClusterTime::saturating_from_millis(meta.last_time));
         let found = keys.put_back(&self.store, (sources.cluster(), sources.root()), sources.erasures(), at)?;
         if found.lost > 0 {
-            sources.note_loss(keys.unreadable.into_iter().chain([format!("the keys of {} patients", found.lost)]));
+            sources.note_loss(
+                keys.unreadable.into_iter().chain([text!("request-keys-of-patients", lost = found.lost).to_string()]),
+            );
         }
         let mut rows = Overlay::new(self.store);
         rows.write(found.changes);

@@ -9,6 +9,8 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client_core::archive::{self, FileName, Files, parse_chunk_path, sha256};
 use plantao_domain::rows::{self, ImageRow};
 use plantao_domain::{ChunkId, NodeId, UploadId, View, ViewFault};
+use plantao_message::Phrase;
+use plantao_proto::refusal::worded_status;
 use tonic::Status;
 
 /// Half a second of a line of 1 Mbit/s: what Raft may have to wait behind.
@@ -45,7 +47,9 @@ impl ArchiveSender {
             let bandwidth = bandwidth.clone();
             async move {
                 let pass = bandwidth.serve(to.unwrap_or(ARCHIVE_LINK.0), piece.len() as u64, true).await;
-                pass.map(|_| piece).ok_or_else(|| Status::unavailable("links.bulk allows no transfer at this hour"))
+                pass.map(|_| piece).ok_or_else(|| {
+                    worded_status(tonic::Code::Unavailable, Phrase("request-links-bulk-allows-no-transfer"))
+                })
             }
         };
         stream::once(pieces).try_flatten().and_then(paced).boxed()

@@ -7,6 +7,7 @@ use plantao_client_core::time::format_rfc3339;
 use plantao_domain::archive::{Measure, Verdict};
 use plantao_domain::audit::Module;
 use plantao_domain::rows;
+use plantao_message::Phrase;
 use serde_json::json;
 
 /// The JSON, its signature, and the network's key.
@@ -17,7 +18,7 @@ pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8
     let (view, keys) = (requests.state(), requests.signing_keys()?);
     let found = rows::drill(view, number)?.and_then(|drill| Some((drill.end.clone()?, drill)));
     let ((ended_at, result), drill) =
-        found.ok_or(Error::Invalid { field: "number", why: "no drill with this number has ended" })?;
+        found.ok_or(Error::Invalid { field: "number", why: Phrase("request-no-such-drill") })?;
     let measure = |one: &Measure| {
         json!({
             "module": module_name(one.module), "restored": one.restored, "live": one.live, "compared": one.compared,

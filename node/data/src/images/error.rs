@@ -2,6 +2,7 @@
 
 use crate::requests;
 use plantao_domain::{Rejection, ViewFault};
+use plantao_message::{Phrase, code, text};
 use plantao_node_store::chunks::ContentType;
 use plantao_node_store::chunks::content_type::describe;
 
@@ -12,7 +13,7 @@ pub enum Error {
     #[error(transparent)]
     Request(#[from] requests::Error),
     /// Chunks are missing before this one.
-    #[error("chunk {sequence} arrived, but chunk {next} was expected")]
+    #[error("{}", text!("code-CHUNK_OUT_OF_ORDER.detail", sequence, next))]
     Gap {
         /// What came.
         sequence: u32,
@@ -20,7 +21,7 @@ pub enum Error {
         next: u32,
     },
     /// Not a whole chunk.
-    #[error("chunk {sequence} has {bytes} bytes instead of {expected}")]
+    #[error("{}", text!("code-CHUNK_LENGTH.detail", sequence, bytes, expected))]
     ChunkLength {
         sequence: u32,
         /// What came.
@@ -29,10 +30,10 @@ pub enum Error {
         expected: usize,
     },
     /// It was sent before, with another content.
-    #[error("chunk {sequence} was sent before with other bytes")]
+    #[error("{}", text!("code-OTHER_BYTES.detail", sequence))]
     OtherBytes { sequence: u32 },
     /// It begins like something else.
-    #[error("the content was declared as {declared}, but looks like {}", describe(*found))]
+    #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
     OtherType {
         /// What was declared.
         declared: ContentType,
@@ -40,13 +41,13 @@ pub enum Error {
         found: Option<ContentType>,
     },
     /// As a document, a photograph of a patient would escape its consent.
-    #[error("this file is a picture, and photographs of patients are stored as images, with their consent")]
+    #[error("{}", Phrase("code-FILE_IS_PICTURE"))]
     Photograph,
     /// Not the bytes that were meant.
-    #[error("the content does not match its SHA-256")]
+    #[error("{}", Phrase("code-OTHER_DIGEST"))]
     OtherDigest,
     /// Not the size that was declared.
-    #[error("the upload ended with {said} bytes, but {declared} were declared")]
+    #[error("{}", text!("code-OTHER_SIZE.detail", said, declared))]
     OtherSize {
         /// What the end says.
         said: u64,
@@ -54,7 +55,7 @@ pub enum Error {
         declared: u64,
     },
     /// The end came before the last chunk.
-    #[error("only {next} of {chunks} chunks arrived")]
+    #[error("{}", text!("code-UPLOAD_INCOMPLETE.detail", next, chunks))]
     Incomplete {
         /// Chunks that came.
         next: u32,
@@ -62,22 +63,22 @@ pub enum Error {
         chunks: u32,
     },
     /// Another call for the same upload took over.
-    #[error("a newer request has taken over this upload")]
+    #[error("{}", Phrase("code-UPLOAD_TAKEN_OVER"))]
     Superseded,
     /// This node keeps no chunks now.
-    #[error("this node cannot store images at the moment")]
+    #[error("{}", Phrase("code-CANNOT_STORE_IMAGES"))]
     NoStore,
     /// The disk of chunks is full here.
-    #[error("the disk of this node's chunk directory is full")]
+    #[error("{}", Phrase("code-CHUNK_DISK_FULL"))]
     Full,
     /// More images are on their way in or out than this node takes.
-    #[error("this node is transferring too many images")]
+    #[error("{}", Phrase("code-TOO_MANY_TRANSFERS"))]
     Busy,
     /// No node that has a part of the image answers with good bytes.
-    #[error("no good copy of a part of the image can be reached")]
+    #[error("{}", Phrase("code-NO_GOOD_COPY"))]
     NoCopy,
     /// A restore has left a part of the image on the backup. Asking again does not help.
-    #[error("the file has not been restored from the backup yet")]
+    #[error("{}", Phrase("code-NOT_RESTORED"))]
     NotRestored,
     /// Reading it is blocked.
     #[error("{0}")]
@@ -86,7 +87,7 @@ pub enum Error {
     #[error("{0}")]
     Refused(Rejection),
     /// There is no such variant of it.
-    #[error("the image has no thumbnail")]
+    #[error("{}", Phrase("code-NO_THUMBNAIL"))]
     NoThumbnail,
 }
 
@@ -117,49 +118,35 @@ pub enum Class {
 
 impl Error {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
             Self::Request(error) => error.code(),
             Self::Blocked(rejection) | Self::Refused(rejection) => rejection.code(),
-            Self::Photograph => 1313,
-            Self::Gap { .. } => 1620,
-            Self::ChunkLength { .. } => 1621,
-            Self::OtherBytes { .. } => 1622,
-            Self::OtherType { .. } => 1623,
-            Self::OtherDigest => 1624,
-            Self::OtherSize { .. } => 1625,
-            Self::Incomplete { .. } => 1626,
-            Self::Superseded => 1627,
-            Self::NoThumbnail => 1628,
-            Self::NoStore => 2401,
-            Self::Full => 2402,
-            Self::Busy => 2403,
-            Self::NoCopy => 2404,
-            Self::NotRestored => 2405,
+            Self::Photograph => code::FILE_IS_PICTURE,
+            Self::Gap { .. } => code::CHUNK_OUT_OF_ORDER,
+            Self::ChunkLength { .. } => code::CHUNK_LENGTH,
+            Self::OtherBytes { .. } => code::OTHER_BYTES,
+            Self::OtherType { .. } => code::OTHER_TYPE,
+            Self::OtherDigest => code::OTHER_DIGEST,
+            Self::OtherSize { .. } => code::OTHER_SIZE,
+            Self::Incomplete { .. } => code::UPLOAD_INCOMPLETE,
+            Self::Superseded => code::UPLOAD_TAKEN_OVER,
+            Self::NoThumbnail => code::NO_THUMBNAIL,
+            Self::NoStore => code::CANNOT_STORE_IMAGES,
+            Self::Full => code::CHUNK_DISK_FULL,
+            Self::Busy => code::TOO_MANY_TRANSFERS,
+            Self::NoCopy => code::NO_GOOD_COPY,
+            Self::NotRestored => code::NOT_RESTORED,
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
             Self::Request(error) => error.help(),
             Self::Blocked(rejection) | Self::Refused(rejection) => rejection.help(),
-            Self::Gap { .. } | Self::Incomplete { .. } => "ask for the status of the upload, and resume from there",
-            Self::ChunkLength { .. } => "send chunks of exactly 1 MiB; only the last may be smaller",
-            Self::OtherBytes { .. } => "abandon the upload and begin a new one: the file changed",
-            Self::OtherType { .. } => "begin a new upload with the type that the file has",
-            Self::Photograph => {
-                "use `plantao image put`; for a photographed document, give --kind term, report or contract"
-            }
-            Self::OtherDigest => "abandon the upload and begin a new one with the file as it is now",
-            Self::OtherSize { .. } => "abandon the upload and begin a new one with the right size",
-            Self::Superseded => "nothing, if you sent both; else ask for the status of the upload",
-            Self::NoThumbnail => "read the image itself",
-            Self::NoStore => "ask another node; this one's log says what is wrong with its chunk directory",
-            Self::Full => "free space on the disk of chunks.directory, or ask another node meanwhile",
-            Self::Busy => "send it again after a short pause, or ask another node",
-            Self::NoCopy => "send it again in a moment; `plantao copies` shows where the copies are",
-            Self::NotRestored => "ask an operator to run `plantao backup restore-images DIR`",
+            Self::NoCopy => Phrase("code-NO_GOOD_COPY.advice"),
+            _ => code::fix(self.code()),
         }
     }
 

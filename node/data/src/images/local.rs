@@ -10,6 +10,7 @@ use super::notes::{Note, Notes};
 use super::peer_wire::{HeldPartition, HeldReport, ListedChunk, page};
 use bytes::Bytes;
 use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, ViewFault, images, rows};
+use plantao_message::Phrase;
 use plantao_node_raft::disk_space::free_bytes;
 use plantao_node_store::chunks::{ChunkStore, GetError, PutError, disk_identity};
 use plantao_node_store::storage::state::StateStore;
@@ -40,7 +41,7 @@ pub enum KeepError {
     #[error("the chunk directory did not take the chunk")]
     Put(#[source] PutError),
     /// The state cannot be read.
-    #[error("the state of this node cannot be read")]
+    #[error("{}", Phrase("request-fetch-state"))]
     State(#[source] ViewFault),
 }
 

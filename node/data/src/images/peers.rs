@@ -11,6 +11,7 @@ use super::peer_wire::{self, HAVE_MAX, HeldReport, LIST_MAX, ListedChunk, Malfor
 use bytes::Bytes;
 use plantao_client_core::transport::MESSAGE_BYTES_MAX;
 use plantao_domain::{ChunkId, NodeId, UploadId};
+use plantao_message::text;
 use plantao_node_raft::consensus::{Affiliation, Consensus};
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::chunks::challenge::{CHALLENGE_CHUNKS_MAX, Possession};
@@ -39,7 +40,7 @@ const READ_TIME_MAX: Duration = Duration::from_secs(30);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PeerError {
     /// It is no member, its address is none, or it does not answer.
-    #[error("node {node} does not answer")]
+    #[error("{}", text!("request-peer-unreachable", node))]
     Unreachable { node: NodeId },
     /// It answered: no.
     #[error("node {node} refused")]

@@ -12,6 +12,7 @@ use futures_util::stream::{self, FuturesUnordered, Stream, StreamExt, TryStreamE
 use plantao_domain::images::{Copies, FRAME_BYTES, Holders, PART_OF_THUMBNAIL};
 use plantao_domain::rows::{self, ImageRow, KeyOwner, PAGE_ROWS_MAX, UploadRow};
 use plantao_domain::{Actor, ChunkId, ImageId, NodeId};
+use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_store::chunks::content_type::ContentType;
 use plantao_node_store::chunks::ingest::{Slice, slices};
@@ -159,7 +160,7 @@ impl Images {
         let (source, bytes) =
             if row.is_waiting() { self.in_outbox(id, variant)? } else { self.in_stores(&opened, variant)? };
         if offset >= bytes {
-            return Err(requests::Error::Invalid { field: "offset", why: "lies beyond the end" }.into());
+            return Err(requests::Error::Invalid { field: "offset", why: Phrase("request-lies-beyond-end") }.into());
         }
         let end = if length == 0 { bytes } else { offset.saturating_add(length).min(bytes) };
         let slices: Vec<Slice> = slices(bytes, offset..end).collect();

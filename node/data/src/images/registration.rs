@@ -8,6 +8,7 @@ use super::local::LocalChunks;
 use crate::requests::{Error, Requests, propose_as_node};
 use plantao_client_core::identity::Identity;
 use plantao_domain::{Command, Outcome, Rejection, ViewFault, rows};
+use plantao_message::Phrase;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
@@ -113,7 +114,7 @@ impl Registration {
             return Ok(());
         }
         if rows::node(view, node)?.is_none() {
-            return Err(Error::Unavailable { why: "this node is not registered yet" }.into());
+            return Err(Error::Unavailable { why: Phrase("request-node-not-registered") }.into());
         }
         let command = Command::RegisterStore { node, incarnation, disk, medium: self.medium.clone() };
         match propose_as_node(&self.requests, &self.identity, command).await?.outcome {

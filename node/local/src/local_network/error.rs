@@ -1,6 +1,7 @@
 //! Why a network on one computer could not be made or driven.
 
 use plantao_client_core::pki;
+use plantao_message::{Phrase, text};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
@@ -10,7 +11,7 @@ use std::time::Duration;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file or directory.
-    #[error("cannot {what} {}", path.display())]
+    #[error("{}", text!("demo-cannot-use-path", what, path))]
     File {
         /// What was tried.
         what: &'static str,
@@ -22,7 +23,7 @@ pub enum Error {
     #[error("the path {} is not UTF-8", path.display())]
     PathNotText { path: PathBuf },
     /// Something else is there.
-    #[error("{} is neither empty nor a finished cluster", path.display())]
+    #[error("{}", text!("demo-directory-in-use", path))]
     NotANetwork { path: PathBuf },
     /// `network.json` was not written by this version.
     #[error("cannot understand {}", path.display())]
@@ -47,21 +48,21 @@ pub enum Error {
     #[error("no such node in this cluster")]
     NoSuchNode,
     /// Every port that was tried is taken.
-    #[error("no free ports on 127.0.0.1 were found")]
+    #[error("{}", Phrase("demo-no-free-ports"))]
     NoPorts,
     #[error("cannot start a relay between nodes")]
     Relay(#[source] io::Error),
     #[error("this cluster was started without relays, so its links cannot be cut")]
     NoRelays,
     /// The program.
-    #[error("cannot start a process of {}", program.display())]
+    #[error("{}", text!("demo-cannot-start", program))]
     Spawn {
         program: PathBuf,
         #[source]
         source: io::Error,
     },
     /// It ended instead of doing what it was started for.
-    #[error("`plantaod {command}` of {node} ended with {status}:\n{tail}")]
+    #[error("{}", text!("demo-command-failed", command, node, status, tail))]
     Ended {
         node: String,
         /// `run`, `init` or `join`.

@@ -5,6 +5,7 @@
 //! propose ─► bound ─► whole? ─► leads? ─► stamp ─► openraft ─► log on a majority ─► applied here ─► outcome
 //! ```
 
+use plantao_message::{Phrase, text};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::Arc;
@@ -113,7 +114,7 @@ pub enum StartError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Not proposed, for certain: ask the leader.
-    #[error("this node does not lead")]
+    #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
         /// Who does, as far as it is known.
         leader: Option<u64>,
@@ -141,7 +142,7 @@ pub struct NotApplied {
 
 /// Raft cannot continue. The process must exit, because its answers could be wrong from now on.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("replication stopped: {reason}")]
+#[error("{}", text!("raft-stopped", reason))]
 pub struct Stopped {
     /// openraft's words.
     pub reason: String,

@@ -7,6 +7,7 @@
 //! A round may only serve readers that arrived before it began. Several rounds may be in flight, so that a reader
 //! seldom waits for a round that cannot serve it.
 
+use plantao_message::Phrase;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
@@ -35,7 +36,7 @@ const ROUNDS_MAX: usize = 2;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// Ask the leader.
-    #[error("this node does not lead")]
+    #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
         /// Who does, as far as it is known.
         leader: Option<u64>,
@@ -50,7 +51,7 @@ pub enum ReadError {
     #[error("too many reads are waiting")]
     Busy,
     /// Raft has stopped.
-    #[error("replication has stopped")]
+    #[error("{}", Phrase("raft-inbound-stopped"))]
     Stopped,
 }
 

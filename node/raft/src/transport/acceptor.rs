@@ -15,6 +15,7 @@ use plantao_client_core::transport::tunnel::ALPN_TUNNEL;
 use plantao_client_core::transport::{
     ALPN_H2, Fingerprint, Gathered, Guarded, Leaf, Listener, Network, Socket, Stream,
 };
+use plantao_message::text;
 use rustls::pki_types::CertificateDer;
 use std::fmt;
 use std::io::{self, IoSlice};
@@ -77,7 +78,7 @@ impl AcceptorOptions {
 
 /// The port could not be opened.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot listen on {address}")]
+#[error("{}", text!("raft-bind", address))]
 pub struct BindError {
     pub address: SocketAddr,
     #[source]

@@ -7,10 +7,11 @@
 //! The decoder reserves the announced length at once, so the charge must come first. A request that finds no room is refused
 //! and does not wait, because HTTP/2 would hold a whole window for each one that waits.
 
-use crate::refusal::error_status;
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame};
 use plantao_client_core::transport::MESSAGE_BYTES_MAX;
+use plantao_message::code;
+use plantao_proto::refusal::error_status;
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -189,7 +190,7 @@ impl HttpBody for Metered {
 /// A service may have acted on the `earlier` messages of the request.
 fn exhausted(earlier: usize) -> Status {
     let text = "too many unfinished requests are open at this node".to_owned();
-    error_status(Code::ResourceExhausted, text, 2103, "wait a moment, and send fewer at once", earlier == 0)
+    error_status(Code::ResourceExhausted, text, code::BUSY, "wait a moment, and send fewer at once", earlier == 0)
 }
 
 #[cfg(test)]

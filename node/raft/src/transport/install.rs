@@ -14,6 +14,7 @@ use plantao_client_core::lock;
 use plantao_client_core::pki::KeyRequest;
 use plantao_client_core::transport::{Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError};
 use plantao_client_core::transport::{RevocationList, Revocations, unix_seconds};
+use plantao_message::{Phrase, code, text};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt, fchown};
@@ -24,50 +25,49 @@ use std::sync::Arc;
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// No request is open here: it was answered, or the node started again and forgot the key.
-    #[error("this node has no open certificate signing request")]
+    #[error("{}", Phrase("code-NOT_REQUESTED.detail"))]
     NotRequested,
     /// The request could not be made.
-    #[error("cannot generate a key")]
+    #[error("{}", Phrase("code-CERTIFICATE_NOT_SAVED.key"))]
     Key(#[source] plantao_client_core::pki::Error),
     /// The certificate is not good, or not this node's.
-    #[error("the certificate is refused")]
+    #[error("{}", Phrase("code-CERTIFICATE_REFUSED.certificate"))]
     Certificate(#[source] ReloadError),
     /// It ends no later than the one in use.
-    #[error("the certificate expires no later than the one in use")]
+    #[error("{}", Phrase("code-CERTIFICATE_REFUSED.not-longer"))]
     NotLonger,
     /// The list in force names it.
-    #[error("the certificate is revoked")]
+    #[error("{}", Phrase("code-CERTIFICATE_REFUSED.revoked"))]
     Revoked,
     /// With these roots this node's own certificate would be worth nothing.
-    #[error("the root certificates are refused: none of them has signed this node's certificate")]
+    #[error("{}", Phrase("code-ROOTS_REFUSED.detail"))]
     Roots(#[source] CredentialsError),
     /// A node is connected whose certificate these roots do not verify.
     #[error(
-        "the root certificates are refused: node {node} is connected with a certificate under a root that they lack"
-    )]
+        "{}", text!("code-ROOTS_WOULD_CUT_OFF.detail", node))]
     CutsOff {
         /// The first such node.
         node: u64,
     },
     /// The list is not good, or not newer.
-    #[error("the revocation list is refused")]
+    #[error("{}", Phrase("code-REVOCATION_LIST_REFUSED.detail"))]
     Revocations(#[source] RevocationError),
     /// A file cannot be written where the configuration says.
-    #[error("cannot write {}", path.display())]
+    #[error("{}", text!("system-cannot-write", path))]
     Write {
         path: PathBuf,
         #[source]
         source: io::Error,
     },
     /// The files in use cannot be read, so what comes cannot be checked beside them.
-    #[error("cannot read {}", path.display())]
+    #[error("{}", text!("system-cannot-read", path))]
     Read {
         path: PathBuf,
         #[source]
         source: io::Error,
     },
     /// Written, and the reload after it did not take it.
-    #[error("the files were written, but the node has not loaded them")]
+    #[error("{}", Phrase("code-CERTIFICATE_NOT_SAVED.reload"))]
     Reload(#[source] Arc<ReloadError>),
 }
 
@@ -79,29 +79,27 @@ impl From<Arc<ReloadError>> for InstallError {
 
 impl InstallError {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
-            Self::NotRequested => 2671,
-            Self::Certificate(_) | Self::NotLonger | Self::Revoked => 2672,
-            Self::Roots(_) => 2673,
-            Self::CutsOff { .. } => 2674,
-            Self::Revocations(_) => 2675,
-            Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => 2676,
+            Self::NotRequested => code::NOT_REQUESTED,
+            Self::Certificate(_) | Self::NotLonger | Self::Revoked => code::CERTIFICATE_REFUSED,
+            Self::Roots(_) => code::ROOTS_REFUSED,
+            Self::CutsOff { .. } => code::ROOTS_WOULD_CUT_OFF,
+            Self::Revocations(_) => code::REVOCATION_LIST_REFUSED,
+            Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => code::CERTIFICATE_NOT_SAVED,
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::NotRequested => "ask for a new request and have that signed: `plantao pki renew --nodes`",
-            Self::Certificate(_) | Self::NotLonger | Self::Revoked => {
-                "have the node's request signed by the CA of this cluster"
-            }
-            Self::Roots(_) => "send a bundle that still holds the root of the certificates in use",
-            Self::CutsOff { .. } => "renew that node's certificate under the new root first",
-            Self::Revocations(_) => "sign a new list where the CA is kept: `plantao pki crl --push`",
+            Self::NotRequested => Phrase("code-NOT_REQUESTED.advice"),
+            Self::Certificate(_) | Self::NotLonger | Self::Revoked => Phrase("code-CERTIFICATE_REFUSED.advice"),
+            Self::Roots(_) => Phrase("code-ROOTS_REFUSED.advice"),
+            Self::CutsOff { .. } => Phrase("code-ROOTS_WOULD_CUT_OFF.advice"),
+            Self::Revocations(_) => Phrase("code-REVOCATION_LIST_REFUSED.advice"),
             Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => {
-                "the node must be able to write the directory of its tls files; its log says more"
+                Phrase("code-CERTIFICATE_NOT_SAVED.advice")
             }
         }
     }

@@ -5,11 +5,13 @@
 use super::acceptor::PeerIdentity;
 use super::system_time;
 use super::tls::ServerTls;
-use crate::refusal::error_status;
 use futures_util::future::{Either, Ready, ready};
 use plantao_client_core::identity::{Identity, Kind};
 use plantao_client_core::transport::unix_seconds;
+use plantao_message::{Phrase, code, text};
 use plantao_node_base::clock::SharedClock;
+use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::worded_status;
 use std::fmt;
 use std::task::{Context, Poll};
 use tonic::Code;
@@ -54,19 +56,11 @@ impl Plane {
         }
     }
 
-    fn refusal(self) -> &'static str {
+    fn refusal(self) -> Phrase {
         match self {
-            Self::Public => {
-                "this certificate may not use the public port: it serves people and programs of the units; connect to the \
-                 port that is meant for your certificate"
-            }
-            Self::Admin => {
-                "this certificate may not use the admin port: it serves operators, auditors, data protection officers \
-                 and managers; use a certificate of such a kind, or the public port"
-            }
-            Self::Peer => {
-                "this certificate may not use the peer port: it serves nodes only; connect to the node's public or admin port"
-            }
+            Self::Public => Phrase("raft-certificate-may-not-use-public"),
+            Self::Admin => Phrase("raft-certificate-may-not-use-admin"),
+            Self::Peer => Phrase("raft-certificate-may-not-use-peer"),
         }
     }
 }
@@ -89,18 +83,18 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
 
 /// Not a final refusal: another node may have the row already.
 fn without_lease(peer: &PeerIdentity) -> Status {
-    let help = format!("an operator admits it again: plantao pki admit {}", peer.leaf.serial);
+    let help = text!("raft-operator-admits-again", serial = peer.leaf.serial).to_string();
     error_status(
         Code::FailedPrecondition,
-        "this certificate was never admitted, or its lease has expired".to_owned(),
-        1003,
+        Phrase("raft-certificate-never-admitted").to_string(),
+        code::NOT_ADMITTED,
         &help,
         true,
     )
 }
 
 fn no_identity() -> Status {
-    Status::unauthenticated("the connection has no identity: a client certificate of the cluster is needed")
+    worded_status(tonic::Code::Unauthenticated, Phrase("raft-connection-no-identity"))
 }
 
 /// Refuses, at each request, an identity of the wrong plane, a certificate that expired while connected, and one whose
@@ -134,7 +128,10 @@ impl PlaneLayer {
     pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
         let now = self.tls.admissions().floor().raise(system_time(self.clock.now()));
         if unix_seconds(now) > peer.not_after {
-            return Err(Status::unauthenticated("the certificate expired while connected; renew it and connect again"));
+            return Err(worded_status(
+                tonic::Code::Unauthenticated,
+                Phrase("raft-certificate-expired-while-connected"),
+            ));
         }
         self.tls.recheck(peer, now).map_err(|_| {
             Status::unauthenticated(
@@ -153,7 +150,7 @@ impl PlaneLayer {
             return Err(error_status(
                 Code::PermissionDenied,
                 self.plane.refusal().to_owned(),
-                1001,
+                code::DENIED,
                 "use an identity whose role has this right, or ask a manager",
                 true,
             ));

@@ -13,6 +13,7 @@ use plantao_client_core::transport::{
     ClientTls, Credentials, CredentialsError, CredentialsPaths, REVOCATION_BYTES_MAX, RevocationError, RevocationList,
     Revocations, TimeFloor, TlsVersions, unix_seconds,
 };
+use plantao_message::Phrase;
 use plantao_node_base::clock::SharedClock;
 use std::fmt;
 use std::fs::File;
@@ -30,25 +31,25 @@ pub const REVOKED_FILE: &str = "revoked.pem";
 #[derive(Debug, thiserror::Error)]
 pub enum ReloadError {
     /// The files are not good.
-    #[error("the credentials are not usable")]
+    #[error("{}", Phrase("raft-reload-credentials"))]
     Credentials(#[source] CredentialsError),
     /// They are good, but not a server's.
-    #[error("the credentials are not those of a server")]
+    #[error("{}", Phrase("raft-reload-server"))]
     Server(#[source] ServerTlsError),
     /// They are another node's: a running node cannot become another.
-    #[error("the new certificate is for another identity than this node's")]
+    #[error("{}", Phrase("raft-reload-identity-changed"))]
     IdentityChanged,
     /// An installation that a crash cut in two cannot be ended.
-    #[error("the installation of a certificate cannot be completed")]
+    #[error("{}", Phrase("raft-reload-installation"))]
     Installation(#[source] io::Error),
     /// The list cannot be read although it is there.
-    #[error("the revocation list cannot be read")]
+    #[error("{}", Phrase("raft-reload-read-revocations"))]
     ReadRevocations(#[source] io::Error),
     /// There was one, and somebody took the file away. What it said holds on.
-    #[error("the file of the revocation list is gone")]
+    #[error("{}", Phrase("raft-reload-revocations-gone"))]
     RevocationsGone,
     /// It is not good, or not good any more.
-    #[error("the revocation list is not usable")]
+    #[error("{}", Phrase("raft-reload-revocations"))]
     Revocations(#[source] RevocationError),
 }
 

@@ -318,16 +318,16 @@ async fn each_plane_serves_its_own_and_says_so_to_others() {
     let network = Network::new();
     let tls = network.reloader("node/1").server();
     for (plane, path, refusal) in [
-        (Plane::Public, "node/2", Some("people and programs")),
+        (Plane::Public, "node/2", Some("may-not-use-public")),
         (Plane::Public, "unit/rede/operator/o1", None),
-        (Plane::Admin, "unit/centro/reception/b1", Some("operators")),
-        (Plane::Admin, "unit/centro/clinician/c1", Some("operators")),
-        (Plane::Admin, "node/3", Some("operators")),
+        (Plane::Admin, "unit/centro/reception/b1", Some("may-not-use-admin")),
+        (Plane::Admin, "unit/centro/clinician/c1", Some("may-not-use-admin")),
+        (Plane::Admin, "node/3", Some("may-not-use-admin")),
         (Plane::Admin, "unit/rede/operator/o2", None),
         (Plane::Admin, "unit/rede/auditor/a", None),
         (Plane::Admin, "unit/rede/dpo/d", None),
         (Plane::Admin, "unit/centro/manager/m", None),
-        (Plane::Peer, "unit/rede/operator/o3", Some("nodes only")),
+        (Plane::Peer, "unit/rede/operator/o3", Some("may-not-use-peer")),
         (Plane::Peer, "node/4", None),
         (Plane::Peer, "node/new/cofre", Some("only ask to join")),
     ] {
@@ -399,7 +399,7 @@ async fn a_certificate_that_expires_while_connected_is_refused_at_the_next_reque
     clock.set((last_second + 1) * 1000);
     let status = check(channel.clone()).await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
-    assert!(status.message().contains("expired while connected"), "{}", status.message());
+    assert!(status.message().contains("expired-while-connected"), "{}", status.message());
     assert_eq!(served.meter.counts().accepted, 1, "it was one connection");
 }
 

@@ -10,9 +10,9 @@ use plantao_node_data::images::keeping::ImagesReport;
 use plantao_node_data::requests::Written;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::MemberStatus;
-use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1 as admin;
+use plantao_proto::refusal::error_status;
 use std::time::Duration;
 use tonic::Status;
 use tonic::{Code, Request};
@@ -70,9 +70,7 @@ pub(super) async fn order<T>(
     let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
     let command = command(request.get_ref()).map_err(|error| status(&error))?;
     match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
-        Outcome::Rejected(no) => {
-            Err(error_status(Code::FailedPrecondition, no.to_string(), no.code(), no.help(), true))
-        }
+        Outcome::Rejected(no) => Err(error_status(Code::FailedPrecondition, &no, no.code(), no.help(), true)),
         _ => Ok(()),
     }
 }

@@ -2,6 +2,7 @@
 //! same node number. `consensus` decides which of them to refuse.
 
 use crate::monitoring::warnings::Raised;
+use plantao_message::text;
 use plantao_node_raft::consensus::{Consensus, Objection, Status, Suspension};
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::starts::Lacks;
@@ -10,15 +11,9 @@ use plantao_text::warnings as table;
 /// Tells the operator how to bring the node `old` back into the network. The node `keep` has the entries that it lacks.
 fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     if is_led {
-        format!(
-            "add it again as a new member: plantao member replace {old} --invite --reason \"old copy\" --confirm {old}; \
-             or with a token: plantao member reinit {old} --reason \"old copy\" --confirm {old}"
-        )
+        text!("service-add-again-as-new-member", old).to_string()
     } else {
-        format!(
-            "start the nodes that are switched off; if no other can come back, recover the cluster from {keep}: plantao \
-             quorum recover --keep {keep} --reason \"old copies\" --confirm {cluster}"
-        )
+        text!("service-start-nodes-switched-off", keep, cluster).to_string()
     }
 }
 

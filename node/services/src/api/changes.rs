@@ -2,12 +2,13 @@
 
 use super::{PublicServices, caller, convert, refuse};
 use futures_util::{Stream, StreamExt as _};
+use plantao_message::code;
 use plantao_node_base::work;
 use plantao_node_data::requests::{Following, Requests};
-use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::{Share, Shares};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
+use plantao_proto::refusal::error_status;
 use plantao_proto::rpc;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -47,7 +48,7 @@ impl Watches {
         Shares::take(&self.all, ()).zip(Shares::take(&self.by_caller, caller)).ok_or_else(|| {
             let text = format!("a node serves {WATCHES_MAX} watches, and {WATCHES_OF_ONE_MAX} of them to one caller");
             let help = "close the watches that you no longer read, or watch at another node";
-            error_status(Code::ResourceExhausted, text, 2103, help, true)
+            error_status(Code::ResourceExhausted, text, code::BUSY, help, true)
         })
     }
 }

@@ -1,6 +1,7 @@
 //! Validates the length and the characters of user input. The API checks each value once, and the layers below trust
 //! it.
 
+use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
 pub(super) use plantao_proto::limits::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX};
 
@@ -9,7 +10,7 @@ pub(super) const NAME_CHARS_MAX: usize = 300;
 /// Longest reason.
 pub(super) const REASON_CHARS_MAX: usize = 500;
 
-fn invalid(field: &'static str, why: &'static str) -> Error {
+fn invalid(field: &'static str, why: Phrase) -> Error {
     Error::Invalid { field, why }
 }
 
@@ -23,13 +24,13 @@ fn is_deceptive(c: char) -> bool {
 pub(super) fn line(field: &'static str, text: &str, least: usize, most: usize) -> Result<String, Error> {
     let chars = text.chars().count();
     if chars < least || (least > 0 && text.trim().is_empty()) {
-        return Err(invalid(field, "must not be empty"));
+        return Err(invalid(field, Phrase("service-must-not-empty")));
     }
     if chars > most {
-        return Err(invalid(field, "is too long"));
+        return Err(invalid(field, Phrase("service-too-long")));
     }
     if text.chars().any(is_deceptive) {
-        return Err(invalid(field, "has control, direction or zero-width characters"));
+        return Err(invalid(field, Phrase("service-control-direction-or-zero-width")));
     }
     Ok(text.to_string())
 }
@@ -37,10 +38,10 @@ pub(super) fn line(field: &'static str, text: &str, least: usize, most: usize) -
 /// A document within its bound.
 pub(super) fn document(field: &'static str, bytes: &[u8], least: usize, most: usize) -> Result<Vec<u8>, Error> {
     if bytes.len() < least {
-        return Err(invalid(field, "must not be empty"));
+        return Err(invalid(field, Phrase("service-must-not-empty")));
     }
     if bytes.len() > most {
-        return Err(invalid(field, "is too large; larger ones are sent as attachments"));
+        return Err(invalid(field, Phrase("service-too-large")));
     }
     Ok(bytes.to_vec())
 }
@@ -51,7 +52,7 @@ pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
         return Ok(String::new());
     }
     if text.len() > 20 || !text.chars().all(|c| c.is_ascii_digit() || matches!(c, '.' | '-' | ' ')) {
-        return Err(invalid(field, "is not a valid CPF: it needs 11 digits"));
+        return Err(invalid(field, Phrase("service-not-valid-cpf-needs-11-digits")));
     }
     let digits: Vec<u32> = text.chars().filter_map(|c| c.to_digit(10)).collect();
     let check = |count: usize| {
@@ -60,7 +61,7 @@ pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
     };
     let repeated = digits.windows(2).all(|pair| pair.first() == pair.last());
     if digits.len() != 11 || repeated || digits.get(9) != Some(&check(9)) || digits.get(10) != Some(&check(10)) {
-        return Err(invalid(field, "is not a valid CPF: its check digits do not match"));
+        return Err(invalid(field, Phrase("service-not-valid-cpf")));
     }
     Ok(digits.iter().filter_map(|d| char::from_digit(*d, 10)).collect())
 }
@@ -79,7 +80,7 @@ pub(super) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
         text.len() <= 32 && text.chars().all(|c| c.is_ascii_digit() || matches!(c, '+' | '-' | '(' | ')' | ' ' | '.'));
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
     if !fits || !(8..=15).contains(&digits.len()) {
-        return Err(invalid(field, "is not a valid telephone number: it needs 8 to 15 digits"));
+        return Err(invalid(field, Phrase("service-not-valid-telephone-number")));
     }
     Ok(digits)
 }
@@ -107,7 +108,7 @@ pub(super) fn date(field: &'static str, text: &str) -> Result<String, Error> {
         }
         _ => false,
     };
-    if valid { Ok(text.to_string()) } else { Err(invalid(field, "is not a valid date of the form YYYY-MM-DD")) }
+    if valid { Ok(text.to_string()) } else { Err(invalid(field, Phrase("service-not-valid-date-of-form"))) }
 }
 
 #[cfg(test)]

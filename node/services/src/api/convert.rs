@@ -30,12 +30,13 @@ use plantao_domain::outcome::{Outcome, Rejection, Resource};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
+use plantao_message::{Phrase, Text};
 use plantao_node_data::requests::{
     Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading,
     Requests, Written,
 };
-use plantao_node_raft::refusal::error_status;
 use plantao_proto::public::v1;
+use plantao_proto::refusal::error_status;
 use tonic::{Code, Status};
 
 // What a program may send is what the rules take.
@@ -47,7 +48,7 @@ const PAGE_DEFAULT: u32 = 100;
 
 pub(super) type Checked<T> = Result<T, Error>;
 
-pub(super) fn invalid<T>(field: &'static str, why: &'static str) -> Checked<T> {
+pub(super) fn invalid<T>(field: &'static str, why: Phrase) -> Checked<T> {
     Err(Error::Invalid { field, why })
 }
 
@@ -67,13 +68,13 @@ pub(crate) fn status(error: &Error) -> Status {
         Error::Journal(_) | Error::State(_) => Code::Internal,
         Error::Damaged => Code::DataLoss,
     };
-    error_status(grpc, error.to_string(), error.code(), error.help(), error.is_not_done())
+    error_status(grpc, error, error.code(), error.help(), error.is_not_done())
 }
 
 pub(super) fn bytes16(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {
     match <[u8; 16]>::try_from(bytes) {
         Ok(id) if id != [0; 16] => Ok(id),
-        _ => invalid(field, "must be 16 bytes, not all zero"),
+        _ => invalid(field, Phrase("service-must-16-bytes")),
     }
 }
 
@@ -103,7 +104,7 @@ pub(super) fn wire(id: &[u8; 16]) -> Bytes {
 pub(crate) fn time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
     match ClusterTime::from_millis(millis) {
         Some(time) => Ok(time),
-        None => invalid(field, "lies outside the years 1900 to 9999: it counts milliseconds since 1970"),
+        None => invalid(field, Phrase("service-lies-outside-years-1900")),
     }
 }
 
@@ -114,10 +115,8 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 /// A time of something that this network plans or allows, so never in 1970. Records may be that old: they take [`time`].
 pub(crate) fn modern_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
     match millis {
-        0 => invalid(field, "is missing"),
-        _ if YEAR_1970.contains(&millis) => {
-            invalid(field, "lies in 1970: it counts milliseconds since 1970, not seconds")
-        }
+        0 => invalid(field, Phrase("request-missing")),
+        _ if YEAR_1970.contains(&millis) => invalid(field, Phrase("service-lies-in-1970")),
         _ => time(field, millis),
     }
 }
@@ -133,7 +132,7 @@ pub(crate) fn since_time(field: &'static str, millis: i64) -> Checked<ClusterTim
 }
 
 pub(crate) fn header(header: Option<&v1::RequestHeader>, now: ClusterTime) -> Checked<Header> {
-    let Some(header) = header else { return invalid("header", "is missing") };
+    let Some(header) = header else { return invalid("header", Phrase("request-missing")) };
     Ok(Header {
         request_id: request_id("header.request_id", &header.request_id)?,
         not_after: coming_time("header.not_after_ms", header.not_after_ms, now)?,
@@ -148,7 +147,7 @@ pub(crate) fn consistency(read: Option<&v1::ReadOptions>) -> Checked<Consistency
             staleness_ms_max: (read.staleness_ms_max > 0).then_some(read.staleness_ms_max.into()),
             index_min: read.index_min,
         }),
-        Err(_) => invalid("read.consistency", "is not a consistency that this version knows"),
+        Err(_) => invalid("read.consistency", Phrase("service-not-consistency-version-knows")),
     }
 }
 
@@ -177,7 +176,7 @@ pub(crate) fn page_size(size: u32) -> Checked<usize> {
     match size {
         0 => Ok(PAGE_DEFAULT as usize),
         1..=PAGE_MAX => Ok(size as usize),
-        _ => invalid("page.size", "is more than 500"),
+        _ => invalid("page.size", Phrase("service-more-than-500")),
     }
 }
 
@@ -194,7 +193,7 @@ pub(super) fn place(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
     let (Some(time), Some(id)) =
         (token.first_chunk::<8>(), token.get(8..).and_then(|id| <[u8; 16]>::try_from(id).ok()))
     else {
-        return invalid("page.token", "is not a value that the cluster returned");
+        return invalid("page.token", Phrase("service-not-value-cluster-returned"));
     };
     Ok(Some((ClusterTime::from_key(*time), id)))
 }
@@ -251,10 +250,12 @@ pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Opti
 }
 
 pub(super) fn rejection(rejection: &Rejection) -> v1::Rejection {
+    let text = Text::of(rejection);
     let mut wired = v1::Rejection {
-        code: rejection.code().into(),
-        message: rejection.to_string(),
-        help: rejection.help().to_string(),
+        code: rejection.code(),
+        message: text.english(),
+        help: Text::from(rejection.help()).english(),
+        text: Some((&text).into()),
         ..v1::Rejection::default()
     };
     match rejection {
@@ -285,7 +286,7 @@ pub(super) fn resource(resource: Resource) -> v1::Resource {
 
 pub(crate) fn interval(from_ms: i64, to_ms: i64) -> Checked<Interval> {
     let interval = Interval { start: time("from_ms", from_ms)?, end: time("to_ms", to_ms)? };
-    if interval.start < interval.end { Ok(interval) } else { invalid("to_ms", "is not after from_ms") }
+    if interval.start < interval.end { Ok(interval) } else { invalid("to_ms", Phrase("service-not-after-from-ms")) }
 }
 
 pub(crate) fn order(newest_first: bool) -> Order {

@@ -7,9 +7,11 @@ use crate::monitoring::board::Fact;
 use crate::privacy::{exposure_ended_at, left_at};
 use plantao_domain::privacy::Holder;
 use plantao_domain::{Actor, NodeId, Role, rows};
+use plantao_message::Phrase;
 use plantao_node_data::requests::{Caller, Error};
 use plantao_node_raft::consensus::is_removed;
 use plantao_proto::public::v1;
+use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
@@ -31,14 +33,12 @@ impl rpc::public::LockService for Locks {
         let actor = actor_in(self, &caller(&request)?, may_order).await.map_err(refuse)?;
         let (unit, blocks) = (NodeId(request.get_ref().node_id), request.get_ref().block);
         if state(self, unit).map_err(refuse)? == v1::LockState::NotLocked {
-            return Err(Status::invalid_argument("that server is not locked"));
+            return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
         }
         let was_blocked = self.orders_of(unit).is_ok_and(|orders| orders.order.blocks);
         let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| refuse(fault.into()))?;
         if !blocks && !was_blocked && survey.as_ref().is_some_and(|survey| survey.is_card_only) {
-            return Err(Status::invalid_argument(
-                "no other node can unlock that server: type its unlock code in its web app",
-            ));
+            return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
         Ok(Response::new(v1::OrderLockResponse {
             computer: Some(computer(self, unit, survey).map_err(refuse)?),

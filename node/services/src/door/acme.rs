@@ -10,6 +10,7 @@ use instant_acme::{
 };
 use plantao_client_core::transport::{DoorKey, provider};
 use plantao_domain::ClusterTime;
+use plantao_message::Phrase;
 use plantao_node_data::requests::people::door::AcmeAccount;
 use std::time::Duration;
 
@@ -56,7 +57,7 @@ impl Session {
         let answer = self.http.0.get(&self.directory).send().await?.error_for_status()?;
         let host = answer.url().host_str().unwrap_or_default().to_owned();
         let directory: serde_json::Value = serde_json::from_slice(&body(answer).await?)?;
-        ensure!(directory["newOrder"].is_string(), "the answer is not an ACME directory");
+        ensure!(directory["newOrder"].is_string(), Phrase("service-answer-not-acme-directory"));
         Ok(directory["meta"]["caaIdentities"][0].as_str().map_or(host, str::to_owned))
     }
 
@@ -80,7 +81,7 @@ impl Session {
         while let Some(mut authorization) = authorizations.next().await.transpose()? {
             if authorization.status == AuthorizationStatus::Pending {
                 let challenge = authorization.challenge(ChallengeType::Http01);
-                challenge.context("the CA offers no HTTP challenge")?.set_ready().await?;
+                challenge.context(Phrase("service-ca-offers-no-http-challenge"))?.set_ready().await?;
             }
         }
         if !matches!(order.poll_ready(&ANSWER_WAIT).await, Ok(OrderStatus::Ready)) {
@@ -91,7 +92,7 @@ impl Session {
                     bail!("{problem}");
                 }
             }
-            bail!("the CA did not confirm the name in time");
+            bail!(Phrase("service-ca-did-not-confirm-name"));
         }
         let key = order.finalize().await?;
         Ok((order.poll_certificate(&ANSWER_WAIT).await?, key))
@@ -114,7 +115,10 @@ fn identifier(key: &DoorKey) -> Option<CertificateIdentifier<'static>> {
 pub(super) async fn try_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
     const TOKEN: &str = "plantao";
     let answer = Http::new("")?.0.get(format!("http://{name}:{port}{}{TOKEN}", challenge::PATH)).send().await?;
-    ensure!(body(answer).await? == format!("{TOKEN}.{thumbprint}").as_bytes(), "another server answers there");
+    ensure!(
+        body(answer).await? == format!("{TOKEN}.{thumbprint}").as_bytes(),
+        Phrase("service-another-server-answers")
+    );
     Ok(())
 }
 

@@ -4,7 +4,7 @@ use super::Door;
 use plantao_domain::door::devices::{Device, NoteDevice, NotePageMark, device, devices};
 use plantao_domain::{Command, rows};
 use plantao_node_data::requests::Error;
-use plantao_text::{Lang, claims};
+use plantao_text::{Lang, say};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -40,7 +40,7 @@ impl Door {
     pub(crate) fn last_user(&self, device: &Device, lang: Lang) -> String {
         let row = rows::person(self.requests().view(), device.last.person).ok().flatten();
         row.and_then(|row| self.requests().profile(&row).ok())
-            .map_or_else(|| claims::somebody(lang), |profile| profile.name)
+            .map_or_else(|| say!(lang, "claim-somebody"), |profile| profile.name)
     }
 
     /// Only this node learns that its page has a new address or root.

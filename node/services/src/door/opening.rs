@@ -14,6 +14,7 @@ use crate::monitoring::signs::Sign;
 use plantao_client_core::transport::{DoorKey, Network, certificate_at};
 use plantao_domain::door::{Door as Row, Ports};
 use plantao_domain::{Actor, Command, Sealed};
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::people::door::{AcmeAccount, DoorSecrets};
@@ -48,19 +49,19 @@ pub(crate) enum Source {
 /// Why the door stays as it was.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Obstacle {
-    #[error("the gateway needs an off-site node that answers")]
+    #[error("{}", Phrase("service-obstacle-no-gate"))]
     NoGate,
-    #[error("the name {0} does not resolve")]
+    #[error("{}", text!("service-obstacle-name", value = _0))]
     Name(String),
-    #[error("the DNS needs this record, and no other CAA record with issue for that name: {0}")]
+    #[error("{}", text!("service-obstacle-caa", value = _0))]
     Caa(String),
-    #[error("the name servers give no answer about this record: {0}")]
+    #[error("{}", text!("service-obstacle-dns", value = _0))]
     Dns(String),
-    #[error("the gateway does not answer at {0}: {1}")]
+    #[error("{}", text!("service-obstacle-port", address = _0, why = _1))]
     Port(String, String),
-    #[error("the certificate authority gave no certificate: {0:#}")]
+    #[error("{}", text!("service-obstacle-authority", value = format!("{_0:#}")))]
     Authority(anyhow::Error),
-    #[error("the supplied certificate cannot be used: {0}")]
+    #[error("{}", text!("service-obstacle-certificate", value = _0))]
     Certificate(String),
     #[error(transparent)]
     Request(#[from] Error),
@@ -218,19 +219,19 @@ impl Door {
             Source::Supplied { certificate_pem, key_pem } => (certificate_pem, key_pem),
             Source::Kept if row.account.is_empty() => (secrets.certificate_pem.clone(), secrets.key_pem.clone()),
             Source::Kept => {
-                return Err(Error::Invalid { field: "acme_directory", why: "must begin with https://" }.into());
+                return Err(
+                    Error::Invalid { field: "acme_directory", why: Phrase("service-must-begin-with-https") }.into()
+                );
             }
         };
         let key = DoorKey::from_pem(&name, &certificate_pem, &key_pem)
             .map_err(|error| Obstacle::Certificate(error.to_string()))?;
         let (from, until) = validity(&key);
         if !(from..until).contains(&self.requests().consensus().clock_time()) {
-            return Err(Obstacle::Certificate("it is not valid today".to_owned()));
+            return Err(Obstacle::Certificate(Phrase("service-not-valid-today").to_string()));
         }
         if is_exposed && key_pem == secrets.key_pem {
-            return Err(Obstacle::Certificate(
-                "its key was in use before the key rotation, so a former server may have it".to_owned(),
-            ));
+            return Err(Obstacle::Certificate(Phrase("service-key-in-use-before-key").to_string()));
         }
         secrets = DoorSecrets { certificate_pem, key_pem, account: None, ..secrets };
         (row.account, row.thumbprint, row.caa_record) = Default::default();
@@ -268,8 +269,9 @@ impl Door {
                     session.order(&name, own.as_ref()).await.map_err(Obstacle::Authority)?;
             }
         }
-        let key =
-            door.key().ok_or_else(|| Obstacle::Authority(anyhow::anyhow!("the certificate is for another name")))?;
+        let key = door
+            .key()
+            .ok_or_else(|| Obstacle::Authority(anyhow::anyhow!(Phrase("service-certificate-for-another-name"))))?;
         (door.row.validity, door.row.generation) = (Some(validity(&key)), self.generation());
         door.secrets.exposed_account = None;
         self.store(operator, door).await?;
@@ -282,7 +284,7 @@ impl Door {
             let (shown, open) = (certificate_at(&name, ports.pages).await?, self.open());
             // A unit may have renewed the certificate already, if the authority asked for that.
             let current = open.as_ref().and_then(|open| open.secrets.as_ref()).map_or(&key, |(_, current)| current);
-            anyhow::ensure!(shown == current.leaf(), "another server answers there");
+            anyhow::ensure!(shown == current.leaf(), Phrase("service-another-server-answers"));
             Ok(())
         };
         until_it_answers(&name, ports.pages, visit).await
@@ -315,7 +317,7 @@ async fn until_it_answers<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> 
 where
     F: Future<Output = anyhow::Result<()>>,
 {
-    let (deadline, mut why) = (Instant::now() + FOLLOW_TIME_MAX, "no answer in time".to_owned());
+    let (deadline, mut why) = (Instant::now() + FOLLOW_TIME_MAX, Phrase("service-no-answer-in-time").to_string());
     while let Ok(tried) = timeout_at(deadline, attempt()).await {
         let Err(error) = tried else { return Ok(()) };
         why = error.root_cause().to_string();

@@ -8,6 +8,7 @@
 //! The request needs a token or an invitation, because the member connects to any address that the request names.
 
 use plantao_client_core::transport::{ChannelOptions, ClientTls, Network, Target, channel};
+use plantao_message::Phrase;
 use plantao_node_base::config::address;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_proto::peer::v1::{CallBackRequest, CallBackResponse};
@@ -55,7 +56,7 @@ pub async fn ask(
     };
     let peer = &target.address;
     let Ok(channel) = channel(tls, target, &ChannelOptions::default()) else {
-        return unknown("the member's address cannot be used".to_owned());
+        return unknown(Phrase("service-member-address-cannot-used").to_string());
     };
     let word: [u8; WORD_BYTES] = random(entropy);
     let saying = async {

@@ -5,18 +5,16 @@ use crate::members::peer_address;
 use plantao_domain::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_domain::command::{Sealed, Tag};
 use plantao_domain::{ClusterId, Command, NodeId, Outcome, Rejection, View, ViewFault, rows};
+use plantao_message::code;
 use plantao_node_base::config::{NodeSettings, address};
 use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::Written;
 use plantao_node_raft::consensus::Status as Seen;
-use plantao_node_raft::refusal::error_status;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::level::PROGRAM;
 use plantao_proto::peer::v1;
+use plantao_proto::refusal::error_status;
 use tonic::{Code, Status};
-
-/// Another node that answers has the name.
-const NAME_IN_USE: u16 = 2625;
 
 /// Digest of a join token: what the state keeps.
 pub(crate) fn token_digest(token: &str) -> Tag {
@@ -96,9 +94,11 @@ pub(super) fn replaced(rows_now: &dyn View, request: &v1::JoinRequest) -> Result
 /// The refusal of a name that another node answers to.
 pub(super) fn name_in_use(name: &str, node: u64) -> Status {
     let help = "give this node another node.name, or let it take that one's place: `plantao member replace`";
-    let text =
-        format!("node {node} already has the name {name} (PLT-{NAME_IN_USE}), and the token is still valid: {help}");
-    error_status(Code::FailedPrecondition, text, NAME_IN_USE, help, true)
+    let text = format!(
+        "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
+        code::NAME_IN_USE
+    );
+    error_status(Code::FailedPrecondition, text, code::NAME_IN_USE, help, true)
 }
 
 /// The command that spends a token. What the node may be follows from the token, not from what it says.

@@ -12,10 +12,12 @@
 
 use plantao_client_core::identity::Identity;
 use plantao_client_core::transport::{Fingerprint, Network};
+use plantao_message::Phrase;
 use plantao_node_base::config::address;
 use plantao_node_raft::transport::{Inlet, TlsReloader};
 use plantao_proto::admin::v1::{Applicant, InviteRequest, InviteResponse};
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse, JoinRequest, JoinResponse};
+use plantao_proto::refusal::worded_status;
 use prost::Message;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -121,9 +123,7 @@ impl Invitations {
             return Err(Status::invalid_argument("the join request does not match the invitation"));
         }
         if *open.application.get_or_insert_with(|| application.clone()) != application {
-            return Err(Status::permission_denied(
-                "this invitation was used already: refuse its code and make a new one",
-            ));
+            return Err(worded_status(tonic::Code::PermissionDenied, Phrase("service-invitation-used-already")));
         }
         if !open.invite.certificate_pem.is_empty() {
             answer.joined.clone_from(&open.joined);
@@ -155,5 +155,5 @@ impl Invitations {
 }
 
 fn closed() -> Status {
-    Status::permission_denied("the invitation is closed: the operator refused the code or ended the command")
+    worded_status(tonic::Code::PermissionDenied, Phrase("service-invitation-closed"))
 }

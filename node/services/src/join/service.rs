@@ -4,6 +4,7 @@ use super::Invitations;
 use super::{call_back, convert};
 use crate::api::convert::status;
 use plantao_client_core::identity::{Identity, Slug};
+use plantao_message::Phrase;
 use plantao_node_data::requests::{Consistency, Requests, propose_as_node};
 use plantao_node_raft::consensus::Forwarder;
 use plantao_node_raft::peer::{Caller, Gate};
@@ -11,6 +12,7 @@ use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1;
+use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -114,7 +116,7 @@ impl rpc::peer::JoinService for JoinServer {
         if !is_invited
             && !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))?
         {
-            return Err(Status::failed_precondition("the token is unknown, already used or expired"));
+            return Err(worded_status(tonic::Code::FailedPrecondition, Phrase("service-token-unknown")));
         }
         let _one = self
             .calling
@@ -191,7 +193,7 @@ impl rpc::peer::JoinService for JoinServer {
             .requests
             .keyring()
             .root_for_handover()
-            .map_err(|_| Status::unavailable("this node lacks the root key"))?;
+            .map_err(|_| worded_status(tonic::Code::Unavailable, Phrase("store-key-sealed")))?;
         tracing::info!(node = caller, "the root key was handed over");
         Ok(Response::new(v1::FetchRootKeyResponse { root_key: key.to_vec().into() }))
     }

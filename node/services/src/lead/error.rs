@@ -1,6 +1,7 @@
 //! Errors of leadership changes, each with its code and remedy.
 
 use plantao_domain::Rejection;
+use plantao_message::{Phrase, code, text};
 use plantao_node_data::requests;
 use plantao_node_raft::consensus::TransferError;
 
@@ -11,7 +12,7 @@ pub enum Error {
     #[error(transparent)]
     Transfer(#[from] TransferError),
     /// The plan was made for another leader.
-    #[error("node {expected} does not lead, node {actual} does")]
+    #[error("{}", text!("code-OTHER_LEADER.detail", expected, actual))]
     OtherLeader {
         /// As the operator saw it.
         expected: u64,
@@ -19,13 +20,13 @@ pub enum Error {
         actual: u64,
     },
     /// Nobody would be left to lead.
-    #[error("node {node} is the last voter that is not drained")]
+    #[error("{}", text!("code-LAST_VOTER.detail", node))]
     LastVoter { node: u64 },
     /// A leader that is heard hands over; an election against it would not be won.
-    #[error("node {leader} is the leader and still answers")]
+    #[error("{}", text!("code-LEADER_HEARD.detail", leader))]
     LeaderHeard { leader: u64 },
     /// Too few voters are reached to be elected.
-    #[error("only {reached} of {voters} voters are reachable: a majority is needed")]
+    #[error("{}", text!("code-NO_MAJORITY.detail", reached, voters))]
     NoMajority {
         /// With this node.
         reached: usize,
@@ -33,10 +34,10 @@ pub enum Error {
         voters: usize,
     },
     /// It stood, and was not elected in time.
-    #[error("node {node} was not elected: another voter has more of the log, or the votes came too late")]
+    #[error("{}", text!("code-NOT_ELECTED.detail", node))]
     NotElected { node: u64 },
     /// An operator meant another node than the one that was asked.
-    #[error("this is node {node}, not node {wanted}")]
+    #[error("{}", text!("code-OTHER_NODE.detail", node, wanted))]
     OtherNode {
         /// Who was asked.
         node: u64,
@@ -53,60 +54,41 @@ pub enum Error {
 
 impl Error {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
-            Self::Transfer(TransferError::NotLeader { .. }) => 2601,
-            Self::Transfer(TransferError::NotVoter { .. }) => 2602,
-            Self::Transfer(TransferError::Unreachable { .. }) => 2603,
-            Self::Transfer(TransferError::Behind { .. } | TransferError::Verifying { .. }) => 2604,
-            Self::Transfer(TransferError::NoCandidate) => 2605,
-            Self::Transfer(TransferError::TimedOut { .. }) => 2606,
-            Self::Transfer(TransferError::Stopped) => 2607,
-            Self::OtherLeader { .. } => 2608,
-            Self::LastVoter { .. } => 2609,
-            Self::LeaderHeard { .. } => 2610,
-            Self::NoMajority { .. } => 2611,
-            Self::NotElected { .. } => 2612,
-            Self::OtherNode { .. } => 2613,
-            Self::Transfer(TransferError::ClockOff { .. }) => 2614,
+            Self::Transfer(TransferError::NotLeader { .. }) => code::NOT_LEADER,
+            Self::Transfer(TransferError::NotVoter { .. }) => code::NOT_VOTER,
+            Self::Transfer(TransferError::Unreachable { .. }) => code::NODE_SILENT,
+            Self::Transfer(TransferError::Behind { .. } | TransferError::Verifying { .. }) => code::NODE_BEHIND,
+            Self::Transfer(TransferError::NoCandidate) => code::NO_CANDIDATE,
+            Self::Transfer(TransferError::TimedOut { .. }) => code::TIMED_OUT,
+            Self::Transfer(TransferError::Stopped) => code::REPLICATION_STOPPED,
+            Self::OtherLeader { .. } => code::OTHER_LEADER,
+            Self::LastVoter { .. } => code::LAST_VOTER,
+            Self::LeaderHeard { .. } => code::LEADER_HEARD,
+            Self::NoMajority { .. } => code::NO_MAJORITY,
+            Self::NotElected { .. } => code::NOT_ELECTED,
+            Self::OtherNode { .. } => code::OTHER_NODE,
+            Self::Transfer(TransferError::ClockOff { .. }) => code::CLOCK_OFF,
             Self::Rejected(rejection) => rejection.code(),
             Self::Request(error) => error.code(),
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Transfer(TransferError::NotLeader { .. }) => {
-                "check who leads with `plantao status`, and ask that one"
-            }
-            Self::Transfer(TransferError::NotVoter { .. }) => "choose a voter: `plantao status` shows which",
-            Self::Transfer(TransferError::Unreachable { .. }) => {
-                "check that node and the link to it, or choose another"
-            }
-            Self::Transfer(TransferError::Behind { .. } | TransferError::Verifying { .. }) => {
-                "wait until it has caught up, or choose another"
-            }
-            Self::Transfer(TransferError::ClockOff { .. }) => {
-                "set that computer's clock (`plantao doctor`), or choose another node"
-            }
-            Self::Transfer(TransferError::NoCandidate) => {
-                "bring another voter back: `plantao status` shows which are away"
-            }
-            Self::Transfer(TransferError::TimedOut { .. }) => "check who leads with `plantao status`, then try again",
-            Self::Transfer(TransferError::Stopped) => "check this node's log; ask another node",
-            Self::OtherLeader { .. } => "look again with `plantao status`: the plan was for another leader",
-            Self::LastVoter { .. } => "undrain another voter first: `plantao status` shows which are drained",
-            Self::LeaderHeard { .. } => {
-                "use `plantao switchover`; if that node is degraded, stop it first, then repeat"
-            }
-            Self::NoMajority { .. } => "bring voters back or repair the links to them: `plantao status` shows which",
-            Self::NotElected { .. } => {
-                "choose the voter with the highest index: `plantao status --output wide` shows it"
-            }
-            Self::OtherNode { .. } => "correct the admin addresses of the context",
+            Self::Transfer(TransferError::NotLeader { .. }) => Phrase("code-NOT_LEADER.advice"),
+            Self::Transfer(TransferError::NotVoter { .. }) => Phrase("code-NOT_VOTER.advice"),
+            Self::Transfer(TransferError::NoCandidate) => Phrase("code-NO_CANDIDATE.advice"),
+            Self::Transfer(TransferError::TimedOut { .. }) => Phrase("code-TIMED_OUT.advice"),
+            Self::OtherLeader { .. } => Phrase("code-OTHER_LEADER.advice"),
+            Self::LastVoter { .. } => Phrase("code-LAST_VOTER.advice"),
+            Self::NoMajority { .. } => Phrase("code-NO_MAJORITY.advice"),
+            Self::NotElected { .. } => Phrase("code-NOT_ELECTED.advice"),
             Self::Rejected(rejection) => rejection.help(),
             Self::Request(error) => error.help(),
+            _ => code::fix(self.code()),
         }
     }
 }

@@ -6,6 +6,7 @@ use plantao_client_core::topology::crowded_site;
 use plantao_domain::layout::{MemberChange, Standing};
 use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Rejection, ViewFault};
+use plantao_message::{Phrase, code, text};
 use plantao_node_data::images::keeping::Reliance;
 use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
@@ -48,26 +49,26 @@ pub enum Refusal {
     #[error("{0}")]
     Rules(Rejection),
     /// Only a majority can commit anything.
-    #[error("of the {voters} remaining voters, only {answering} answer")]
+    #[error("{}", text!("code-NO_QUORUM.detail", voters, answering))]
     NoQuorum {
         /// That would be left.
         voters: usize,
         answering: usize,
     },
     /// One step at a time.
-    #[error("another membership change is still under way")]
+    #[error("{}", Phrase("code-MEMBER_CHANGE_UNDER_WAY"))]
     UnderWay,
     /// Its vote would count against a majority.
-    #[error("node {node} does not answer, so it cannot become a voter")]
+    #[error("{}", text!("code-NEW_VOTER_SILENT.detail", node))]
     Silent { node: u64 },
     /// Somebody must lead.
-    #[error("node {node} is the leader, and no remaining voter can take over now")]
+    #[error("{}", text!("code-NO_SUCCESSOR.detail", node))]
     NoSuccessor {
         /// The leader.
         node: u64,
     },
     /// Only a person may give up a file.
-    #[error("the removal would leave {files} files without a copy")]
+    #[error("{}", text!("code-LOSES_FILES.detail", files))]
     LosesFiles { files: u64 },
     /// Nothing was looked at.
     #[error(transparent)]
@@ -82,28 +83,25 @@ impl From<ViewFault> for Refusal {
 
 impl Refusal {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
             Self::Rules(rejection) => rejection.code(),
-            Self::NoQuorum { .. } => 2621,
-            Self::UnderWay => 2622,
-            Self::Silent { .. } => 2623,
-            Self::NoSuccessor { .. } => 2624,
-            Self::LosesFiles { .. } => 2626,
+            Self::NoQuorum { .. } => code::NO_QUORUM,
+            Self::UnderWay => code::MEMBER_CHANGE_UNDER_WAY,
+            Self::Silent { .. } => code::NEW_VOTER_SILENT,
+            Self::NoSuccessor { .. } => code::NO_SUCCESSOR,
+            Self::LosesFiles { .. } => code::LOSES_FILES,
             Self::Request(error) => error.code(),
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
             Self::Rules(rejection) => rejection.help(),
-            Self::NoQuorum { .. } => "restart the unresponsive voters, or demote them first",
-            Self::UnderWay => "wait until it is done: `plantao member diff` shows its steps",
-            Self::Silent { .. } => "start that node, or check the link to it, and try again",
-            Self::NoSuccessor { .. } => "wait until another voter has caught up, and try again",
-            Self::LosesFiles { .. } => "start the nodes that are off and remove it without --now, or add --accept-loss",
+            Self::NoQuorum { .. } => Phrase("code-NO_QUORUM.advice"),
             Self::Request(error) => error.help(),
+            _ => code::fix(self.code()),
         }
     }
 }

@@ -8,6 +8,7 @@ use super::plan::{DesiredMembership, Plan, SilentVoterPolicy, Step, answering, a
 use plantao_client_core::identity::Identity;
 use plantao_domain::layout::{self, MemberChange, Preview, ReleaseMember, Standing};
 use plantao_domain::{Command, NodeId, Outcome, rows, upgrade};
+use plantao_message::Phrase;
 use plantao_node_data::images::keeping::{Keeper, Reliance};
 use plantao_node_data::requests::{Error, Requests, node_actor, propose_as_node};
 use plantao_node_raft::consensus::{ChangeError, Status, TransferError};
@@ -274,7 +275,7 @@ impl Members {
     fn leading(&self) -> Result<Status, Error> {
         Some(self.requests.consensus().status())
             .filter(Status::leads)
-            .ok_or(Error::Unavailable { why: "this node does not lead" })
+            .ok_or(Error::Unavailable { why: Phrase("raft-propose-not-leader") })
     }
 
     fn wanted(&self) -> Result<DesiredMembership, Error> {

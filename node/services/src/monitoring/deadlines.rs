@@ -11,7 +11,7 @@ use plantao_domain::{ClusterTime, NodeId, door, rows};
 use plantao_node_data::requests::outbox::State;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_store::chunks::zone::Zone;
-use plantao_text::{Lang, deadlines as say};
+use plantao_text::{Lang, say};
 use std::collections::BTreeMap;
 
 pub(crate) struct Deadline {
@@ -50,10 +50,11 @@ impl Deadlines {
         let (report, status) = (self.requests.outbox_report()?, self.requests.consensus().status());
         let since_ms = self.outages.condition().confirmed_at.unwrap_or_default().millis();
         let (name, topic) = (links::name(&status, status.node), |what| format!("{what}-{}", status.node));
-        let remedy = report.extension_until.map(|_| say::may_extend(lang)).unwrap_or_default();
-        let work = Deadline::new(&topic("work"), since_ms, report.term_ms, say::own_work(lang, &name, remedy));
+        let remedy = report.extension_until.map(|_| say!(lang, "deadline-may-extend")).unwrap_or_default();
+        let work =
+            Deadline::new(&topic("work"), since_ms, report.term_ms, say!(lang, "deadline-own-work", name, remedy));
         let is_full = report.state == State::Full && report.cut_off_since.is_some() && report.requests > 0;
-        let text = if is_full { say::no_room(lang, &name) } else { say::room(lang, &name) };
+        let text = if is_full { say!(lang, "deadline-no-room", name) } else { say!(lang, "deadline-room", name) };
         let room = Deadline { notice_ms: DAY_MS, ..Deadline::new(&topic("room"), since_ms, 0, text) };
         let all = [(work, report.until), (room, report.full_at.or(is_full.then(|| self.requests.consensus().time())))];
         Ok(all.into_iter().filter_map(|(one, at)| Some(Deadline { at_ms: at?.millis(), ..one })).collect())
@@ -65,8 +66,8 @@ impl Deadlines {
         let set_ms = Fact::Term(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
         let term_ms = rows::home_unit(view, node)?.and(self.requests.term_with(set_ms));
         let all = [
-            ("unheard", term_ms, say::silent_work(lang, &name)),
-            ("opening", self.locks.open_within_ms(node)?, say::opening(lang, &name)),
+            ("unheard", term_ms, say!(lang, "deadline-silent-work", name)),
+            ("opening", self.locks.open_within_ms(node)?, say!(lang, "deadline-opening", name)),
         ];
         let deadline = |(what, term_ms, text): (_, Option<i64>, _)| {
             Some(Deadline::new(&format!("{what}-{node}"), since.millis(), term_ms.filter(|ms| *ms > 0)?, text))
@@ -100,8 +101,10 @@ impl Deadlines {
             let lapse_ms = row.days_left(&clock).and(clock.since).map(|today| today.millis() + days * DAY_MS);
             let end_ms = row.certificate.not_after.millis();
             let one = match lapse_ms.filter(|ms| is_running && *ms < end_ms) {
-                Some(ms) => ending(format!("lease-{serial:.8}.{}", row.used_day), ms, say::lease(lang, name)),
-                None => ending(format!("certificate-{serial:.8}"), end_ms, say::certificate(lang, name)),
+                Some(ms) => {
+                    ending(format!("lease-{serial:.8}.{}", row.used_day), ms, say!(lang, "deadline-lease", name))
+                }
+                None => ending(format!("certificate-{serial:.8}"), end_ms, say!(lang, "deadline-certificate", name)),
             };
             if longest.get(name).is_none_or(|other| other.at_ms < one.at_ms) {
                 longest.insert(name.to_owned(), one);
@@ -113,11 +116,12 @@ impl Deadlines {
                 "program",
                 row.used_at.millis(),
                 i64::from(IDLE_DAYS_MAX) * DAY_MS,
-                say::program(lang),
+                say!(lang, "deadline-program"),
             ));
         }
         if let Some((from, until)) = door::rows::door(view)?.filter(|row| row.is_open).and_then(|row| row.validity) {
-            let door = Deadline::new("door", from.millis(), until.millis() - from.millis(), say::door(lang));
+            let door =
+                Deadline::new("door", from.millis(), until.millis() - from.millis(), say!(lang, "deadline-door"));
             // The units renew it with a third of its life left.
             all.push(Deadline { notice_ms: DAY_MS.min((door.at_ms - from.millis()) / 9), ..door });
         }

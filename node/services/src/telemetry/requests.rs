@@ -1,16 +1,17 @@
 //! Counts and times requests by plane and gRPC code, including those that the caller cancels. It records nothing of
 //! their content.
 
+use plantao_message::Phrase;
 use plantao_node_data::deadline::CallerTimeout;
 use plantao_node_data::metrics;
 use plantao_node_raft::transport::{Plane, ServerLimits};
+use plantao_proto::refusal::worded_status;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
-use tonic::Status;
 use tonic::body::Body;
 use tower::{Layer, Service};
 
@@ -127,8 +128,7 @@ where
 
 /// The request may still take effect, because its handler was cancelled midway.
 fn too_late() -> http::Response<Body> {
-    Status::deadline_exceeded("this node could not answer in time; whether the request takes effect is not known")
-        .into_http()
+    worded_status(tonic::Code::DeadlineExceeded, Phrase("service-node-could-not-answer")).into_http()
 }
 
 /// The gRPC code by name; an answer that began well has none in its head.

@@ -10,9 +10,10 @@ use plantao_client::images::{NewImage, upload_id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, Id};
+use plantao_message::Phrase;
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1;
-use plantao_text::demo as say;
+use plantao_text::say;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -46,7 +47,7 @@ pub(super) async fn tell(
     teller: &Teller,
 ) -> anyhow::Result<()> {
     let lang = teller.lang;
-    teller.step(&say::cut_off_step(lang, UNIT));
+    teller.step(&say!(lang, "demo-cut-off-step", unit = UNIT));
     restart_with_relays(network).await?;
     let (at, inside) = through(network, cluster, UNIT)?;
     // Without opting in, these calls wait for a node that has not yet found its leader.
@@ -57,21 +58,21 @@ pub(super) async fn tell(
     network.cut_off(at)?;
     wait_for(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
     let work = Box::pin(work_alone(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
-    let text = say::provisional_accepted(lang, UNIT);
+    let text = say!(lang, "demo-provisional-accepted", unit = UNIT);
     teller.detail(&text);
     figures.claim("provisional_work_accepted", work.is_provisional, text);
     let rival = booking(register(&outside, unit, "Rita Campos").await?.0, &slot)?;
     outside.book(rival.clone()).await?;
-    teller.detail(&say::rival_booking(lang, OTHER_UNIT));
+    teller.detail(&say!(lang, "demo-rival-booking", unit = OTHER_UNIT));
 
     network.reconnect(at)?;
     let took = wait_for(&inside, "to deliver", |outbox| outbox.requests + outbox.files == 0).await?;
-    let text = teller.timed(&say::delivered(lang), took);
+    let text = teller.timed(&say!(lang, "demo-delivered"), took);
     teller.detail(&text);
-    let goal = say::with_goal(lang, text, teller.seconds(DELIVERY_MAX));
+    let goal = say!(lang, "demo-with-goal", text, limit = teller.seconds(DELIVERY_MAX));
     figures.goal("delivery_ms", millis(took), millis(DELIVERY_MAX), goal);
 
-    let text = say::provisional_read(lang, OTHER_UNIT, UNIT);
+    let text = say!(lang, "demo-provisional-read", reader = OTHER_UNIT, unit = UNIT);
     let has_arrived = has_arrived(&outside, &work).await?;
     figures.claim("provisional_work_delivered", has_arrived, text);
     let request = v1::ListPendingRequest { unit_id: unit.to_wire(), ..Default::default() };
@@ -82,7 +83,7 @@ pub(super) async fn tell(
     let is_one = matches!(&items[..], [item] if item.id == work.booking_request.to_wire());
     let request = v1::GetAppointmentRequest { appointment_id: rival.appointment_id, ..Default::default() };
     let confirmed = outside.get_appointment(request).await?.appointment.unwrap_or_default();
-    let text = say::collision(lang, UNIT, items.len());
+    let text = say!(lang, "demo-collision", unit = UNIT, count = items.len());
     teller.detail(&text);
     figures.claim("collision_is_pending", is_one && confirmed.version == 1, text);
     Ok(network.settle().await?)
@@ -99,7 +100,7 @@ async fn restart_with_relays(network: &mut LocalNetwork) -> anyhow::Result<()> {
 
 /// A node's position, and the network through that node alone.
 fn through(network: &LocalNetwork, cluster: &Cluster, name: &str) -> anyhow::Result<(usize, Cluster)> {
-    let at = network.nodes().iter().position(|node| node.name() == name).context("a unit's node is missing")?;
+    let at = network.nodes().iter().position(|node| node.name() == name).context(Phrase("server-unit-node-missing"))?;
     Ok((at, cluster.only(&network.nodes()[at].public()).context("a unit is not among the endpoints")?))
 }
 

@@ -9,9 +9,10 @@ use futures_util::TryStreamExt;
 use futures_util::stream::{self, StreamExt};
 use plantao_client::Cluster;
 use plantao_client::services::LINEARIZABLE;
+use plantao_message::{Phrase, text};
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1;
-use plantao_text::demo as say;
+use plantao_text::say;
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -116,7 +117,7 @@ impl Stage {
 
     /// A chunk's name does not say what it belongs to. One that the proof of the images passes over gets its bit back.
     pub(super) async fn damage_one(&self) -> anyhow::Result<()> {
-        anyhow::ensure!(!self.images.is_empty(), "this clinic has no photograph");
+        anyhow::ensure!(!self.images.is_empty(), Phrase("server-clinic-no-photograph"));
         for file in chunk_files(&self.chunks)?.iter().take(2 * ROTTEN) {
             let before = aside(&self.chunks)?;
             flip(file)?;
@@ -154,17 +155,18 @@ pub(super) async fn lose_directory(
 ) -> anyhow::Result<()> {
     let stage = Stage::new(network, cluster).await?;
     let (unit, teller) = (stage.unit.clone(), account.teller);
-    teller.step(&say::directory_step(teller.lang, &unit));
+    teller.step(&say!(teller.lang, "demo-directory-step", node = unit));
     network.stop(stage.at).await?;
     let files = chunk_files(&stage.chunks)?.len() as u64;
-    fs::remove_dir_all(&stage.chunks).with_context(|| format!("cannot remove {}", stage.chunks.display()))?;
+    fs::remove_dir_all(&stage.chunks)
+        .with_context(|| text!("server-cannot-remove", chunks = stage.chunks.display()))?;
     network.start(stage.at).await?;
     network.settle().await?;
     let begun = Instant::now();
     let now = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let took = begun.elapsed();
     let [lost, good, chunks] = [files, now.good, now.chunks].map(|count| teller.grouped(count));
-    let text = teller.timed(&say::directory_healed(teller.lang, &unit, lost, good, chunks), took);
+    let text = teller.timed(&say!(teller.lang, "demo-directory-healed", node = unit, files = lost, good, chunks), took);
     teller.detail(&text);
     account.figures.claim("lost_directory_healed", files > 0 && now.is_whole(), text);
     account.found.lost_directory =
@@ -176,7 +178,7 @@ pub(super) async fn lose_directory(
 pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut Account<'_>) -> anyhow::Result<()> {
     let stage = Stage::new(network, cluster).await?;
     let (unit, teller) = (stage.unit.clone(), account.teller);
-    teller.step(&say::rot_step(teller.lang, ROTTEN, &unit));
+    teller.step(&say!(teller.lang, "demo-rot-step", files = ROTTEN, node = unit));
     // None but good copies: what is found afterwards is what was done here.
     let before = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let aside_before = aside(&stage.chunks)?;
@@ -186,7 +188,19 @@ pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut
     let took = begun.elapsed();
     let set_aside = aside(&stage.chunks)?.saturating_sub(aside_before);
     let [good, chunks] = [now.good, now.chunks].map(|count| teller.grouped(count));
-    let text = teller.timed(&say::rot_healed(teller.lang, count, &unit, rotten.bad, set_aside, good, chunks), took);
+    let text = teller.timed(
+        &say!(
+            teller.lang,
+            "demo-rot-healed",
+            flipped = count,
+            node = unit,
+            found = rotten.bad,
+            quarantined = set_aside,
+            good,
+            chunks
+        ),
+        took,
+    );
     teller.detail(&text);
     let holds = before.is_whole() && count > 0 && set_aside >= count && now.is_whole();
     account.figures.claim("rot_found_and_healed", holds, text);
@@ -204,7 +218,8 @@ pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut
 /// Every chunk file of a directory, in order.
 fn chunk_files(chunks: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let entries = |directory: &Path| -> anyhow::Result<Vec<PathBuf>> {
-        let entries = fs::read_dir(directory).with_context(|| format!("cannot read {}", directory.display()))?;
+        let entries =
+            fs::read_dir(directory).with_context(|| text!("system-cannot-read", path = directory.display()))?;
         Ok(entries.collect::<std::io::Result<Vec<_>>>()?.iter().map(fs::DirEntry::path).collect())
     };
     let named = |path: &Path, length: usize| path.file_name().is_some_and(|name| name.len() == length);
@@ -221,7 +236,7 @@ fn aside(chunks: &Path) -> anyhow::Result<u64> {
     match fs::read_dir(chunks.join("quarantine")) {
         Ok(entries) => Ok(entries.count() as u64),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(0),
-        Err(error) => Err(error).context("cannot read the quarantine"),
+        Err(error) => Err(error).context(Phrase("server-cannot-read-quarantine")),
     }
 }
 

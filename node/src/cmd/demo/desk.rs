@@ -6,6 +6,7 @@ use futures_util::future::join_all;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, Id};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::{self, DataClass, IncidentPhase, declare_country_request::Place, incident_entry::Step};
 use std::time::SystemTime;
 
@@ -45,7 +46,12 @@ pub(super) async fn fill(officer: &Cluster, curious: &Cluster) -> anyhow::Result
         header: None,
         id: Id::random()?.to_wire(),
         patient_id: patient_id("bianca").to_wire(),
-        clinician_id: review.actors.into_iter().find(|one| one.login == "helena").context("a clinician is missing")?.id,
+        clinician_id: review
+            .actors
+            .into_iter()
+            .find(|one| one.login == "helena")
+            .context(Phrase("server-clinician-missing"))?
+            .id,
         received_ms: now_ms - 4 * DAY_MS,
     };
     officer.open_copy_request(copy).await?;

@@ -11,7 +11,7 @@ use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::admin::v1::OpenDoorRequest;
 use plantao_proto::public::v1;
-use plantao_text::demo as say;
+use plantao_text::say;
 use std::time::{Duration, Instant, SystemTime};
 
 const NAME: &str = "localhost";
@@ -53,7 +53,7 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
 
 /// A program that knows only the door writes on while the unit behind it is killed.
 pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
-    teller.step(&say::gateway_step(teller.lang));
+    teller.step(&say!(teller.lang, "demo-gateway-step"));
     let mut context = network.context("sistema");
     (context.endpoints, context.follow_members) = (vec![open(network).await?.programs], false);
     (context.admin_endpoints, context.nodes) = Default::default();
@@ -68,13 +68,13 @@ pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, tell
     super::cut_off::register(&program, unit, "Olívia Porto").await.context("the gateway led to no other unit")?;
     let (took, second) = (began.elapsed(), network.position(serving().await?)?);
     let [lost, next] = [super::name(network, first)?, super::name(network, second)?];
-    let text = teller.timed(&say::gateway_moved(teller.lang, lost, next), took);
+    let text = teller.timed(&say!(teller.lang, "demo-gateway-moved", lost, next), took);
     teller.detail(&text);
     figures.goal(
         "door_ms",
         millis(took),
         millis(PAUSE_MAX),
-        say::with_goal(teller.lang, text, teller.seconds(PAUSE_MAX)),
+        say!(teller.lang, "demo-with-goal", text, limit = teller.seconds(PAUSE_MAX)),
     );
 
     network.start(first).await?;

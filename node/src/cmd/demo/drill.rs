@@ -6,7 +6,7 @@ use anyhow::Context;
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::admin::v1::{DrillScenario, DrillVerdict, StartDrillRequest};
-use plantao_text::demo as say;
+use plantao_text::say;
 use std::time::Duration;
 
 /// Gives the node that runs it, and its number.
@@ -20,16 +20,22 @@ pub(super) async fn start(network: &LocalNetwork) -> anyhow::Result<(AdminNode, 
 /// Tells it.
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
     let lang = teller.lang;
-    teller.step(&say::drill_step(lang));
+    teller.step(&say!(lang, "demo-drill-step"));
     let (node, number) = start(network).await?;
     let drill = node.wait_for_drill(number).await?;
-    for (measure, name) in drill.measures.iter().zip([say::bookings(lang), say::records(lang), say::images(lang)]) {
+    for (measure, name) in
+        drill.measures.iter().zip([say!(lang, "demo-bookings"), say!(lang, "demo-records"), say!(lang, "demo-images")])
+    {
         let (restored, live) = (teller.grouped(measure.restored), teller.grouped(measure.live));
         let [rpo, rto] = [measure.rpo_ms, measure.rto_ms].map(|ms| teller.seconds(Duration::from_millis(ms)));
-        teller.detail(&say::restored(lang, restored, live, name, rpo, rto));
+        teller.detail(&say!(lang, "demo-restored", restored, live, what = name, rpo, rto));
     }
     let is_passed = drill.verdict() == DrillVerdict::Passed;
-    let said = if is_passed { say::drill_passed(lang) } else { say::drill_failed(lang, teller.reason(&drill.finding)) };
+    let said = if is_passed {
+        say!(lang, "demo-drill-passed")
+    } else {
+        say!(lang, "demo-drill-failed", why = teller.reason(&drill.finding))
+    };
     teller.detail(&said);
     figures.claim("drill", is_passed, said);
     Ok(())

@@ -6,7 +6,7 @@ use plantao_client::services::{LINEARIZABLE, secret};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::manage_program_request::Step;
-use plantao_text::{Lang, demo as say};
+use plantao_text::{Lang, say};
 
 const NAME: &str = "Agenda na Nuvem";
 
@@ -38,7 +38,7 @@ impl Sandbox {
     }
 
     pub(super) fn what_to_try(&self, lang: Lang, door: &Door) -> String {
-        say::try_fhir(lang, NAME, self.commands(door))
+        say!(lang, "demo-try-fhir", program = NAME, commands = self.commands(door))
     }
 
     /// They wait for the pages, which may still be starting.

@@ -4,7 +4,7 @@ use plantao_client::import::{ConflictReport, ImportReport, ReadBackReport};
 use plantao_node_local::local_network::NodeDigest;
 use plantao_node_local::local_network::checks::{AcknowledgedReport, OverlapReport};
 use plantao_node_local::local_network::load::{Ledger, Object};
-use plantao_text::{Lang, demo as say};
+use plantao_text::{Lang, say};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -226,9 +226,11 @@ impl Figures {
     /// The table at the end.
     pub(super) fn verdict(&self, lang: Lang) -> String {
         let row = |is_good, bad: String, text| format!("  {:<12} {text}\n", if is_good { "ok" } else { &bad });
-        let claims = String::from_iter(self.claims.iter().map(|claim| row(claim.held, say::failed(lang), &claim.text)));
-        let goals = String::from_iter(self.goals.iter().map(|goal| row(goal.met, say::missed(lang), &goal.text)));
-        format!("{}\n{claims}{}\n{goals}", say::promises(lang), say::goals(lang))
+        let claims =
+            String::from_iter(self.claims.iter().map(|claim| row(claim.held, say!(lang, "demo-failed"), &claim.text)));
+        let goals =
+            String::from_iter(self.goals.iter().map(|goal| row(goal.met, say!(lang, "demo-missed"), &goal.text)));
+        format!("{}\n{claims}{}\n{goals}", say!(lang, "demo-promises"), say!(lang, "demo-goals"))
     }
 }
 

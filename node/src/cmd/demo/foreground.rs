@@ -12,7 +12,7 @@ use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_network::{Error, LocalNetwork, NodeSpec};
 use plantao_proto::public::v1;
-use plantao_text::{Lang, demo as say};
+use plantao_text::{Lang, say};
 use rustix::process::Signal;
 use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt;
@@ -51,21 +51,28 @@ pub(super) async fn prepare(
     let begun = Instant::now();
     let lang = teller.lang;
     if teller.has_room {
-        Teller::print(&say::starting(lang));
+        Teller::print(&say!(lang, "demo-starting"));
     }
-    teller.line(&say::title(lang));
+    teller.line(&say!(lang, "demo-title"));
     start(network, missing).await?;
     let new = !missing.is_empty();
     let took = teller.seconds(begun.elapsed());
-    teller.detail(&if new { say::created(lang, took) } else { say::restarted(lang, took) });
+    teller.detail(&if new { say!(lang, "demo-created", took) } else { say!(lang, "demo-restarted", took) });
     let cluster = network.connect(&ConnectOptions::default())?;
     if new || options.import.is_some() {
         let files = clinic(options, directory).await?;
-        let on_progress = |progress| teller.progress(&say::import(lang), progress);
+        let on_progress = |progress| teller.progress(&say!(lang, "demo-import"), progress);
         let report = Importer::new(&cluster).run(&files, &on_progress).await?;
         let [patients, records, bookings] =
             [report.patients, report.records, report.appointments].map(|tally| teller.grouped(tally.accepted()));
-        teller.detail(&say::imported_briefly(lang, patients, records, bookings, teller.grouped(report.issue_count)));
+        teller.detail(&say!(
+            lang,
+            "demo-imported-briefly",
+            patients,
+            records,
+            bookings,
+            refused = teller.grouped(report.issue_count)
+        ));
     }
     // An imported clinic is somebody's own, so nothing is invented for it.
     let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
@@ -94,7 +101,7 @@ pub(super) async fn prepare(
         && is_invented
         && let Err(error) = super::drill::start(network).await
     {
-        teller.line(&say::drill_not_started(lang, teller.reason(error)));
+        teller.line(&say!(lang, "demo-drill-not-started", why = teller.reason(error)));
     }
     teller.line(&what_to_try(lang, network, day.as_deref(), &switches));
     Ok(Stage { switches, pages, guide: Guide { printed: teller.take_kept(), ..guide } })
@@ -107,7 +114,7 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
     let lang = teller.lang;
     if teller.has_room {
         let room = room.insert(Room::open(network, lang, std::mem::take(&mut stage.guide)).await?);
-        Teller::print(&say::ready(lang, room.address(), as_operator(network, "    ")));
+        Teller::print(&say!(lang, "demo-ready", address = room.address(), commands = as_operator(network, "    ")));
     }
     loop {
         tokio::time::sleep(LOOK).await;
@@ -124,15 +131,15 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
             // Without a majority there is none; the nodes that come back make one.
             let leader = match tokio::time::timeout(ELECTION, network.leader()).await {
                 Ok(Ok(leader)) => name(network, leader)?,
-                Ok(Err(_)) | Err(_) => say::no_leader(lang),
+                Ok(Err(_)) | Err(_) => say!(lang, "demo-no-leader"),
             };
-            teller.line(&say::node_down(lang, node, leader, AWAY.as_secs()));
+            teller.line(&say!(lang, "demo-node-down", node, leader, seconds = AWAY.as_secs()));
             returns.insert(at, Instant::now() + AWAY);
         }
         let due: Vec<_> = returns.extract_if(.., |_, due| *due <= Instant::now()).collect();
         for (at, _) in due {
             let took = network.start(at).await?;
-            teller.line(&say::node_back(lang, name(network, at)?, teller.seconds(took)));
+            teller.line(&say!(lang, "demo-node-back", node = name(network, at)?, took = teller.seconds(took)));
         }
     }
 }
@@ -148,7 +155,7 @@ pub(super) async fn stop(
     interrupts: &mut Interrupts,
     teller: &Teller,
 ) -> Result<(), Error> {
-    Teller::print(&say::stopping(teller.lang));
+    Teller::print(&say!(teller.lang, "demo-stopping"));
     // A node that a visitor has hung would not stop.
     network.nodes().iter().for_each(|node| drop(super::room::signal(node, Signal::CONT)));
     let stopped = tokio::select! {
@@ -203,25 +210,30 @@ fn as_operator(network: &LocalNetwork, indent: &str) -> String {
 
 fn what_to_try(lang: Lang, network: &LocalNetwork, day: Option<&str>, switches: &Switches) -> String {
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();
-    let mut lines = vec![say::try_cli(lang), format!("  # {}", say::try_operator(lang)), as_operator(network, "  ")];
+    let mut lines = vec![
+        say!(lang, "demo-try-cli"),
+        format!("  # {}", say!(lang, "demo-try-operator")),
+        as_operator(network, "  "),
+    ];
     for (context, command, meaning) in [
-        (SOFTWARE, format!("agenda list --unit centro{day}").as_str(), say::try_agenda(lang)),
-        (SOFTWARE, "watch --unit centro", say::try_watch(lang)),
-        (SOFTWARE, "patient list", say::try_patients(lang)),
-        (SOFTWARE, "bench book --clients 16 --seconds 10", say::try_bench(lang)),
-        (SOFTWARE, "digest", say::try_digest(lang)),
-        (AUDITOR, "audit list", say::try_audit(lang)),
-        (OPERATOR, "person list", say::try_people(lang)),
+        (SOFTWARE, format!("agenda list --unit centro{day}").as_str(), say!(lang, "demo-try-agenda")),
+        (SOFTWARE, "watch --unit centro", say!(lang, "demo-try-watch")),
+        (SOFTWARE, "patient list", say!(lang, "demo-try-patients")),
+        (SOFTWARE, "bench book --clients 16 --seconds 10", say!(lang, "demo-try-bench")),
+        (SOFTWARE, "digest", say!(lang, "demo-try-digest")),
+        (AUDITOR, "audit list", say!(lang, "demo-try-audit")),
+        (OPERATOR, "person list", say!(lang, "demo-try-people")),
     ] {
         lines.push(format!("  # {meaning}\n  {} {command}", tool(network, context)));
     }
-    lines.push(say::try_kill(lang));
+    lines.push(say!(lang, "demo-try-kill"));
     for node in network.nodes() {
         let pid = node.pid().map(|pid| pid.to_string()).unwrap_or_default();
-        let addresses = say::addresses(lang, node.public(), node.admin(), node.metrics());
+        let addresses =
+            say!(lang, "demo-addresses", public = node.public(), admin = node.admin(), metrics = node.metrics());
         lines.push(format!("  kill -9 {pid:<8} # {:<8} {addresses}", node.name()));
     }
     lines.push(switches.what_to_try(lang, &tool(network, SOFTWARE)));
-    lines.push(say::files_in(lang, network.directory().display()));
+    lines.push(say!(lang, "demo-files-in", directory = network.directory().display()));
     lines.join("\n")
 }

@@ -13,7 +13,7 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::public::v1;
-use plantao_text::{demo as say, size};
+use plantao_text::{say, size};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -62,13 +62,20 @@ async fn read_back(
     account: &mut Account<'_>,
 ) -> anyhow::Result<()> {
     let (teller, lang) = (account.teller, account.teller.lang);
-    teller.step(&say::images_step(lang));
+    teller.step(&say!(lang, "demo-images-step"));
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
         let on_progress = |progress| teller.progress(node.name(), progress);
         let report = read_back_images(&only, files, LINEARIZABLE, &on_progress).await?;
         let [identical, expected] = [report.identical, report.expected].map(|count| teller.grouped(count));
-        let text = say::images_read_back(lang, node.name(), identical, expected, size(lang, report.bytes));
+        let text = say!(
+            lang,
+            "demo-images-read-back",
+            node = node.name(),
+            identical,
+            expected,
+            size = size(lang, report.bytes)
+        );
         teller.detail(&teller.timed(&text, Duration::from_millis(report.elapsed_ms)));
         story::issues(&report.issues, teller);
         let holds = report.holds() && report.identical == imported;
@@ -105,7 +112,7 @@ async fn off_site(cluster: &Cluster, imported: u64, account: &mut Account<'_>) -
     account.found.stored = all;
     account.found.protected = off_site;
     let teller = account.teller;
-    let text = say::images_off_site(teller.lang, teller.grouped(off_site), teller.grouped(all));
+    let text = say!(teller.lang, "demo-images-off-site", count = teller.grouped(off_site), all = teller.grouped(all));
     teller.detail(&text);
     account.figures.claim("images_protected", all >= imported && off_site == all, text);
     Ok(())
@@ -145,7 +152,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     let at = network.nodes().iter().position(|node| node.spec().keyed).context("there is no unit")?;
     let killed = name(network, at)?;
     let (teller, lang) = (account.teller, account.teller.lang);
-    teller.step(&say::upload_step(lang, size(lang, LARGE_BYTES as u64), &killed));
+    teller.step(&say!(lang, "demo-upload-step", size = size(lang, LARGE_BYTES as u64), node = killed));
     let (patient_id, unit_id, consent_id) = consenting(cluster).await?;
     let image_id = Id::random()?;
     let image = NewImage {
@@ -191,7 +198,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     let put = put.context("the upload did not outlive its node")?;
     let sites = put.image.map_or(0, |image| image.sites);
     let resumed_at = resumed_at.unwrap_or_default();
-    let text = say::upload_resumed(lang, &killed, size(lang, resumed_at), sites);
+    let text = say!(lang, "demo-upload-resumed", node = killed, size = size(lang, resumed_at), sites);
     teller.detail(&teller.timed(&text, took));
     network.start(at).await?;
     network.settle().await?;
@@ -212,7 +219,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
         .await?;
         same &= sha256_of(&read) == expected;
     }
-    teller.detail(&if same { say::upload_same(lang) } else { say::upload_differs(lang) });
+    teller.detail(&if same { say!(lang, "demo-upload-same") } else { say!(lang, "demo-upload-differs") });
     account.figures.claim("upload_resumed", same && sites >= 2, text);
     account.found.interrupted_upload = Some(InterruptedUpload {
         killed,

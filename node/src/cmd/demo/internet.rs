@@ -4,8 +4,9 @@
 use super::teller::Teller;
 use crate::cmd::ownership::quoted;
 use anyhow::Context as _;
+use plantao_message::text;
 use plantao_node_local::local_network::{LocalNetwork, Node};
-use plantao_text::{Lang, demo as say};
+use plantao_text::{Lang, say};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -24,15 +25,15 @@ impl Switches {
     pub(super) fn new(network: &LocalNetwork) -> anyhow::Result<Self> {
         let switches = Self { folder: network.directory().join(FOLDER), off: BTreeSet::new() };
         let folder = switches.folder.display();
-        std::fs::create_dir_all(&switches.folder).with_context(|| format!("cannot make {folder}"))?;
+        std::fs::create_dir_all(&switches.folder).with_context(|| text!("server-cannot-make", folder))?;
         for file in network.nodes().iter().map(|node| switches.file(node)).filter(|file| file.exists()) {
-            std::fs::remove_file(&file).with_context(|| format!("cannot remove {}", file.display()))?;
+            std::fs::remove_file(&file).with_context(|| text!("server-cannot-remove", chunks = file.display()))?;
         }
         Ok(switches)
     }
 
     pub(super) fn what_to_try(&self, lang: Lang, plantao: &str) -> String {
-        say::try_cut(lang, UNIT, quoted(&self.folder.join(UNIT)), plantao)
+        say!(lang, "demo-try-cut", unit = UNIT, file = quoted(&self.folder.join(UNIT)), plantao)
     }
 
     /// Cuts and mends links as the files say.
@@ -44,7 +45,7 @@ impl Switches {
         }
         for &at in self.off.difference(&off) {
             network.reconnect(at)?;
-            teller.line(&say::link_back(teller.lang, super::name(network, at)?));
+            teller.line(&say!(teller.lang, "demo-link-back", node = super::name(network, at)?));
         }
         // A node that came back has also mended its links to those that stay cut off.
         for &at in &off {
@@ -52,7 +53,7 @@ impl Switches {
         }
         for &at in off.difference(&self.off) {
             let node = &network.nodes()[at];
-            teller.line(&say::link_cut(teller.lang, node.name(), quoted(&self.file(node))));
+            teller.line(&say!(teller.lang, "demo-link-cut", node = node.name(), file = quoted(&self.file(node))));
         }
         self.off = off;
         Ok(())

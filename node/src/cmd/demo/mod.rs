@@ -29,8 +29,9 @@ mod today;
 use anyhow::Context;
 use plantao_client::import::intake::scratch_directory;
 use plantao_client::synthetic::{self, SyntheticOptions};
+use plantao_message::Phrase;
 use plantao_node_local::local_network::{Error, LocalNetwork, NetworkOptions, NodeSpec, Timers};
-use plantao_text::{Lang, demo as say};
+use plantao_text::{Lang, say};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -54,21 +55,16 @@ const REMOVAL_PAUSE: Duration = Duration::from_millis(100);
 /// What to show.
 #[derive(Clone, Debug, clap::Args)]
 pub struct DemoOptions {
-    /// Run all scenarios (import, load, node failures), then exit: 0 if all checks passed, else 10.
-    #[arg(long)]
-    pub once: bool,
-    /// A directory of FHIR files, one resource a line, instead of a synthetic clinic.
-    #[arg(long, value_name = "DIR")]
-    pub import: Option<PathBuf>,
-    /// Directory that keeps the demo cluster; an existing one is restarted. Default: a temporary directory, removed at exit.
-    #[arg(long, value_name = "DIR")]
-    pub dir: Option<PathBuf>,
-    /// With --once: write all measurements to this file.
-    #[arg(long, value_name = "FILE", requires = "once")]
-    pub json: Option<PathBuf>,
-    /// Raft timers of a new cluster.
-    #[arg(long, value_enum, default_value_t = Timers::Wan)]
-    pub timers: Timers,
+    #[arg(long, help = "help-server-demo-once")]
+    pub(crate) once: bool,
+    #[arg(long, value_name = "DIR", help = "help-server-demo-import")]
+    pub(crate) import: Option<PathBuf>,
+    #[arg(long, value_name = "DIR", help = "help-server-demo-dir")]
+    pub(crate) dir: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", requires = "once", help = "help-server-demo-json")]
+    pub(crate) json: Option<PathBuf>,
+    #[arg(long, value_enum, default_value_t = Timers::Wan, help = "help-server-demo-timers")]
+    pub(crate) timers: Timers,
 }
 
 /// Runs the demonstration. Its processes end with it, however it ends.
@@ -77,7 +73,7 @@ pub struct DemoOptions {
 /// When the network cannot be made or asked; a promise that did not hold is no error but the exit code 10.
 pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
     let mut interrupts = Interrupts::new().context("cannot wait for signals")?;
-    let place = Place::new(options.dir.as_deref()).context("cannot make the directory of the cluster")?;
+    let place = Place::new(options.dir.as_deref()).context(Phrase("server-cannot-make-directory-of-cluster"))?;
     let mut teller = Teller::new(lang);
     teller.has_room = !options.once && std::io::stdout().is_terminal();
     let mut network = None;
@@ -132,7 +128,7 @@ async fn show(
 
 /// A node that ends by itself ends the demonstration. Its reason is the error.
 fn ended_by_itself(node: &str, reason: Error, teller: &Teller) -> anyhow::Error {
-    teller.line(&say::ended_by_itself(teller.lang, node));
+    teller.line(&say!(teller.lang, "demo-ended-by-itself", node));
     reason.into()
 }
 
@@ -182,7 +178,7 @@ async fn clinic(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathB
     let into = directory.clone();
     let written =
         plantao_node_base::work::blocking(move || synthetic::write(&into, &SyntheticOptions::default())).await;
-    written.context("the synthetic clinic was not written")?.context("cannot write the synthetic clinic")?;
+    written.context("the synthetic clinic was not written")?.context(Phrase("server-cannot-write-synthetic-clinic"))?;
     Ok(directory)
 }
 
@@ -220,7 +216,7 @@ impl Place {
                 Err(_) => tokio::time::sleep(REMOVAL_PAUSE).await,
             }
         }
-        Teller::print(&say::not_removed(lang, path.display()));
+        Teller::print(&say!(lang, "demo-not-removed", directory = path.display()));
     }
 }
 

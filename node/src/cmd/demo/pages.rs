@@ -7,7 +7,7 @@ use crate::cmd::install::page_program;
 use crate::cmd::ownership::quoted;
 use plantao_client::pki::BrowserCertificates;
 use plantao_node_local::local_network::{LocalNetwork, Node};
-use plantao_text::{Lang, demo as say};
+use plantao_text::{Lang, say};
 use std::net::{Ipv4Addr, TcpListener};
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
@@ -56,7 +56,7 @@ pub(super) fn what_to_try(lang: Lang, network: &LocalNetwork, pages: &[Page], do
     let [profile, pins] = browser_flags(network, pages, door);
     let browser = format!("chromium {} {pins} https://{}/agenda", quoted(profile.as_ref()), page.address);
     let kill = format!("kill -9 {} {}", node.pid()?, page.child.id()?);
-    Some(say::try_gateway(lang, node.name(), browser, kill, &door.programs))
+    Some(say!(lang, "demo-try-gateway", node = node.name(), browser, kill, address = door.programs))
 }
 
 /// They give Chromium a profile of its own, which accepts only the certificates of the demonstration besides the usual ones.
@@ -76,7 +76,7 @@ pub(super) fn start(
 ) -> anyhow::Result<Vec<Page>> {
     let Some(program) = page_program() else {
         let build = format!("cargo build{} --bin plantao-web", super::profile_flag());
-        teller.line(&say::build_web_app(teller.lang, build));
+        teller.line(&say!(teller.lang, "demo-build-web-app", command = build));
         return Ok(Vec::new());
     };
     let units: Vec<(usize, &Node)> = network.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed).collect();
@@ -85,7 +85,7 @@ pub(super) fn start(
         addresses.push((free_address(7_480 + nth)?, free_address(7_443 + nth)?));
     }
     let (mut pages, day) = (Vec::new(), day.map(|day| format!("?dia={day}")).unwrap_or_default());
-    teller.line(&say::in_browser(teller.lang));
+    teller.line(&say!(teller.lang, "demo-in-browser"));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();
         // A page stands in its unit: without internet it cannot reach the other unit's node either.
@@ -116,12 +116,12 @@ pub(super) fn start(
             is_unplugged: false,
         });
         let (status, agenda) = (format!("http://{http}"), format!("https://{https}/agenda{day}"));
-        teller.line(&say::pages_of_unit(teller.lang, node.name(), status, agenda));
+        teller.line(&say!(teller.lang, "demo-pages-of-unit", node = format!("{:<8}", node.name()), status, agenda));
     }
     // In a kept cluster, a visitor may have changed the password with which the demo signs the manager in.
     teller.line(&match welcome {
         Ok(welcome) => welcome.text(&addresses[0].1, teller),
-        Err(error) => say::nobody_invited(teller.lang, teller.reason(error)),
+        Err(error) => say!(teller.lang, "demo-nobody-invited", why = teller.reason(error)),
     });
     Ok(pages)
 }

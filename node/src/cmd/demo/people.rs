@@ -8,10 +8,11 @@ use plantao_client::identity::{Kind, Scope};
 use plantao_client::services::{Acting, LINEARIZABLE};
 use plantao_client::time::unix_ms;
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_message::Phrase;
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_node_store::crypto::factors;
 use plantao_proto::public::v1;
-use plantao_text::demo as say;
+use plantao_text::say;
 use std::time::SystemTime;
 
 pub(super) const PAGE_IDENTITY: &str = "pagina";
@@ -51,10 +52,16 @@ impl Welcome {
     pub(super) fn text(&self, address: &str, teller: &Teller) -> String {
         let tasks = match &self.today {
             None => String::new(),
-            Some(Err(error)) => say::day_incomplete(teller.lang, teller.reason(error)),
-            Some(Ok(_)) => say::tasks(teller.lang, WAITING, CODE),
+            Some(Err(error)) => say!(teller.lang, "demo-day-incomplete", why = teller.reason(error)),
+            Some(Ok(_)) => say!(teller.lang, "demo-tasks", patient = WAITING, code = CODE),
         };
-        say::logins(teller.lang, PASSWORD, format!("https://{address}/convite/{}", self.invitation), tasks)
+        say!(
+            teller.lang,
+            "demo-logins",
+            password = PASSWORD,
+            invitation = format!("https://{address}/convite/{}", self.invitation),
+            tasks
+        )
     }
 }
 
@@ -146,7 +153,7 @@ async fn work(page: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::
         manager.amend_person(v1::AmendPersonRequest { person_id, practitioner_id, ..Default::default() }).await?;
         anyhow::Ok(Unit {
             slug,
-            id: Id::from_wire(&units.iter().find(|unit| unit.slug == slug).context("a unit is missing")?.id)?,
+            id: Id::from_wire(&units.iter().find(|unit| unit.slug == slug).context(Phrase("server-unit-missing"))?.id)?,
             reception: page.acting_for(&Acting::Session { token: &reception, unit: slug })?,
             clinician: page.acting_for(&Acting::Session { token: &token, unit: slug })?,
         })

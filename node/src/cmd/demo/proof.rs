@@ -7,7 +7,7 @@ use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_network::LocalNetwork;
 use plantao_proto::admin::v1::{Proof, ProveRequest, Verdict};
-use plantao_text::demo as say;
+use plantao_text::say;
 use std::time::{Duration, Instant};
 
 /// How long copies that are on their way may take.
@@ -17,7 +17,7 @@ const LOOK_PAUSE: Duration = Duration::from_millis(500);
 /// Tells it.
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
     let lang = teller.lang;
-    teller.step(&say::proof_step(lang));
+    teller.step(&say!(lang, "demo-proof-step"));
     let operator = Cluster::open(&network.context("operador"), &ConnectOptions::default())?;
     let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?.clone();
     let begun = Instant::now();
@@ -33,20 +33,25 @@ pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: 
         tokio::time::sleep(LOOK_PAUSE).await;
     };
     for holder in &proof.holders {
-        let place = if holder.off_site { say::off_site(lang) } else { say::in_unit(lang) };
+        let place = if holder.off_site { say!(lang, "demo-off-site") } else { say!(lang, "demo-in-unit") };
         let [held, missing] =
             [holder.held_chunks, holder.lost_chunks + holder.awaited_chunks].map(|it| teller.grouped(it));
-        let chunks = say::holder(lang, held, holder.proved, holder.challenged, missing);
+        let chunks =
+            say!(lang, "demo-holder", chunks = held, proved = holder.proved, challenged = holder.challenged, missing);
         teller.detail(&format!("{} ({}, {place}): {chunks}", holder.name, holder.medium));
     }
     let verdict = match proof.verdict() {
-        Verdict::Holds => say::holds(lang),
-        Verdict::HoldsSimulated => say::holds_simulated(lang),
-        Verdict::DoesNotHold | Verdict::Unspecified => say::does_not_hold(lang),
+        Verdict::Holds => say!(lang, "demo-holds"),
+        Verdict::HoldsSimulated => say!(lang, "demo-holds-simulated"),
+        Verdict::DoesNotHold | Verdict::Unspecified => say!(lang, "demo-does-not-hold"),
     };
     teller.detail(&teller.timed(&verdict, Duration::from_millis(proof.took_ms)));
     let held = proof.verdict() == Verdict::HoldsSimulated;
-    figures.claim("proof_321", held, say::with_findings(lang, verdict, teller.grouped(proof.findings_total)));
+    figures.claim(
+        "proof_321",
+        held,
+        say!(lang, "demo-with-findings", verdict, count = teller.grouped(proof.findings_total)),
+    );
     figures.proof = Some(of(&proof, begun.elapsed()));
     Ok(())
 }

@@ -11,10 +11,11 @@ use plantao_client::import::{
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::synthetic::CONFLICTING_FILE;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_message::{Phrase, text};
 use plantao_node_local::local_network::checks::{look_for, overlaps};
 use plantao_node_local::local_network::load::{Load, LoadOptions};
 use plantao_node_local::local_network::{LocalNetwork, NodeSpec, Timers};
-use plantao_text::{demo as say, size};
+use plantao_text::{say, size};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
@@ -49,11 +50,11 @@ pub(super) async fn tell(
     let begun = Instant::now();
     let mut figures = Figures { timers: options.timers.as_str(), ..Figures::default() };
     let lang = teller.lang;
-    teller.line(&say::once_title(lang));
-    teller.step(&say::cluster_step(lang));
+    teller.line(&say!(lang, "demo-once-title"));
+    teller.step(&say!(lang, "demo-cluster-step"));
     start(network, missing).await?;
     figures.create_ms = millis(begun.elapsed());
-    teller.detail(&say::cluster_up(lang, teller.seconds(begun.elapsed())));
+    teller.detail(&say!(lang, "demo-cluster-up", took = teller.seconds(begun.elapsed())));
     let files = clinic(options, directory).await?;
     // A read that fails ends the story, and a machine that is busy with other things may need a while.
     let mut patient = ConnectOptions::default();
@@ -69,15 +70,15 @@ pub(super) async fn tell(
     super::drill::tell(network, &mut figures, teller).await?;
 
     figures.conclude(begun.elapsed());
-    teller.step(&say::verdict_step(lang));
+    teller.step(&say!(lang, "demo-verdict-step"));
     teller.line(&figures.verdict(lang));
     if let Some(path) = &options.json {
         let text = serde_json::to_vec_pretty(&figures).context("the figures cannot be written as JSON")?;
-        std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
-        teller.line(&say::figures_in(lang, path.display()));
+        std::fs::write(path, text).with_context(|| text!("system-cannot-write", path))?;
+        teller.line(&say!(lang, "demo-figures-in", file = path.display()));
     }
     network.stop_all().await?;
-    teller.line(&say::finished(lang, teller.seconds(begun.elapsed())));
+    teller.line(&say!(lang, "demo-finished", took = teller.seconds(begun.elapsed())));
     Ok(if figures.held { ExitCode::SUCCESS } else { ExitCode::from(EXIT_NOT_HELD) })
 }
 
@@ -89,20 +90,25 @@ async fn import(
     teller: &Teller,
 ) -> anyhow::Result<()> {
     let lang = teller.lang;
-    teller.step(&say::import_step(lang));
+    teller.step(&say!(lang, "demo-import-step"));
     let before_images = Mutex::new(None);
     let on_progress = |progress: Progress| {
         if progress.phase == Phase::Images {
             let mut seen = before_images.lock().unwrap_or_else(PoisonError::into_inner);
             seen.get_or_insert_with(|| resident(network));
         }
-        teller.progress(&say::import(lang), progress);
+        teller.progress(&say!(lang, "demo-import"), progress);
     };
     let first = import_once(cluster, files, &on_progress, teller).await?;
     let (counts, took) = (counts(&first, teller), Duration::from_millis(first.elapsed_ms));
     teller.detail(&teller.timed(&counts, took));
-    figures.claim("import_complete", first.is_clean(), say::import_complete(lang, counts));
-    let goal = say::with_goal(lang, teller.timed(&say::import(lang), took), teller.seconds(IMPORT_MAX));
+    figures.claim("import_complete", first.is_clean(), say!(lang, "demo-import-complete", counts));
+    let goal = say!(
+        lang,
+        "demo-with-goal",
+        text = teller.timed(&say!(lang, "demo-import"), took),
+        limit = teller.seconds(IMPORT_MAX)
+    );
     figures.goal("import_ms", first.elapsed_ms, millis(IMPORT_MAX), goal);
     figures.import = Some(first);
     let with_images = resident(network);
@@ -113,28 +119,36 @@ async fn import(
         (resident.values().copied().max().unwrap_or(u64::MAX), all.collect::<Vec<_>>().join(", "))
     };
     let (most, all) = told(&records);
-    let text = say::memory_with_records(lang, all);
+    let text = say!(lang, "demo-memory-with-records", sizes = all);
     teller.detail(&text);
-    figures.goal("resident_bytes", most, RESIDENT_MAX, say::with_goal(lang, text, size(lang, RESIDENT_MAX)));
+    figures.goal(
+        "resident_bytes",
+        most,
+        RESIDENT_MAX,
+        say!(lang, "demo-with-goal", text, limit = size(lang, RESIDENT_MAX)),
+    );
     let (most, all) = told(&with_images);
-    let text = say::memory_with_images(lang, all);
+    let text = say!(lang, "demo-memory-with-images", sizes = all);
     teller.detail(&text);
-    let goal = say::with_goal(lang, text, size(lang, RESIDENT_WITH_IMAGES_MAX));
+    let goal = say!(lang, "demo-with-goal", text, limit = size(lang, RESIDENT_WITH_IMAGES_MAX));
     figures.goal("resident_bytes_with_images", most, RESIDENT_WITH_IMAGES_MAX, goal);
     figures.resident_bytes_after_import = records;
     figures.resident_bytes_after_images = with_images;
 
     let conflicting = files.join(CONFLICTING_FILE);
     if tokio::fs::try_exists(&conflicting).await.unwrap_or(false) {
-        teller.step(&say::conflicts_step(lang));
-        let report = submit_conflicting(cluster, &conflicting).await.context("cannot read the conflicting bookings")?;
-        let text = say::conflicts_refused(
+        teller.step(&say!(lang, "demo-conflicts-step"));
+        let report = submit_conflicting(cluster, &conflicting)
+            .await
+            .context(Phrase("server-cannot-read-conflicting-bookings"))?;
+        let text = say!(
             lang,
-            report.refused,
-            report.submitted,
-            report.practitioner,
-            report.room,
-            report.patient,
+            "demo-conflicts-refused",
+            refused = report.refused,
+            submitted = report.submitted,
+            professional = report.practitioner,
+            room = report.room,
+            patient = report.patient
         );
         teller.detail(&text);
         issues(&report.issues, teller);
@@ -142,27 +156,34 @@ async fn import(
         figures.conflicts = Some(report);
     }
 
-    teller.step(&say::second_import_step(lang));
-    let on_progress = |progress| teller.progress(&say::import(lang), progress);
+    teller.step(&say!(lang, "demo-second-import-step"));
+    let on_progress = |progress| teller.progress(&say!(lang, "demo-import"), progress);
     let second = import_once(cluster, files, &on_progress, teller).await?;
     let unchanged =
         [second.patients, second.records, second.appointments, second.images].iter().map(|tally| tally.unchanged).sum();
     let (unchanged, took) = (teller.grouped(unchanged), teller.seconds(Duration::from_millis(second.elapsed_ms)));
     teller.detail(&match second.nothing_changed() {
-        true => say::nothing_changed(lang, unchanged, took),
-        false => say::something_changed(lang, unchanged, took),
+        true => say!(lang, "demo-nothing-changed", count = unchanged, took),
+        false => say!(lang, "demo-something-changed", count = unchanged, took),
     });
-    figures.claim("second_import_changes_nothing", second.nothing_changed(), say::second_import_claim(lang));
+    figures.claim("second_import_changes_nothing", second.nothing_changed(), say!(lang, "demo-second-import-claim"));
     figures.second_import = Some(second);
 
-    teller.step(&say::read_back_step(lang));
+    teller.step(&say!(lang, "demo-read-back-step"));
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
         let on_progress = |progress| teller.progress(node.name(), progress);
         let report = read_back(&only, files, LINEARIZABLE, &on_progress).await?;
         let [identical, expected] = [report.identical, report.expected].map(|count| teller.grouped(count));
-        let text =
-            say::records_read_back(lang, node.name(), identical, expected, size(lang, report.bytes), report.consents);
+        let text = say!(
+            lang,
+            "demo-records-read-back",
+            node = node.name(),
+            identical,
+            expected,
+            size = size(lang, report.bytes),
+            consents = report.consents
+        );
         teller.detail(&teller.timed(&text, Duration::from_millis(report.elapsed_ms)));
         issues(&report.issues, teller);
         figures.claim("records_read_back", report.holds(), text);
@@ -188,7 +209,7 @@ async fn import_once(
     let report = Importer::new(cluster).run(files, on_progress).await?;
     issues(&report.issues, teller);
     if let Some(stopped) = &report.stopped {
-        teller.detail(&say::import_stopped(teller.lang, teller.reason(stopped)));
+        teller.detail(&say!(teller.lang, "demo-import-stopped", why = teller.reason(stopped)));
     }
     Ok(report)
 }
@@ -200,7 +221,7 @@ pub(super) fn issues(issues: &[Issue], teller: &Teller) {
         teller.detail(&format!("{}:{}: {}{code}", issue.file, issue.line, teller.reason(&issue.why)));
     }
     if issues.len() > ISSUES_SHOWN {
-        teller.detail(&say::more_issues(teller.lang, issues.len() - ISSUES_SHOWN));
+        teller.detail(&say!(teller.lang, "demo-more-issues", count = issues.len() - ISSUES_SHOWN));
     }
 }
 
@@ -208,13 +229,13 @@ fn counts(report: &ImportReport, teller: &Teller) -> String {
     let (lang, count) = (teller.lang, |tally: Tally| teller.grouped(tally.accepted()));
     let of = |tally, what: String| format!("{} {what}", count(tally));
     [
-        of(report.patients, say::patients(lang)),
-        of(report.practitioners, say::professionals(lang)),
-        of(report.locations, say::rooms(lang)),
-        of(report.organizations, say::units(lang)),
-        say::with_consents(lang, count(report.records), count(report.consents)),
-        of(report.appointments, say::bookings(lang)),
-        of(report.images, say::images(lang)),
+        of(report.patients, say!(lang, "demo-patients")),
+        of(report.practitioners, say!(lang, "demo-professionals")),
+        of(report.locations, say!(lang, "demo-rooms")),
+        of(report.organizations, say!(lang, "demo-units")),
+        say!(lang, "demo-with-consents", records = count(report.records), consents = count(report.consents)),
+        of(report.appointments, say!(lang, "demo-bookings")),
+        of(report.images, say!(lang, "demo-images")),
     ]
     .join(", ")
 }
@@ -235,40 +256,41 @@ async fn faults(
     teller: &Teller,
 ) -> anyhow::Result<()> {
     let lang = teller.lang;
-    teller.step(&say::load_step(lang));
+    teller.step(&say!(lang, "demo-load-step"));
     let load = Load::start(cluster, &LoadOptions::default()).await?;
     let mut faults = Faults { network, load, figures, teller };
     faults.flow().await?;
     faults.lose_the_leader(options.timers).await?;
     faults.lose_all().await?;
     let Faults { network, load, figures, .. } = faults;
-    teller.step(&say::load_end_step(lang));
+    teller.step(&say!(lang, "demo-load-end-step"));
     let (stage, ledger) = load.stop().await?;
     figures.load = LoadFigures::from(&ledger);
     let it = &figures.load;
     let [confirmed, bookings, records, retried, refused] =
         [it.acknowledged, it.bookings, it.records, it.retried, it.refused].map(|count| teller.grouped(count));
-    let text = say::writes(lang, confirmed, bookings, records, retried, refused);
-    teller.detail(&format!("{text}, {}", say::open_writes(lang, it.undecided, it.failed)));
+    let text = say!(lang, "demo-writes", confirmed, bookings, records, retried, refused);
+    teller.detail(&format!("{text}, {}", say!(lang, "demo-open-writes", undecided = it.undecided, failed = it.failed)));
     if let Some(failure) = &it.first_failure {
-        teller.detail(&say::first_failure(lang, teller.reason(failure)));
+        teller.detail(&say!(lang, "demo-first-failure", why = teller.reason(failure)));
     }
     let decided = it.undecided == 0 && it.failed == 0;
-    figures.claim("every_write_decided", decided, say::all_decided(lang, text));
+    figures.claim("every_write_decided", decided, say!(lang, "demo-all-decided", writes = text));
 
-    teller.step(&say::check_step(lang));
+    teller.step(&say!(lang, "demo-check-step"));
     network.settle().await?;
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
         let report = look_for(&only, &stage, &ledger).await?;
-        let text = say::writes_found(
+        let text = say!(
             lang,
-            node.name(),
-            teller.grouped(report.found),
-            teller.grouped(report.bookings + report.records),
-            report.missing,
-            report.different,
-            report.unexpected,
+            "demo-writes-found",
+            node = node.name(),
+            found = teller.grouped(report.found),
+            confirmed = teller.grouped(report.bookings + report.records),
+            lost = report.missing,
+            different = report.different,
+            unexpected = report.unexpected
         );
         teller.detail(&text);
         figures.claim("acknowledged_writes_there", report.holds(), text);
@@ -282,26 +304,32 @@ async fn faults(
                 == (first.applied_index, &first.content, &first.chain, first.rows)
         });
     for digest in &digests {
-        teller.detail(&say::digest(
+        teller.detail(&say!(
             lang,
-            &digest.node,
-            &digest.engine,
-            teller.grouped(digest.applied_index),
-            teller.grouped(digest.rows),
-            hexadecimal(&digest.content).get(..12).unwrap_or_default(),
-            hexadecimal(&digest.chain).get(..12).unwrap_or_default(),
+            "demo-digest",
+            node = digest.node,
+            engine = digest.engine,
+            index = teller.grouped(digest.applied_index),
+            rows = teller.grouped(digest.rows),
+            content = hexadecimal(&digest.content).get(..12).unwrap_or_default(),
+            chain = hexadecimal(&digest.chain).get(..12).unwrap_or_default()
         ));
     }
-    figures.claim("digests_equal", equal, say::digests_equal(lang, teller.grouped(first.applied_index)));
+    figures.claim(
+        "digests_equal",
+        equal,
+        say!(lang, "demo-digests-equal", index = teller.grouped(first.applied_index)),
+    );
     figures.digests = digests.iter().map(DigestFigures::from).collect();
     let found = overlaps(cluster).await?;
-    let text = say::overlaps(
+    let text = say!(
         lang,
-        teller.grouped(found.appointments),
-        found.units,
-        found.practitioners,
-        found.rooms,
-        found.patients,
+        "demo-overlaps",
+        bookings = teller.grouped(found.appointments),
+        units = found.units,
+        professionals = found.practitioners,
+        rooms = found.rooms,
+        patients = found.patients
     );
     teller.detail(&text);
     figures.claim("nobody_booked_twice", found.holds(), text);
@@ -325,13 +353,16 @@ impl Faults<'_> {
         let leader = self.network.leader().await?;
         let killed = name(self.network, leader)?;
         let (teller, lang) = (self.teller, self.teller.lang);
-        teller.step(&say::kill_leader_step(lang, &killed));
+        teller.step(&say!(lang, "demo-kill-leader-step", node = killed));
         let at = Instant::now();
         self.network.kill(leader).await?;
         self.flow().await?;
         let gap = self.interrupted(at);
         let took_over = name(self.network, self.network.leader().await?)?;
-        let (text, pause) = (say::took_over(lang, &killed, &took_over), say::writes_paused(lang, teller.seconds(gap)));
+        let (text, pause) = (
+            say!(lang, "demo-took-over", killed, leader = took_over),
+            say!(lang, "demo-writes-paused", took = teller.seconds(gap)),
+        );
         teller.detail(&format!("{text}; {pause}"));
         self.figures.claim("another_took_over", took_over != killed, text);
         let limit = failover_max(timers);
@@ -339,14 +370,19 @@ impl Faults<'_> {
             "failover_ms",
             millis(gap),
             millis(limit),
-            say::with_goal(lang, pause, teller.seconds(limit)),
+            say!(lang, "demo-with-goal", text = pause, limit = teller.seconds(limit)),
         );
         self.figures.failover = Some(Failover { killed: killed.clone(), took_over, writes_failed_ms: millis(gap) });
         let mut slowest = self.restart(leader).await?;
         for at in (0..self.network.nodes().len()).filter(|at| *at != leader) {
             slowest = slowest.max(self.lose_one(at).await?);
         }
-        let goal = say::with_goal(lang, teller.timed(&say::node_start(lang), slowest), teller.seconds(START_MAX));
+        let goal = say!(
+            lang,
+            "demo-with-goal",
+            text = teller.timed(&say!(lang, "demo-node-start"), slowest),
+            limit = teller.seconds(START_MAX)
+        );
         self.figures.goal("start_ms", millis(slowest), millis(START_MAX), goal);
         Ok(())
     }
@@ -355,7 +391,7 @@ impl Faults<'_> {
         let node = name(self.network, at)?;
         let took = self.network.start(at).await?;
         self.network.settle().await?;
-        self.teller.detail(&say::caught_up(self.teller.lang, &node, self.teller.seconds(took)));
+        self.teller.detail(&say!(self.teller.lang, "demo-caught-up", node, took = self.teller.seconds(took)));
         let start_ms = BTreeMap::from([(node.clone(), millis(took))]);
         self.figures.faults.push(Fault { kind: "restart", node, writes_failed_ms: None, start_ms });
         Ok(took)
@@ -365,12 +401,16 @@ impl Faults<'_> {
         let node = name(self.network, at)?;
         let (teller, lang) = (self.teller, self.teller.lang);
         let leads = self.network.leader().await? == at;
-        teller.step(&if leads { say::kill_leader_step(lang, &node) } else { say::kill_step(lang, &node) });
+        teller.step(&if leads {
+            say!(lang, "demo-kill-leader-step", node)
+        } else {
+            say!(lang, "demo-kill-step", node)
+        });
         let since = Instant::now();
         self.network.kill(at).await?;
         self.flow().await?;
         let gap = self.interrupted(since);
-        teller.detail(&say::longest_pause(lang, teller.seconds(gap)));
+        teller.detail(&say!(lang, "demo-longest-pause", took = teller.seconds(gap)));
         self.figures.faults.push(Fault {
             kind: "kill",
             node,
@@ -381,11 +421,11 @@ impl Faults<'_> {
     }
 
     async fn lose_all(&mut self) -> anyhow::Result<()> {
-        self.teller.step(&say::stop_all_step(self.teller.lang));
+        self.teller.step(&say!(self.teller.lang, "demo-stop-all-step"));
         let since = Instant::now();
         self.network.stop_all().await?;
         self.all_back("stop_all", since).await?;
-        self.teller.step(&say::kill_all_step(self.teller.lang));
+        self.teller.step(&say!(self.teller.lang, "demo-kill-all-step"));
         let since = Instant::now();
         self.network.kill_all().await?;
         self.all_back("kill_all", since).await
@@ -400,7 +440,7 @@ impl Faults<'_> {
             self.network.nodes().iter().map(|node| node.name().to_owned()).zip(took.into_iter().map(millis)).collect();
         let slowest = start_ms.values().copied().max().unwrap_or_default();
         let [took, pause] = [Duration::from_millis(slowest), gap].map(|time| self.teller.seconds(time));
-        self.teller.detail(&say::all_back(self.teller.lang, took, pause));
+        self.teller.detail(&say!(self.teller.lang, "demo-all-back", took, pause));
         let node = "all".to_owned();
         self.figures.faults.push(Fault { kind, node, writes_failed_ms: Some(millis(gap)), start_ms });
         Ok(())

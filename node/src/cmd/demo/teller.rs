@@ -1,8 +1,7 @@
 //! How the demonstration speaks: lines on standard output, progress on standard error, both in the visitor's language.
 
-use crate::cmd::console::Console;
 use plantao_client::import::{Phase, Progress};
-use plantao_text::{Lang, decimal, demo as say};
+use plantao_text::{Lang, decimal, say};
 use std::fmt::Display;
 use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
@@ -64,9 +63,9 @@ impl Teller {
         self.line(&format!("   {text}"));
     }
 
-    /// An English error with its causes, in the visitor's language as far as it is known.
-    pub(super) fn reason(&self, english: impl Display) -> String {
-        Console { lang: self.lang }.translate(format!("{english:#}"))
+    /// An error with its causes.
+    pub(super) fn reason(&self, error: impl Display) -> String {
+        self.lang.say(format_args!("{error:#}"))
     }
 
     /// `2.41 s`, or `2,41 s`.
@@ -76,7 +75,7 @@ impl Teller {
 
     /// `text`, and how long it took.
     pub(super) fn timed(&self, text: &str, took: Duration) -> String {
-        say::timed(self.lang, text, self.seconds(took))
+        say!(self.lang, "demo-timed", text, took = self.seconds(took))
     }
 
     /// `14,592`, or `14.592`.
@@ -98,8 +97,10 @@ impl Teller {
             return;
         }
         let [done, total, rate] = [progress.done, progress.total, progress.rate as u64].map(|it| self.grouped(it));
-        let text =
-            format!("   {}", say::progress(self.lang, what, phase(self.lang, progress.phase), done, total, rate));
+        let text = format!(
+            "   {}",
+            say!(self.lang, "demo-progress", what, phase = phase(self.lang, progress.phase), done, total, rate)
+        );
         let mut out = std::io::stderr().lock();
         let _ = match (self.terminal, ended) {
             (true, false) => write!(out, "\r\x1b[2K{text}"),
@@ -125,13 +126,13 @@ impl Teller {
 
 fn phase(lang: Lang, phase: Phase) -> String {
     match phase {
-        Phase::Organizations => say::units(lang),
-        Phase::Practitioners => say::professionals(lang),
-        Phase::Locations => say::rooms(lang),
-        Phase::Patients => say::patients(lang),
-        Phase::Records => say::records(lang),
-        Phase::Appointments => say::bookings(lang),
-        Phase::Images => say::images(lang),
+        Phase::Organizations => say!(lang, "demo-units"),
+        Phase::Practitioners => say!(lang, "demo-professionals"),
+        Phase::Locations => say!(lang, "demo-rooms"),
+        Phase::Patients => say!(lang, "demo-patients"),
+        Phase::Records => say!(lang, "demo-records"),
+        Phase::Appointments => say!(lang, "demo-bookings"),
+        Phase::Images => say!(lang, "demo-images"),
     }
 }
 

@@ -3,7 +3,6 @@
 
 use super::{convert, identities};
 use crate::cmd::archived::zone;
-use crate::cmd::console::Translated;
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
 use plantao_client::desk::sheets;
@@ -11,6 +10,7 @@ use plantao_client::time::parse_in_zone;
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::oversight::{self, Scope};
 use plantao_domain::{ClusterTime, Interval, PatientId, rows};
+use plantao_message::{Phrase, text};
 use plantao_node_base::clock::{Clock as _, SystemClock};
 use plantao_node_data::requests::{DemographicsContent, Error, Plaintext};
 use plantao_node_services::oversight::age;
@@ -25,26 +25,21 @@ const ELDERLY_YEARS: i16 = 60;
 #[derive(Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("scope").args(["identity", "all_patients"]).requires("affected")))]
 pub(super) struct AffectedArguments {
-    /// Write only the list of the patients whom an incident affects, with their contacts.
-    #[arg(id = "affected", long = "affected", requires = "scope", conflicts_with_all = ["versions", "computer"])]
+    #[arg(id = "affected", long = "affected", requires = "scope", conflicts_with_all = ["versions", "computer"], help = "help-server-extract-affected-is-wanted")]
     pub(super) is_wanted: bool,
-    /// List the patients whom this login, certificate or id read or changed. Repeat it for several.
-    #[arg(long, value_name = "IDENTITY", requires = "since")]
+    #[arg(long, value_name = "IDENTITY", requires = "since", help = "help-server-extract-affected-identity")]
     identity: Vec<String>,
-    /// List all patients, because a server or a disk was lost.
-    #[arg(long)]
+    #[arg(long, help = "help-server-extract-affected-all-patients")]
     all_patients: bool,
-    /// When the misuse began, as 2026-12-22 or '2026-12-22 17:55'.
-    #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time)]
+    #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time, help = "help-server-extract-affected-since")]
     since: Option<ClusterTime>,
-    /// The end of the misuse, or the time of the loss. A date includes the whole day. Default: now.
-    #[arg(long, value_name = "TIME", requires = "affected", value_parser = end_time)]
+    #[arg(long, value_name = "TIME", requires = "affected", value_parser = end_time, help = "help-server-extract-affected-until")]
     until: Option<ClusterTime>,
 }
 
 fn time(text: &str) -> Result<ClusterTime, String> {
     let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
-    let ms = parse_in_zone(text, &zone).ok_or("write it as '2026-12-22 17:55' or 2026-12-22T17:55:00-03:00")?;
+    let ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
     Ok(ClusterTime::saturating_from_millis(ms))
 }
 
@@ -66,12 +61,12 @@ pub(super) fn write(
 ) -> Result<()> {
     let now = SystemClock.now();
     let end = asked.until.unwrap_or(now);
-    let (disk_date, mut out) = (convert::time(known_until), Translated::default());
+    let (disk_date, mut out) = (convert::time(known_until), std::io::stdout());
     let scope = match asked.since {
         None => Scope::Lost { place: String::new(), until: end, keys_lost: true },
-        Some(start) if start >= end => bail!("the period ends before it begins"),
+        Some(start) if start >= end => bail!(Phrase("server-period-ends-before-begins")),
         Some(start) if start > known_until => {
-            bail!("this copy ends at {disk_date}, before the period begins: use a newer copy")
+            bail!(text!("server-copy-ends", disk_date))
         }
         Some(start) => {
             let ids = asked.identity.iter().map(|name| identities::find(plain, name)).collect::<Result<_>>()?;
@@ -86,7 +81,7 @@ pub(super) fn write(
 
     // Only a whole list gets the name. A temporary file is readable by its owner alone.
     let (mut file, path) = (tempfile::NamedTempFile::new_in(folder)?, folder.join(TABLE));
-    file.write_all(sheets::affected(&patients).as_bytes()).context("a file cannot be written: check the free space")?;
+    file.write_all(sheets::affected(&patients).as_bytes()).context(Phrase("server-file-cannot-written"))?;
     file.as_file().sync_all()?;
     file.persist(&path)?;
 
@@ -95,11 +90,11 @@ pub(super) fn write(
     let minors = ages.iter().filter(|age| **age < ADULT_YEARS).count();
     let elderly = ages.iter().filter(|age| **age >= ELDERLY_YEARS).count();
     let (count, without_age) = (patients.len(), patients.len() - ages.len());
-    writeln!(out, "{count} affected patients written to {}", path.display())?;
-    writeln!(out, "minors: {minors}, aged 60 or more: {elderly}, without a date of birth: {without_age}")?;
-    writeln!(out, "this copy holds what happened up to {disk_date}")?;
+    writeln!(out, "{}", text!("server-affected-patients-written", count, path))?;
+    writeln!(out, "{}", text!("server-minors-aged-60-or-more", minors, elderly, without_age))?;
+    writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date))?;
     if end > known_until {
-        writeln!(out, "warning: the period ends after this copy, so patients may be missing from the list")?;
+        writeln!(out, "{}", Phrase("server-warning-period-ends-after-copy"))?;
     }
     Ok(())
 }
@@ -111,8 +106,8 @@ fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<Demograph
         if is_erased_or_hidden(view, id)? {
             continue;
         }
-        let version = rows::patient(view, id)?.context("the patient is missing")?.version;
-        let stored = rows::patient_version(view, id, version)?.context("a version is missing")?;
+        let version = rows::patient(view, id)?.context(Phrase("server-patient-missing"))?.version;
+        let stored = rows::patient_version(view, id, version)?.context(Phrase("server-version-missing"))?;
         match (plain.demographics(id, version, &stored.content), &mut person) {
             (Err(Error::Erased), _) => {}
             (opened, Some(person)) => person.complete(opened?),

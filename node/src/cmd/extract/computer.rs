@@ -2,13 +2,13 @@
 
 use super::walk::Chunks;
 use crate::cmd::archived::Progress;
-use crate::cmd::console::Translated;
 use crate::cmd::repositories;
 use anyhow::{Context as _, Result, bail};
 use data_encoding::HEXLOWER;
 use plantao_client::time::format_rfc3339;
 use plantao_domain::computers::{FileKind, first_key_number, rows, snapshots};
 use plantao_domain::rows::PAGE_ROWS_MAX;
+use plantao_message::{Phrase, text};
 use plantao_node_data::requests::Plaintext;
 use std::fs;
 use std::io::Write as _;
@@ -18,7 +18,7 @@ use std::path::Path;
 /// Gives the files that lack a chunk. Locks are left out, and so are deleted files: an earlier `--at` has those.
 pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: &Path) -> Result<Vec<String>> {
     let Some(computer) = rows::computer(plain.view(), name)? else {
-        bail!("this copy has no backups of that computer; it has those of: {}", names(plain)?.join(", "))
+        bail!(text!("server-copy-no-backups-of-computer", plain = names(plain)?.join(", ")))
     };
     let (repository, password) = (out.join("repository"), out.join("password"));
     let (progress, mut written, mut incomplete) = (Progress::new(), 0_u64, Vec::new());
@@ -31,39 +31,36 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: 
             after = Some(last.sha256);
             for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {
                 let Some(bytes) = repositories::read(plain, &computer, (*file, row), chunks)? else {
-                    incomplete.push(format!("{} of the backups of {name}", repositories::path(*file)));
+                    incomplete.push(text!("server-of-backups", file = repositories::path(*file), name).to_string());
                     continue;
                 };
                 let path = repository.join(repositories::path(*file));
                 fs::create_dir_all(path.parent().unwrap_or(out))?;
-                fs::write(path, bytes).context("a file cannot be written: check the free space")?;
+                fs::write(path, bytes).context(Phrase("server-file-cannot-written"))?;
                 written += 1;
-                progress.show(format_args!("backups of computers: {written} files"));
+                progress.show(text!("server-backups-of-computers", written));
             }
         }
     }
     if written == 0 {
-        bail!("this copy has no backup of {name}: use a newer copy");
+        bail!(text!("server-copy-no-backup", name));
     }
     fs::create_dir_all(repository.join("locks"))?;
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
     writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
     let (repository, password) = (repository.display(), password.display());
-    let (mut said, restic) = (Translated::default(), format!("restic --repo {repository} --password-file {password}"));
-    writeln!(said, "{written} files of {name} written to {repository}")?;
+    let (mut said, restic) = (std::io::stdout(), format!("restic --repo {repository} --password-file {password}"));
+    writeln!(said, "{}", text!("server-files-of-written", written, name, repository))?;
     for snapshot in snapshots(plain.view(), &computer, None)? {
         let (id, time) =
             (HEXLOWER.encode(&snapshot.id[..4]), format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default());
         if snapshot.is_complete {
-            writeln!(
-                said,
-                "the last complete snapshot is {id}, of {time}\nnext: {restic} restore {id} --target FOLDER"
-            )?;
+            writeln!(said, "{}", text!("server-last-complete-snapshot", id, time, restic))?;
             return Ok(incomplete);
         }
-        writeln!(said, "the snapshot {id}, of {time}, is incomplete")?;
+        writeln!(said, "{}", text!("server-snapshot-of-incomplete", id, time))?;
     }
-    writeln!(said, "no snapshot is complete\nnext: {restic} snapshots")?;
+    writeln!(said, "{}", text!("server-no-snapshot-complete-next", restic))?;
     Ok(incomplete)
 }
 

@@ -11,6 +11,7 @@ use plantao_client::Id;
 use plantao_client::identity::Identity;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, prefix};
 use plantao_domain::{ActorId, Sealed, View};
+use plantao_message::text;
 use plantao_node_data::requests::Plaintext;
 use plantao_node_store::storage::scan::scan;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,7 +42,7 @@ pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {
         [(id, _)] => return Ok(*id),
         _ => {
             let names: Vec<&str> = called.iter().map(|(_, (long, _))| long.as_str()).collect();
-            bail!("several identities are called {typed}; give one or more of these: {}", names.join(", "))
+            bail!(text!("server-several-identities-called", typed, names = names.join(", ")))
         }
     }
     // Only the trail knows a certificate that the network has not recorded.
@@ -52,7 +53,7 @@ pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {
             return Ok(id);
         }
     }
-    bail!("this copy knows no login, certificate or id {typed}: check the spelling, or use a newer copy")
+    bail!(text!("server-copy-knows-no-login", typed))
 }
 
 fn actor_of(identity: &str) -> Option<ActorId> {

@@ -17,12 +17,12 @@ mod walk;
 use super::archived::{ArchiveArguments, Progress, zone};
 use super::lacks::{Lacks, Walked};
 use super::{ConfigArguments, erasures};
-use crate::cmd::console::Translated;
 use crate::cmd::node_directory::{NodeDirectory, Reach};
 use anyhow::{Context, ensure};
 use output::Output;
 use plantao_client::archive::{FILE_BYTES_MAX, chunk_path};
 use plantao_domain::{ChunkId, ClusterId, ClusterTime, Overlay, View, privacy, rows};
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_data::archive::{Erasures, ReadError, replay, scratch_state};
 use plantao_node_data::requests::Plaintext;
@@ -42,14 +42,11 @@ pub struct Extract {
     config: ConfigArguments,
     #[command(flatten)]
     archive: ArchiveArguments,
-    /// Empty or new directory for the documents. They are written unencrypted, so choose a protected disk.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-server-extract-out")]
     out: PathBuf,
-    /// Also write every earlier version of patients, records and bookings.
-    #[arg(long)]
+    #[arg(long, help = "help-server-extract-versions")]
     versions: bool,
-    /// Write only the backups of this computer, as a restic repository with its password.
-    #[arg(long, value_name = "NAME", conflicts_with = "versions")]
+    #[arg(long, value_name = "NAME", conflicts_with = "versions", help = "help-server-extract-computer")]
     computer: Option<String>,
     #[command(flatten)]
     affected: affected::AffectedArguments,
@@ -79,7 +76,7 @@ impl Extract {
         let scratch = tempfile::tempdir_in(&self.out)?;
         let (state, progress) =
             (scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?, Progress::new());
-        let on_file = |files| progress.show(format_args!("rows: {files} files read"));
+        let on_file = |files: u64| progress.show(text!("server-rows-files-read", files));
         let replayed = replay(&sources, self.archive.at, &*state, &on_file)?;
         let mut state = Overlay::new(&state);
         let (changes, hidden) = privacy::hide(&state, &sources.erasures().doubted, replayed.time)?;
@@ -102,17 +99,13 @@ impl Extract {
     fn read_directory(&self) -> anyhow::Result<()> {
         let config = self.config.load()?;
         let phrase = self.archive.paper()?;
-        let node = NodeDirectory::open(
-            &config,
-            "the directory is in use: stop the node first, or read its archive with --from",
-        )?;
+        let node = NodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
         self.create_out()?;
         let (view, tail) = node.rows(Reach::Committed)?;
-        let slot = rows::recovery_slot(&view)?
-            .context("this copy has no database: use another one, or its archive with --from")?;
+        let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
         let root = Slot::decode(&slot.0)?
             .open_recovery(node.cluster, &phrase)
-            .context("the recovery key does not belong to this cluster")?;
+            .context(Phrase("server-recovery-key-not-belong"))?;
         let chunks = |id: ChunkId| {
             let path = config.chunk_dir().join(chunk_path(id.as_bytes()).trim_start_matches("chunks/"));
             Ok(read_bounded(&path, FILE_BYTES_MAX).ok().filter(|bytes| chunk_id(bytes) == id))
@@ -130,30 +123,22 @@ impl Extract {
         view.write(changes);
         let absent = self.write(&view, Source { cluster: node.cluster, root, until: at, chunks: &chunks })?;
         erasures::describe(&lists, erased, hidden)?;
-        let mut out = Translated::default();
+        let mut out = std::io::stdout();
         if tail.uncertain > 0 {
-            writeln!(
-                out,
-                "{} entries at the end of the log are left out: this node does not know whether they were acknowledged. \
-                 Another copy may have them.",
-                tail.uncertain
-            )?;
+            writeln!(out, "{}", text!("server-entries-at-end-of-log", uncertain = tail.uncertain))?;
         }
         let waiting = node.waiting_requests()?;
         if waiting > 0 {
-            writeln!(
-                out,
-                "{waiting} requests in this node's outbox are left out: deliver them with plantao outbox import"
-            )?;
+            writeln!(out, "{}", text!("server-requests-in-node-outbox-left", waiting))?;
         }
         // No damage: a node of a large network holds a share of the images.
-        absent.iter().try_for_each(|image| writeln!(out, "not on this node: {image}"))?;
+        absent.iter().try_for_each(|image| writeln!(out, "{}", text!("server-not-on-node", image)))?;
         self.report_loss(tail.gap.into_iter().collect())
     }
 
     fn create_out(&self) -> anyhow::Result<()> {
         create_dir_durably(&self.out)?;
-        ensure!(std::fs::read_dir(&self.out)?.next().is_none(), "{} is not empty", self.out.display());
+        ensure!(std::fs::read_dir(&self.out)?.next().is_none(), text!("server-not-empty", out = self.out.display()));
         Ok(())
     }
 
@@ -172,57 +157,41 @@ impl Extract {
         let computers = computer::names(&plain)?;
         let versions = if self.versions { Versions::All } else { Versions::Current };
         let walk = Walk::new(plain, Output::create(&self.out, zone()?)?, chunks, versions);
-        let (found, mut out) = (walk.run()?, Translated::default());
+        let (found, mut out) = (walk.run()?, std::io::stdout());
         let counts = found.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
-        writeln!(out, "{documents} documents written to {}\n{counts}", self.out.display())?;
-        writeln!(out, "this copy holds what happened up to {}", convert::time(until))?;
-        writeln!(
-            out,
-            "{} entries of the audit trail are in trail.ndjson, and the people in people.ndjson",
-            found.trail_entries
-        )?;
+        writeln!(out, "{}", text!("server-documents-written", documents, out = self.out.display(), counts))?;
+        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = convert::time(until)))?;
+        writeln!(out, "{}", text!("server-entries-of-audit-trail", trail_entries = found.trail_entries))?;
         if found.erased_patients > 0 {
-            writeln!(out, "{} patients are erased or have no key, and are left out", found.erased_patients)?;
+            writeln!(out, "{}", text!("server-patients-erased-or-no-key", erased_patients = found.erased_patients))?;
         }
         if found.without_label > 0 {
-            writeln!(
-                out,
-                "the numbers of {} imported patients were not found: check the next import of their source with --dry-run",
-                found.without_label
-            )?;
+            writeln!(out, "{}", text!("server-numbers-of-imported-patients", without_label = found.without_label))?;
         }
         if found.pending_items > 0 {
-            writeln!(
-                out,
-                "{} open pending items are in pending.ndjson, and in no chart or agenda",
-                found.pending_items
-            )?;
+            writeln!(out, "{}", text!("server-open-pending-items-in-pending", pending_items = found.pending_items))?;
         }
         if found.held_items > 0 {
-            writeln!(out, "{} items that imports held back are in held.ndjson, and in no chart", found.held_items)?;
+            writeln!(out, "{}", text!("server-items-imports-held-back", held_items = found.held_items))?;
         }
         if !computers.is_empty() {
-            writeln!(out, "backups of computers are left out; --computer writes one of: {}", computers.join(", "))?;
+            writeln!(out, "{}", text!("server-backups-of-computers-left-out", computers = computers.join(", ")))?;
         }
         if !self.versions {
-            writeln!(out, "earlier versions are left out; --versions writes them")?;
+            writeln!(out, "{}", Phrase("server-earlier-versions-left-out"))?;
         }
-        writeln!(
-            out,
-            "left out: passwords, keys, settings, legal holds, the data protection officer's files, and what clinicians \
-             dismissed"
-        )?;
+        writeln!(out, "{}", Phrase("server-left-out"))?;
         let (given_up, lost): (Vec<_>, Vec<_>) =
             found.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);
         if !given_up.is_empty() {
-            writeln!(out, "{} files are missing, whose loss was accepted earlier", given_up.len())?;
+            writeln!(out, "{}", text!("server-files-missing", count = given_up.len()))?;
         }
         Ok(lost.iter().map(|(image, _)| format!("image {image}")).collect())
     }
 
     fn report_loss(&self, lost: Vec<String>) -> anyhow::Result<()> {
         ensure!(lost.is_empty() || self.archive.accept_loss, ReadError::Loss(lost));
-        Ok(lost.iter().try_for_each(|what| writeln!(Translated::default(), "lost: {what}"))?)
+        Ok(lost.iter().try_for_each(|what| writeln!(std::io::stdout(), "{}", text!("server-lost", what)))?)
     }
 }

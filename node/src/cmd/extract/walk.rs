@@ -24,6 +24,7 @@ use plantao_domain::rows::{
     self, AppointmentRow, ConsentRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
 };
 use plantao_domain::*;
+use plantao_message::{Phrase, text};
 use plantao_node_data::requests::imports::Booking;
 use plantao_node_data::requests::{DemographicsContent, Error, Plaintext};
 use plantao_node_store::crypto::Kind;
@@ -183,18 +184,15 @@ impl<'a> Walk<'a> {
                 Err(error) if matches!(error.downcast_ref(), Some(Error::Erased)) => {
                     self.found.erased_patients += u64::from(kind == prefix::PATIENT)
                 }
-                Err(error) => return Err(error.context(format!("{} cannot be written out", uuid(id)))),
+                Err(error) => return Err(error.context(text!("server-cannot-written-out", id = uuid(id)))),
             }
-            progress.show(format_args!("{}, and {count} more", self.found.counts));
+            progress.show(text!("server-counts-and-more", counts = self.found.counts, count));
         }
         Ok(count)
     }
 
     fn named(&self, kind: u8, id: &[u8; 16]) -> Result<Named> {
-        self.directory
-            .get(&(kind, *id))
-            .cloned()
-            .context("it refers to a unit, room or professional that is not registered")
+        self.directory.get(&(kind, *id)).cloned().context(Phrase("server-refers-to-unit"))
     }
 
     fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
@@ -229,7 +227,8 @@ impl<'a> Walk<'a> {
     }
 
     fn person(&self, patient: PatientId, version: u32) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
-        let stored = rows::patient_version(self.plain.view(), patient, version)?.context("a version is missing")?;
+        let stored =
+            rows::patient_version(self.plain.view(), patient, version)?.context(Phrase("server-version-missing"))?;
         Ok((self.plain.demographics(patient, version, &stored.content)?, stored))
     }
 
@@ -274,7 +273,7 @@ impl<'a> Walk<'a> {
         let (view, patient, slot, appointment) =
             (self.plain.view(), row.patient, row.slot, AppointmentId::from_bytes(id));
         let (person, _) =
-            self.person(patient, rows::patient(view, patient)?.context("the patient is missing")?.version)?;
+            self.person(patient, rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version)?;
         let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
             walk.plain.of_patient(patient, &id, version, Kind::Appointment, frame)
         };
@@ -346,7 +345,7 @@ impl<'a> Walk<'a> {
 
     fn consent(&mut self, id: [u8; 16], row: &ConsentRow) -> Result<()> {
         let stored = rows::consent_version(self.plain.view(), ConsentId::from_bytes(id), 1)?
-            .context("its document is missing")?;
+            .context(Phrase("server-document-missing"))?;
         let bytes = self.plain.of_patient(row.patient, &id, 1, Kind::Consent, &stored.content)?;
         self.current(
             &Document { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
@@ -361,7 +360,7 @@ impl<'a> Walk<'a> {
     fn record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {
         let open = |plain: &Plaintext<'_>, version| {
             let stored = rows::record_version(plain.view(), RecordId::from_bytes(id), version)?
-                .context("a version is missing")?;
+                .context(Phrase("server-version-missing"))?;
             anyhow::Ok((plain.of_patient(row.patient, &id, version, Kind::Record, &stored.content)?, stored))
         };
         let document = Document { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };

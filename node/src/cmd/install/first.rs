@@ -15,12 +15,12 @@ use plantao_client::identity::{Identity, Slug};
 use plantao_client::pki::{Authority, KeyRequest, OperatorAccess, Passphrase, Request, Terms};
 use plantao_client::transport::unix_seconds;
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::recovery_phrase::RecoveryPhrase;
-use plantao_text::changes;
-use plantao_text::{Lang, install as say, keys};
+use plantao_text::{Lang, say};
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -29,46 +29,33 @@ use tokio::runtime::Handle;
 /// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Setup {
-    /// Short name of the cluster: lowercase letters, digits, hyphens.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-server-install-first-setup-network")]
     network: Option<Slug>,
-    /// Name of this server, usually that of its unit.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-server-install-first-setup-name")]
     name: Option<Slug>,
-    /// The CA drive: a USB drive for the certificate authority, which is encrypted with the recovery key.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-server-install-first-setup-authority")]
     authority: Option<PathBuf>,
     #[command(flatten)]
     machine: MachineArguments,
-    /// For a country other than Brazil: record this legal basis (LGPD art. 33).
-    #[arg(long, value_name = "TEXT", requires = "country")]
+    #[arg(long, value_name = "TEXT", requires = "country", help = "help-residence-country-basis")]
     basis: Option<Basis>,
-    /// Write the recovery key to this file instead of printing it. With --restore: read it from there.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-install-first-setup-recovery-file")]
     recovery_file: Option<PathBuf>,
-    /// Start with the data of this backup, as `plantaod restore --from` does; may be repeated.
-    #[arg(long, value_name = "DIR", requires_all = (!std::io::stdin().is_terminal()).then_some("recovery_file"))]
+    #[arg(long, value_name = "DIR", requires_all = (!std::io::stdin().is_terminal()).then_some("recovery_file"), help = "help-server-install-first-setup-restore")]
     restore: Vec<String>,
-    /// Restore the state at this time instead of the newest.
-    #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time)]
+    #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time, help = "help-server-install-first-setup-at")]
     at: Option<i64>,
-    /// The timeline to read, if the backup holds several (each restore starts one). Default: the only one, or ask.
-    #[arg(long, value_name = "ID", requires = "restore")]
+    #[arg(long, value_name = "ID", requires = "restore", help = "help-server-archived-archive-history")]
     history: Option<String>,
-    /// Restore even if some files are damaged in every backup copy.
-    #[arg(long, requires = "restore")]
+    #[arg(long, requires = "restore", help = "help-server-install-first-setup-accept-loss")]
     accept_loss: bool,
-    /// An erasure list from an e-mail or from `plantao erasure save-list`. The patients on it stay erased.
-    #[arg(long, value_name = "FILE", requires = "restore")]
+    #[arg(long, value_name = "FILE", requires = "restore", help = "help-server-archived-archive-erasures")]
     erasures: Vec<PathBuf>,
-    /// The login of a manager who still works at the clinic. Nobody else can sign in until this manager confirms them.
-    #[arg(long, value_name = "LOGIN", requires = "restore")]
+    #[arg(long, value_name = "LOGIN", requires = "restore", help = "help-server-install-first-setup-manager")]
     manager: Option<String>,
-    /// Forget the e-mail settings. Otherwise they stay, and nothing is sent until `plantao todo done real-cluster`.
-    #[arg(long, requires = "restore")]
+    #[arg(long, requires = "restore", help = "help-server-install-first-setup-no-mail")]
     no_mail: bool,
-    /// Skip the images, so that the clinic can work sooner. Restore them later with `plantao backup restore-images`.
-    #[arg(long, requires = "restore")]
+    #[arg(long, requires = "restore", help = "help-server-install-first-setup-images-later")]
     images_later: bool,
     #[command(flatten)]
     config: ConfigArguments,
@@ -84,7 +71,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             let residence =
                 Residence::ask(&mut machine, config.node.country.parse()?, arguments.basis.clone(), console)?;
             machine.check_country(&config)?;
-            let why = "the CA is encrypted and needs the recovery key: add --recovery-file FILE";
+            let why = Phrase("server-ca-encrypted-and-needs-recovery").local();
             let phrase = crate::cmd::unseal::paper(
                 arguments.recovery_file.as_deref().filter(|file| file.exists()),
                 why,
@@ -95,25 +82,27 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             let starting = start(&machine, &config, &authority, &contexts, residence, console);
             return runtime.block_on(starting).context(NOT_FINISHED);
         }
-        Some(Unfinished::Join) => bail!("this server has an unfinished installation: repeat `plantaod join`"),
+        Some(Unfinished::Join) => bail!(Phrase("server-server-unfinished-installation")),
         None => {}
     }
     let archive = arguments.archive();
-    let question = if archive.is_some() { say::ask_former_network(lang) } else { say::ask_network(lang) };
+    let question =
+        if archive.is_some() { say!(lang, "install-ask-former-network") } else { say!(lang, "install-ask-network") };
     let network = console.ask(("--network", arguments.network.clone()), &question, Some("clinica".into()))?;
-    let name = console.ask(("--name", arguments.name.clone()), &say::ask_name(lang), defaults::host_name())?;
+    let name =
+        console.ask(("--name", arguments.name.clone()), &say!(lang, "install-ask-name"), defaults::host_name())?;
     let ports = machine.ask_address()?;
     let medium = console.ask(
         ("--authority", arguments.authority.clone()),
-        &say::ask_medium(lang),
+        &say!(lang, "install-ask-medium"),
         defaults::removable_medium(),
     )?;
     let medium = std::path::absolute(medium)?;
-    ensure!(!machine.holds(&medium), "{} is on a disk of this server: mount a USB drive for the CA", medium.display());
-    ensure!(!medium.join("ca.crt").exists(), "{} already holds a CA: use an empty drive", medium.display());
+    ensure!(!machine.holds(&medium), text!("server-on-disk-of-server", medium));
+    ensure!(!medium.join("ca.crt").exists(), text!("server-already-holds-ca", medium));
     let residence = Residence::ask(&mut machine, Country::default(), arguments.basis.clone(), console)?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(network.as_str());
-    ensure!(is_new, "you have a context of this name already: remove it with plantao context rm {network}");
+    ensure!(is_new, text!("server-you-context-of-name-already", network));
     let now = unix_seconds(SystemTime::now());
     date::question(now, now)?;
 
@@ -145,7 +134,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
             }
             let today = jiff::ZonedDateTime::now().with_time_zone(zone()?);
             let date = today.strftime(if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" });
-            console.say(keys::write_on_paper(lang, keys::paper_name(lang, 1, date)));
+            console.say(text!("keys-write-on-paper", name = say!(lang, "keys-paper-name", number = 1, date)));
         }
     }
     machine.commit(Purpose::Unit, &Unfinished::Setup { authority: medium })?;
@@ -169,21 +158,24 @@ async fn start(
         let key = contexts.with_file_name(authority.cluster().as_str()).join(format!("{}.key", access.name));
         Service::Trial.write_key(Some(key_box), &std::path::absolute(key)?, &[])?;
     }
-    let cluster =
-        access.grant(authority).await.context("the node is running, but your operator access was not set up")?;
+    let cluster = access.grant(authority).await.context(Phrase("server-node-running"))?;
     let page = Request::of_page(authority.cluster(), 1).identity.to_string();
     for record in authority.list()?.iter().filter(|record| record.identity == page) {
         cluster.admit(record.into()).await?;
     }
     revoke_earlier_certificates(&cluster, authority).await?;
     if let Some(residence) = residence {
-        residence.record(&cluster).await.context("the cluster has not recorded the country")?;
+        residence.record(&cluster).await.context(Phrase("server-cluster-not-recorded-country"))?;
     }
     machine.finish(Purpose::Unit).await?;
     if machine.key_box.is_some() {
-        console.say(plantao_text::lock::machine::no_keeper(console.lang));
+        console.say(text!("lock-no-keeper"));
     }
-    console.say(say::network_ready(console.lang, authority.cluster(), authority.directory().display()));
+    console.say(text!(
+        "install-network-ready",
+        network = authority.cluster(),
+        medium = authority.directory().display()
+    ));
     Ok(())
 }
 
@@ -235,13 +227,13 @@ fn certify(
 
 /// On a terminal, a wrong letter on the paper is found now, and not on the day of a restore.
 fn show_paper(phrase: &RecoveryPhrase, console: Console) -> anyhow::Result<()> {
-    console.say(say::paper(console.lang, phrase.to_text().as_str()));
+    console.say(text!("install-paper", phrase = phrase.to_text().as_str()));
     while std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {
-        let typed = zeroize::Zeroizing::new(rpassword::prompt_password(changes::type_paper_back(console.lang))?);
+        let typed = zeroize::Zeroizing::new(rpassword::prompt_password(say!(console.lang, "change-type-paper-back"))?);
         if crate::cmd::unseal::parse_phrase(&typed).is_ok_and(|typed| typed.to_text() == phrase.to_text()) {
             break;
         }
-        console.say(changes::other_paper(console.lang));
+        console.say(text!("change-other-paper"));
     }
     Ok(())
 }

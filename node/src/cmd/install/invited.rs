@@ -11,6 +11,7 @@ use plantao_client::config::Ports;
 use plantao_client::pki::{Invitation, KeyRequest, confirmation_code};
 use plantao_client::time::format_rfc3339;
 use plantao_client::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_app::config::address::is_loopback;
@@ -21,7 +22,6 @@ use plantao_node_services::join::convert;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_proto::peer::v1::join_service_client::JoinServiceClient;
 use plantao_proto::peer::v1::{ApplyRequest, ApplyResponse};
-use plantao_text::install as say;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
@@ -54,25 +54,22 @@ pub(super) async fn join_through(
 ) -> anyhow::Result<()> {
     machine.holds_peer_port = stand_in.is_some();
     if let Some(unfinished) = &machine.unfinished {
-        ensure!(*unfinished == Unfinished::Join, "this server has an unfinished installation: repeat `plantaod setup`");
+        ensure!(*unfinished == Unfinished::Join, Phrase("server-server-unfinished-installation-repeat-plantaod-setup"));
         let config = machine.resume()?;
         let name = &config.node.name;
-        ensure!(
-            *name == invitation.name.as_str(),
-            "this server has joined as {name}: repeat the command with that name"
-        );
+        ensure!(*name == invitation.name.as_str(), text!("server-server-joined", name));
         if let Some(stand_in) = stand_in.take() {
             free_port(stand_in, &config).await;
         }
         start(&machine, &config).await?;
-        console.say(say::finished(console.lang, name));
+        console.say(text!("install-finished", name));
         return Ok(());
     }
     let tls = match stand_in {
         Some(stand_in) => tls_through(stand_in, invitation).await?,
         None => tls(invitation, &mut machine, console)?,
     };
-    let (target, lang) = (invitation.target(), console.lang);
+    let target = invitation.target();
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
     let offer = ask_for_offer(&mut client, invitation).await?;
@@ -80,7 +77,7 @@ pub(super) async fn join_through(
     let purpose = if offer.keyed { Purpose::Unit } else { Purpose::OffSite };
     machine.inherited_site = offer.site.parse().ok();
     let ports = machine.ask_address()?;
-    let why = "no unit is left to hand over the root key: add --recovery-file FILE";
+    let why = Phrase("server-no-unit-left-to-hand").local();
     let phrase = offer.needs_paper.then(|| paper(recovery_file, why, console)).transpose()?;
     machine.decide_lock(purpose, recovery_file)?;
     let config = machine.prepare(&invitation.name, &ports, purpose)?;
@@ -91,21 +88,18 @@ pub(super) async fn join_through(
     match found {
         Found::Us | Found::Unknown { .. } => {}
         Found::NotUs { .. } if is_loopback(&ports.peer()) == is_loopback(&target.address) => {
-            console.say(say::calls_out_only(lang, ports.peer()));
+            console.say(text!("install-calls-out-only", address = ports.peer()));
         }
         Found::NoName { why } | Found::NotUs { why } => {
-            return Err(anyhow!(why).context(format!(
-                "the cluster cannot connect to this server at {}: correct the address or the firewall, and repeat this command",
-                ports.peer()
-            )));
+            return Err(anyhow!(why).context(text!("server-cluster-cannot-connect-to-server", peer = ports.peer())));
         }
     }
 
     let (key, page_key) = (KeyRequest::new(None)?, KeyRequest::new(None)?);
     let hosts: Vec<String> = machine.hosts.iter().map(ToString::to_string).collect();
-    console.say(say::show_code(
-        lang,
-        confirmation_code([key.request_pem(), page_key.request_pem()], &config.node.peer_address, &hosts),
+    console.say(text!(
+        "install-show-code",
+        code = confirmation_code([key.request_pem(), page_key.request_pem()], &config.node.peer_address, &hosts)
     ));
     let application = ApplyRequest {
         node: Some(convert::request(&config.node, config.upgrade.level_max, "")),
@@ -131,11 +125,11 @@ pub(super) async fn join_through(
         free_port(stand_in, &config).await;
     }
     start(&machine, &config).await?;
-    console.say(say::joined(lang, &invitation.name, joined.identity.cluster_name));
+    console.say(text!("install-joined", name = invitation.name, network = joined.identity.cluster_name));
     if let Some(key_box) = &machine.key_box {
         locking::report_keepers(key_box, &config, console).await?;
     }
-    joined.rooted.context("the recovery key did not open the root key: stop the node and run `plantaod unseal`")
+    joined.rooted.context(Phrase("server-recovery-key-did-not-open"))
 }
 
 /// The machine's credentials, on the network by which it meets the inviting node.
@@ -143,15 +137,16 @@ fn tls(invitation: &Invitation, machine: &mut Machine<'_>, console: Console) -> 
     if !invitation.is_called {
         return Ok(invitation.tls()?);
     }
-    let listener = machine.expect_call(&Ports::of_peer(&invitation.address).context("the invitation has no port")?)?;
-    console.say(say::waiting_for_call(console.lang, &invitation.address));
+    let listener =
+        machine.expect_call(&Ports::of_peer(&invitation.address).context(Phrase("server-invitation-no-port"))?)?;
+    console.say(text!("install-waiting-for-call", address = invitation.address));
     Ok(invitation.tls()?.with_network(called::network(listener)))
 }
 
 async fn tls_through(stand_in: &StandIn, invitation: &Invitation) -> anyhow::Result<ClientTls> {
     let (tls, expected) = (invitation.tls()?, invitation.target().expected);
     let way = stand_in.way_to(&tls, expected).await;
-    Ok(tls.with_network(way.context("the node that made the invitation is not connected to this server")?))
+    Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
 
 /// The units have no majority between the end of the stand-in and the start of the node, and they use the node as a relay only if
@@ -185,17 +180,10 @@ async fn ask_for_offer(
             Err(status) => failure(status),
         };
         if !invitation.is_called {
-            return Err(cause.context(format!(
-                "no open invitation at {address}: keep `plantao member add` running, and open that port in the firewall. \
-                 If that server is behind CGNAT, begin with a server that has a public address: plantao member add NAME \
-                 --off-site --call HOST"
-            )));
+            return Err(cause.context(text!("server-no-open-invitation", address)));
         }
         if began.elapsed() >= SILENCE_MAX {
-            return Err(cause.context(format!(
-                "the cluster did not connect to this server at {address}: keep `plantao member add` running, check that \
-                 address, and open that port in this server's firewall"
-            )));
+            return Err(cause.context(text!("server-cluster-did-not-connect", address)));
         }
         sleep(ASK_EVERY).await;
     }
@@ -212,10 +200,11 @@ fn compare_clocks(own_seconds: i64, network_ms: i64) -> anyhow::Result<()> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
     ensure!(
         network_ms == 0 || own_seconds.abs_diff(network_ms / 1_000) <= CLOCKS_APART_SECONDS_MAX,
-        "the clock of this server says {}, and that of the cluster says {}: set the wrong one with timedatectl, and \
-         repeat this command",
-        moment(own_seconds),
-        moment(network_ms / 1_000)
+        text!(
+            "server-clock-of-server-says-own-seconds",
+            own_seconds = moment(own_seconds),
+            cluster = moment(network_ms / 1_000)
+        )
     );
     Ok(())
 }

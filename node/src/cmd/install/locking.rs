@@ -7,30 +7,27 @@ use crate::cmd::unlock::asker;
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::KeyFolder;
 use plantao_client::volume::Volume;
+use plantao_message::{Phrase, text};
 use plantao_node_app::config::Config;
 use plantao_node_store::crypto::SlotSource;
-use plantao_text::Lang;
-use plantao_text::lock::{Closure, machine as say};
+use plantao_text::lock::Closure;
+use plantao_text::{Lang, say};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-pub(in crate::cmd) const OFF_SITE: &str =
-    "the off-site node is never locked: it has no root key, and it unlocks the units after a power cut";
+pub(in crate::cmd) const OFF_SITE: Phrase = Phrase("server-off-site-node-never-locked");
 /// A node needs a few seconds to choose its first keeper, and five more for each member that it cannot call.
 const KEEPER_TIME_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Debug, clap::Args)]
 pub(super) struct LockArguments {
-    /// Keep the keys in memory only, so that a thief reads nothing. This is the default for a unit, except in a trial.
-    #[arg(long, conflicts_with_all = ["no_lock", "keys"])]
+    #[arg(long, conflicts_with_all = ["no_lock", "keys"], help = "help-server-install-locking-lock")]
     pub(super) lock: bool,
-    /// Leave the keys on the disk, where a thief of this server finds them unless the disk is encrypted.
-    #[arg(long)]
+    #[arg(long, help = "help-server-install-locking-lock-no-lock")]
     no_lock: bool,
-    /// Write the unlock code to this file instead of showing it.
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["no_lock", "keys"])]
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["no_lock", "keys"], help = "help-server-install-locking-lock-card-file")]
     pub(super) card_file: Option<PathBuf>,
 }
 
@@ -41,7 +38,7 @@ impl LockArguments {
             return Ok(false);
         }
         let possible = check_swap().and_then(|()| card::check_place(self.card_file.as_deref()));
-        possible.context("nothing was installed, because the lock against theft is not ready")?;
+        possible.context(Phrase("server-nothing-installed"))?;
         Ok(true)
     }
 
@@ -51,11 +48,7 @@ impl LockArguments {
             config.slots.root.as_ref().and_then(SlotSource::file).filter(|_| !config.listen.peer.ip().is_loopback());
         let is_safe =
             |key: &PathBuf| KeyFolder::of(key).is_some() || is_on_key_drive(key, [config_file, &config.node.data_dir]);
-        ensure!(
-            self.no_lock || root.is_none_or(is_safe),
-            "nothing was written, because this unit's keys are on its disk, where a thief finds them: join with an invitation \
-             from plantao member add, which locks the server; or add --no-lock, and run plantaod lock once the node has started"
-        );
+        ensure!(self.no_lock || root.is_none_or(is_safe), Phrase("server-nothing-written"));
         Ok(())
     }
 }
@@ -86,18 +79,18 @@ pub(in crate::cmd) async fn start_service(
         };
         let process = Service::Trial
             .spawn(Command::new(std::env::current_exe()?).args(["unlock", "--config"]).arg(config_file), &log)?;
-        console.say(say::service_process(console.lang, process.id(), log.display()));
+        console.say(text!("lock-service-process", process = process.id(), log = log.display()));
         Started::Process { process, log }
     };
     let answers = started.wait_until(async || key_box.folder.closure().is_ok()).await;
-    answers.context("the service plantao-unlock is not running")
+    answers.context(Phrase("server-service-plantao-unlock-not-running"))
 }
 
 /// Tries the keepers as the closed box will, and says what opens this computer.
 pub(in crate::cmd) async fn report_keepers(key_box: &KeyBox, config: &Config, console: Console) -> anyhow::Result<()> {
     console.say(try_keepers(key_box, config, console.lang).await?);
     if key_box.opened()?.contents.may_hold_old_keys {
-        console.say(say::old_keys(console.lang));
+        console.say(text!("lock-old-keys"));
     }
     Ok(())
 }
@@ -113,11 +106,11 @@ async fn try_keepers(key_box: &KeyBox, config: &Config, lang: Lang) -> anyhow::R
             }
         }
         if !names.is_empty() {
-            return Ok(say::kept_by(lang, names.join(", ")));
+            return Ok(say!(lang, "lock-kept-by", keepers = names.join(", ")));
         } else if is_card_only {
-            return Ok(say::card_only(lang));
+            return Ok(say!(lang, "lock-card-only"));
         }
         tokio::time::sleep(Duration::from_millis(300)).await;
     }
-    Ok(say::no_keeper(lang))
+    Ok(say!(lang, "lock-no-keeper"))
 }

@@ -14,12 +14,13 @@ use plantao_client::identity::Slug;
 use plantao_client::lock::KeyFolder;
 use plantao_client::pki::{KeyRequest, NAMES_MAX, SubjectName};
 use plantao_client::volume::{Volume, VolumeKind};
+use plantao_message::{Phrase, text};
 use plantao_node_app::config::{Config, LoadError};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_raft::transport::REVOKED_FILE;
 use plantao_node_store::crypto::SlotSource;
 use plantao_node_store::storage::fs::{create_dir_durably, rename_durably, write_durably};
-use plantao_text::install as say;
+use plantao_text::say;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::{fs, path};
@@ -29,31 +30,24 @@ use zeroize::Zeroizing;
 const DATA_DIR: &str = "/var/lib/plantao";
 
 /// What stands before each failure after [`Machine::commit`].
-pub(super) const NOT_FINISHED: &str = "the installation is not finished: correct the cause, and repeat this command";
+pub(super) const NOT_FINISHED: Phrase = Phrase("server-installation-not-finished");
 
 /// What `setup` and `join INVITATION` both take.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct MachineArguments {
-    /// Name or IP address at which other units reach this server. Repeat it for further names that programs use.
-    #[arg(long, value_name = "HOST")]
+    #[arg(long, value_name = "HOST", help = "help-server-install-machine-host")]
     host: Vec<SubjectName>,
-    /// Name or IP address at which this unit's staff open the web app. Default: this server's address in the local network.
-    #[arg(long, value_name = "HOST")]
+    #[arg(long, value_name = "HOST", help = "help-server-install-machine-page-host")]
     page_host: Option<SubjectName>,
-    /// TCP port for programs; the next two are for operators and nodes. The web app uses this port plus 43 and plus 80.
-    #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455))]
+    #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-server-install-machine-port")]
     port: u16,
-    /// The building; servers in one building count as one place. Default: that of the server which it replaces, or its own name.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help = "help-server-install-machine-site")]
     site: Option<Slug>,
-    /// The country in which this server is, such as BR. Without it, `setup` asks on a terminal.
-    #[arg(long, value_name = "COUNTRY")]
+    #[arg(long, value_name = "COUNTRY", help = "help-server-install-machine-country")]
     country: Option<Country>,
-    /// A key drive for this server's keys, instead of the lock. With --no-lock: /media/chave, if a drive is mounted there.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-server-install-machine-keys")]
     keys: Option<PathBuf>,
-    /// Trial without root or USB drives: all files go into this directory, and the node listens only at --host.
-    #[arg(long, value_name = "DIR", env = "PLANTAO_TRIAL")]
+    #[arg(long, value_name = "DIR", env = "PLANTAO_TRIAL", help = "help-server-install-machine-trial")]
     trial: Option<PathBuf>,
     #[command(flatten)]
     locking: LockArguments,
@@ -136,27 +130,19 @@ impl MachineArguments {
         config: &'a ConfigArguments,
         console: Console,
     ) -> anyhow::Result<Machine<'a>> {
-        plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+        plantao_node_store::crypto::process::close_to_others()
+            .context(Phrase("server-core-dumps-cannot-turned-off"))?;
         let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), Service::Trial),
             None => (path::absolute(&config.config)?, DATA_DIR.into(), Service::of_package("plantao")?),
         };
         let (unfinished, key_box) = (Unfinished::read(&file), KeyBox::find(&file)?);
         if unfinished.is_none() {
-            ensure!(
-                !file.exists(),
-                "this server has a node already: {} exists; to reuse the server of a removed node, rescue any \
-                 provisional work from it, check with `plantao compliance 321` that no copy is missing, then erase its disk and install the system again",
-                file.display()
-            );
+            ensure!(!file.exists(), text!("server-server-node-already-exists-to-reuse", file));
             let is_empty = contents(&data).next().is_none();
-            ensure!(is_empty, "{} is not empty: it may hold patients' data, so move it away yourself", data.display());
+            ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data));
             let lock = KeyBox::directory(&file);
-            ensure!(
-                key_box.is_none(),
-                "{} holds the keys of an earlier installation, so move it away yourself",
-                lock.display()
-            );
+            ensure!(key_box.is_none(), text!("server-holds-keys-of-earlier-installation", keys = lock.display()));
         }
         let has_medium =
             self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
@@ -192,13 +178,9 @@ impl Machine<'_> {
     /// The operator has named this machine's address in the invitation. Gives the listener at which the call arrives.
     pub(super) fn expect_call(&mut self, called_at: &Ports) -> anyhow::Result<SocketAddr> {
         let (first, host) = (self.arguments.port, called_at.host.parse()?);
-        ensure!(
-            called_at.first == first,
-            "the invitation is for a server with --port {}: give `plantao member add` and this command the same --port",
-            called_at.first
-        );
+        ensure!(called_at.first == first, text!("server-invitation-for-server-with-port", first = called_at.first));
         let listener = SocketAddr::new(self.listen_ip(Some(self.arguments.host.first().unwrap_or(&host))), first + 2);
-        TcpListener::bind(listener).with_context(|| format!("{listener} cannot be opened: choose another --port"))?;
+        TcpListener::bind(listener).with_context(|| text!("server-cannot-opened", address = listener))?;
         self.called_at = Some(host);
         Ok(listener)
     }
@@ -212,7 +194,8 @@ impl Machine<'_> {
         let own = if self.is_trial() { vec![Ipv4Addr::LOCALHOST] } else { defaults::addresses() };
         let given = self.arguments.host.first().or(self.called_at.as_ref()).cloned();
         let default = own.first().map(ToString::to_string).or_else(|| Some(defaults::ipv6_address()?.to_string()));
-        let host: SubjectName = self.console.ask(("--host", given), &say::ask_address(self.console.lang), default)?;
+        let host: SubjectName =
+            self.console.ask(("--host", given), &say!(self.console.lang, "install-ask-address"), default)?;
         let local = own.into_iter().chain([Ipv4Addr::LOCALHOST]).map(|address| SubjectName::Ip(address.into()));
         let named = [host.clone()].into_iter().chain(self.arguments.host.clone());
         for name in named.chain([SubjectName::Dns("localhost".into())]).chain(local) {
@@ -241,7 +224,7 @@ impl Machine<'_> {
         }
         self.keys = self.file.with_file_name("keys");
         let is_free = self.key_files(purpose).iter().all(|key| !is_on_disk(key));
-        ensure!(is_free, "{} holds the keys of an earlier installation, so move it away yourself", self.keys.display());
+        ensure!(is_free, text!("server-holds-keys-of-earlier-installation", keys = self.keys.display()));
         let mut secrets =
             self.arguments.locking.card_file.as_deref().into_iter().chain(paper).filter(|_| !self.is_trial());
         secrets.try_for_each(card::check_is_elsewhere)
@@ -266,7 +249,7 @@ impl Machine<'_> {
     pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<Config> {
         self.reserve()?;
         // Another one may have finished while this one asked its questions.
-        ensure!(!self.file.exists(), "this server has a node already: {} exists", self.file.display());
+        ensure!(!self.file.exists(), text!("server-server-node-already", file = self.file.display()));
         create_dir_durably(&self.keys)?;
         if self.is_to_lock {
             self.make_box(name)?;
@@ -281,14 +264,14 @@ impl Machine<'_> {
         if !config.doubts.is_empty() {
             return Err(LoadError::Faults { faults: config.doubts }.into());
         }
-        ensure!(config.node.data_dir == self.data, "node.data_dir cannot be set here: mount the disk at {DATA_DIR}");
+        ensure!(config.node.data_dir == self.data, text!("server-node-data-dir-cannot-set", data_dir = DATA_DIR));
         self.check_country(&config)?;
         let is_boxed = |source: &SlotSource| source.file().is_some_and(|file| KeyFolder::of(file).is_some());
         let are_boxed = config.slots.root.iter().chain([&config.slots.storage]).all(is_boxed);
-        ensure!(!self.is_to_lock || are_boxed, "a locked server generates its own keys: remove the slots settings");
+        ensure!(!self.is_to_lock || are_boxed, Phrase("server-locked-server-generates-own-keys"));
         let peer = Some(config.listen.peer).filter(|_| !self.holds_peer_port);
         for address in [config.listen.public, config.listen.admin].into_iter().chain(peer) {
-            TcpListener::bind(address).with_context(|| format!("{address} cannot be opened: choose another --port"))?;
+            TcpListener::bind(address).with_context(|| text!("server-cannot-opened", address))?;
         }
         self.written.push(self.data.clone());
         Ok(config)
@@ -298,7 +281,7 @@ impl Machine<'_> {
     pub(super) fn check_country(&self, config: &Config) -> anyhow::Result<()> {
         let configured = &config.node.country;
         let fits = self.country.as_ref().is_none_or(|country| country.as_str() == configured);
-        ensure!(fits, "the configuration has node.country = {configured}: give --country the same value");
+        ensure!(fits, text!("server-configuration-node-country", configured));
         Ok(())
     }
 
@@ -314,7 +297,7 @@ impl Machine<'_> {
         // A machine that served another network may still have that network's list.
         let list = tls.roots.with_file_name(REVOKED_FILE);
         if list.exists() {
-            fs::remove_file(&list).with_context(|| format!("cannot write {}", list.display()))?;
+            fs::remove_file(&list).with_context(|| text!("system-cannot-write", path = list.display()))?;
         }
         self.written.push(tls.key.clone());
         self.service.write_key(self.key_box.as_ref(), &tls.key, key.key_pem().as_bytes())?;
@@ -351,13 +334,13 @@ impl Machine<'_> {
         if self.is_to_lock {
             return Ok(());
         }
-        let (keys, lang) = (Volume::of(&self.keys), self.console.lang);
+        let keys = Volume::of(&self.keys);
         if defaults::device(&self.keys) == defaults::device(&self.data)
             || keys.shares_a_disk_with(&Volume::of(&self.data))
         {
-            self.console.say(say::keys_beside_data(lang, self.keys.display()));
+            self.console.say(text!("install-keys-beside-data", directory = self.keys.display()));
         } else if keys.kind == VolumeKind::Own {
-            self.console.say(say::keys_on_system_disk(lang, self.keys.display()));
+            self.console.say(text!("install-keys-on-system-disk", directory = self.keys.display()));
         }
         Ok(())
     }
@@ -367,11 +350,8 @@ impl Machine<'_> {
         self.reserve()?;
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
         let is_as_begun = self.key_box.is_some() || !self.arguments.locking.lock;
-        ensure!(
-            is_as_begun,
-            "this installation began without the lock: finish it without --lock, and then run plantaod lock"
-        );
-        self.console.say(say::resuming(self.console.lang, &config.node.name));
+        ensure!(is_as_begun, Phrase("server-installation-began-without-lock"));
+        self.console.say(text!("install-resuming", name = config.node.name));
         Ok(config)
     }
 
@@ -400,7 +380,7 @@ impl Machine<'_> {
         let directory = self.file.parent().unwrap_or(Path::new("/"));
         fs::create_dir_all(directory)?;
         let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();
-        ensure!(is_free, "another setup or join is running on this server: end it first");
+        ensure!(is_free, Phrase("server-another-setup-or-join-running"));
         Ok(())
     }
 
@@ -466,7 +446,7 @@ impl Machine<'_> {
             values.push(("chunks.simulated_media", true.into()));
         }
         for setting in self.settings {
-            let (key, value) = setting.split_once('=').context("--set takes KEY=VALUE")?;
+            let (key, value) = setting.split_once('=').context(Phrase("server-set-takes-key-value"))?;
             values.retain(|(other, _)| *other != key);
             values.push((key, value.parse().unwrap_or_else(|_| value.into())));
         }

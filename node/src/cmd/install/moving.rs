@@ -5,7 +5,8 @@ use crate::cmd::ConfigArguments;
 use crate::cmd::console::Console;
 use anyhow::{Context as _, ensure};
 use plantao_client::config::Contexts;
-use plantao_text::changes as say;
+use plantao_message::{Phrase, text};
+use plantao_text::say;
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -13,25 +14,20 @@ use std::process::Command;
 
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Move {
-    /// The server's new address.
-    #[arg(value_name = "IP")]
+    #[arg(value_name = "IP", help = "help-server-install-moving-move-address")]
     address: Ipv4Addr,
     #[command(flatten)]
     config: ConfigArguments,
 }
 
 pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Console) -> anyhow::Result<()> {
-    ensure!(
-        !new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(),
-        "{new} is not an address of this server: see ip address"
-    );
+    ensure!(!new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(), text!("server-not-address-of-server", new));
     let (page, peer) = (config.config.with_file_name("web.env"), config.load()?.node.peer_address);
     let settings = if page.exists() { std::fs::read_to_string(&page)? } else { String::new() };
     let hosts = settings.lines().rev().find_map(|line| line.strip_prefix("PLANTAO_WEB_HOST=")).unwrap_or_default();
     let first = |text: &str| text.trim().trim_matches('"').split([',', ':']).next()?.parse::<Ipv4Addr>().ok();
     let old = first(hosts).or(first(&peer));
-    let old =
-        old.context("the settings name no IP address to replace: if this server has a DNS name, correct its record")?;
+    let old = old.context(Phrase("server-settings-name-no-ip-address"))?;
     // In another network, the same private address is another computer.
     let contexts = Contexts::default_path()
         .ok()
@@ -43,16 +39,17 @@ pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Con
     if service::is_under_systemd(&config.config) {
         let units = ["plantaod"].into_iter().chain(page.exists().then_some("plantao-web"));
         let is_done = Command::new("systemctl").arg("restart").args(units).status()?.success();
-        ensure!(
-            is_done,
-            "the settings are changed, but the services do not restart: see journalctl -u plantaod -u plantao-web"
-        );
+        ensure!(is_done, Phrase("server-settings-changed"));
     } else {
-        console.say(say::restart_by_hand(console.lang));
+        console.say(text!("change-restart-by-hand"));
     }
-    console.say(if old == *new { say::not_moved(console.lang, new) } else { say::moved(console.lang, old, new) });
+    console.say(if old == *new {
+        say!(console.lang, "change-not-moved", new)
+    } else {
+        say!(console.lang, "change-moved", old, new)
+    });
     if first(&peer).is_some_and(|peer| peer != old && peer != *new) {
-        console.say(say::other_peer_address(console.lang, &peer, config.config.display()));
+        console.say(text!("change-other-peer-address", peer, file = config.config.display()));
     }
     Ok(())
 }

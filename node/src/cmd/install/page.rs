@@ -8,8 +8,8 @@ use anyhow::Context as _;
 use plantao_client::config::Ports;
 use plantao_client::pki::{KeyRequest, SubjectName};
 use plantao_client::transport::CredentialsPaths;
+use plantao_message::text;
 use plantao_node_store::storage::fs::{create_dir_durably, write_durably};
-use plantao_text::install as say;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 use std::path::{Path, PathBuf};
@@ -61,8 +61,8 @@ impl Page<'_> {
 
     /// Starts it with the settings in its file, and waits for its port.
     pub(super) async fn start(&self) -> anyhow::Result<()> {
-        let (lang, Some(program)) = (self.console.lang, page_program()) else {
-            self.console.say(say::page_missing(self.console.lang));
+        let Some(program) = page_program() else {
+            self.console.say(text!("install-page-missing"));
             return Ok(());
         };
         let text = std::fs::read_to_string(self.settings_file())?;
@@ -76,21 +76,20 @@ impl Page<'_> {
             service::check_free(&[http, https])?;
             let (service, _, log) = self.places()?;
             let process = service.spawn(Command::new(program).envs(&settings), &log)?;
-            self.console.say(say::page_process(lang, process.id(), log.display()));
+            self.console.say(text!("install-page-process", process = process.id(), log = log.display()));
             Started::Process { process, log }
         };
         let listens = started.wait_for(https).await;
-        listens
-            .with_context(|| format!("the node is running, but its web app does not start: see {}", started.log()))?;
+        listens.with_context(|| text!("server-node-running-but-web-app", log = started.log()))?;
 
         let host = setting("PLANTAO_WEB_HOST").split(',').next().unwrap_or_default();
         let at = |first| Ports { host: host.to_owned(), first }.public();
-        self.console.say(say::page_at(lang, at(https.port()), at(http.port())));
+        self.console.say(text!("install-page-at", secure = at(https.port()), plain = at(http.port())));
         if !setting("PLANTAO_WEB_INSIDE").is_empty() {
-            self.console.say(say::page_inside_ipv6(lang, self.settings_file().display()));
+            self.console.say(text!("install-page-inside-ipv6", file = self.settings_file().display()));
         }
         if host.parse().is_ok_and(|ip: Ipv4Addr| !ip.is_private() && !ip.is_loopback()) {
-            self.console.say(say::page_not_local(lang, self.settings_file().display()));
+            self.console.say(text!("install-page-not-local", file = self.settings_file().display()));
         }
         Ok(())
     }

@@ -12,11 +12,11 @@ use crate::cmd::console::Console;
 use anyhow::{Context as _, ensure};
 use plantao_client::pki::Invitation;
 use plantao_client::transport::{CredentialsPaths, TlsVersions};
+use plantao_message::{Phrase, text};
 use plantao_node_base::clock::{SharedClock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_raft::peer::StandIn;
 use plantao_node_raft::transport::TlsReloader;
-use plantao_text::hub as say;
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, Read as _};
 use std::path::{Path, PathBuf};
@@ -32,8 +32,7 @@ const LINE_BYTES_MAX: u64 = 4_096;
 /// Stands in for a lost hub, and then joins in its place.
 #[derive(Debug, clap::Args)]
 pub(in crate::cmd) struct Relay {
-    /// Certificate with the lost relay's node number, from `plantao pki issue --node`, with its key and ca.crt beside it.
-    #[arg(value_name = "FILE")]
+    #[arg(value_name = "FILE", help = "help-server-install-relay-certificate")]
     certificate: PathBuf,
     #[command(flatten)]
     machine: MachineArguments,
@@ -42,29 +41,24 @@ pub(in crate::cmd) struct Relay {
 }
 
 pub(in crate::cmd) async fn relay(arguments: &Relay, console: Console) -> anyhow::Result<()> {
-    ensure!(arguments.machine.has_host(), "add --host with the name that the units use to connect to the relay");
+    ensure!(arguments.machine.has_host(), Phrase("server-add-host-with-name-units"));
     let inspect = || arguments.machine.inspect(&arguments.config, console);
-    let (address, lang) = (inspect()?.peer_listener(), console.lang);
+    let address = inspect()?.peer_listener();
     let clock: SharedClock = Arc::new(SystemClock);
     let tls = TlsReloader::start(paths(&arguments.certificate), TlsVersions::Only13, clock.clone())
-        .context("the certificates cannot be used")?;
-    ensure!(
-        tls.identity().node_id().is_some(),
-        "the certificate has no node number: issue it with plantao pki issue --node"
-    );
+        .context(Phrase("server-certificates-cannot-used"))?;
+    ensure!(tls.identity().node_id().is_some(), Phrase("server-certificate-no-node-number"));
     let mut stand_in = Some(StandIn::start(&tls, address, clock, u64::from_be_bytes(random(&SystemEntropy))).await?);
     let mut lines = typed_lines();
     while let Some(relaying) = &stand_in {
-        console.say(say::relaying(lang, relaying.node(), address));
+        console.say(text!("relay-relaying", number = relaying.node(), address));
         let invitation = tokio::select! {
             invitation = wait_for_invitation(relaying, &mut lines, console) => invitation,
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
         match invited::join_through(&mut stand_in, &invitation, inspect()?, None, console).await {
             // The units must keep their majority for the next attempt.
-            Err(error) if stand_in.is_some() => {
-                console.say(say::not_joined(lang, console.translate(format!("{error:#}"))))
-            }
+            Err(error) if stand_in.is_some() => console.say(text!("relay-not-joined", why = format!("{error:#}"))),
             ended => return ended,
         }
     }
@@ -81,16 +75,16 @@ fn paths(certificate: &Path) -> CredentialsPaths {
 
 /// Says who is relayed meanwhile. Without any input it relays until it is stopped.
 async fn wait_for_invitation(stand_in: &StandIn, lines: &mut mpsc::Receiver<String>, console: Console) -> Invitation {
-    let (mut told, mut reminded, lang) = (BTreeSet::new(), Instant::now(), console.lang);
+    let (mut told, mut reminded) = (BTreeSet::new(), Instant::now());
     loop {
         sleep(LOOK_EVERY).await;
         let relayed = stand_in.relayed();
         if relayed.is_empty() && (!told.is_empty() || reminded.elapsed() >= REMIND_EVERY) {
-            console.say(say::nobody_calls(lang, stand_in.node()));
+            console.say(text!("relay-nobody-calls", number = stand_in.node()));
             reminded = Instant::now();
         } else if relayed != told {
             let numbers = Vec::from_iter(relayed.iter().map(u64::to_string)).join(", ");
-            console.say(say::relayed(lang, numbers, stand_in.node()));
+            console.say(text!("relay-relayed", nodes = numbers, number = stand_in.node()));
         }
         told = relayed;
         let Ok(line) = lines.try_recv() else { continue };
@@ -98,7 +92,7 @@ async fn wait_for_invitation(stand_in: &StandIn, lines: &mut mpsc::Receiver<Stri
         match line.split_whitespace().find(|word| word.contains('@')).map(str::parse) {
             Some(Ok(invitation)) => return invitation,
             None if line.trim().is_empty() => {}
-            _ => console.say(say::no_invitation(lang)),
+            _ => console.say(text!("relay-no-invitation")),
         }
     }
 }

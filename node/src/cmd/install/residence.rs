@@ -5,9 +5,10 @@ use crate::cmd::console::Console;
 use anyhow::bail;
 use plantao_client::country::{Basis, Country};
 use plantao_client::{Cluster, Error};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, TransferBasis};
-use plantao_text::desk as say;
+use plantao_text::say;
 use std::io::IsTerminal as _;
 
 /// The node of `setup`, also after a restore.
@@ -32,13 +33,13 @@ impl Residence {
             return Ok(None);
         }
         let given = ("--country", machine.country.clone());
-        let country: Country = console.ask(given, &say::ask_own_country(lang), Some(default.to_string()))?;
+        let country: Country = console.ask(given, &say!(lang, "privacy-ask-own-country"), Some(default.to_string()))?;
         let basis = match (country.is_abroad(), basis) {
-            (false, Some(_)) => bail!("--basis: data in Brazil needs no legal basis for a transfer"),
+            (false, Some(_)) => bail!(Phrase("server-basis-data-in-brazil-needs")),
             (true, None) if is_terminal => {
-                Some(console.ask(("--basis", None), &say::ask_basis(lang, &country), None)?)
+                Some(console.ask(("--basis", None), &say!(lang, "privacy-ask-basis", country), None)?)
             }
-            (true, None) => bail!("a server outside Brazil needs a legal basis (LGPD art. 33): add --basis TEXT"),
+            (true, None) => bail!(Phrase("server-server-outside-brazil-needs-legal")),
             (_, basis) => basis,
         };
         machine.country = Some(country.clone());

@@ -3,10 +3,10 @@
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{KeyBox, Owner};
 use anyhow::{Context as _, bail, ensure};
+use plantao_message::{Phrase, text};
 use plantao_node_app::config::Config;
 use plantao_node_store::storage::fs::{DataDir, write_durably};
 use plantao_node_store::storage::lock::{DirectoryLock, LockError};
-use plantao_text::install as say;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File, Permissions};
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -35,15 +35,13 @@ pub(in crate::cmd) enum Service {
 
 impl Service {
     pub(in crate::cmd) fn of_package(name: &str) -> anyhow::Result<Self> {
-        ensure!(rustix::process::geteuid().is_root(), "installing needs root: use sudo, or try it with --trial DIR");
+        ensure!(rustix::process::geteuid().is_root(), Phrase("server-installing-needs-root"));
         let users = fs::read_to_string("/etc/passwd")?;
         let found = users.lines().find_map(|line| {
             let mut numbers = line.strip_prefix(name)?.strip_prefix(':')?.split(':').skip(1).map(str::parse);
             Some(Self::Package { user: numbers.next()?.ok()?, group: numbers.next()?.ok()? })
         });
-        found.with_context(|| {
-            format!("the user {name} is missing: install the package plantaod, or try it with --trial DIR")
-        })
+        found.with_context(|| text!("server-user-missing", name))
     }
 
     /// Makes the service's user the owner of a file or tree.
@@ -52,8 +50,7 @@ impl Service {
         if path.symlink_metadata()?.is_dir() {
             fs::read_dir(path)?.try_for_each(|entry| self.give(&entry?.path()))?;
         }
-        lchown(path, Some(user), Some(group))
-            .with_context(|| format!("cannot set the owner of {}: format its drive as ext4", path.display()))
+        lchown(path, Some(user), Some(group)).with_context(|| text!("server-cannot-set-owner", path))
     }
 
     /// Lets the service read a file, or enter a directory, that stays root's.
@@ -77,13 +74,13 @@ impl Service {
                 if matches!(self, Self::Trial) { file.with_extension("log") } else { "/var/log/plantaod.log".into() };
             let process =
                 self.spawn(Command::new(std::env::current_exe()?).args(["run", "--config"]).arg(file), &log)?;
-            console.say(say::runs_without_systemd(console.lang, process.id(), log.display()));
+            console.say(text!("install-runs-without-systemd", process = process.id(), log = log.display()));
             Started::Process { process, log }
         };
         let listens = started.wait_for(config.listen.admin).await;
-        listens.with_context(|| format!("the node is installed but does not start: see {}", started.log()))?;
+        listens.with_context(|| text!("server-node-installed-but-not-start", log = started.log()))?;
         if is_under_systemd(file) {
-            console.say(say::service_enabled(console.lang));
+            console.say(text!("install-service-enabled"));
         }
         Ok(())
     }
@@ -100,7 +97,7 @@ impl Service {
                     holder_of(&path).map(|node| kill_process(node, Signal::TERM));
                     sleep(Duration::from_millis(200)).await;
                 }
-                taken => return taken.context("the node does not stop: stop it yourself"),
+                taken => return taken.context(Phrase("server-node-not-stop")),
             }
         }
     }
@@ -161,8 +158,8 @@ impl Started {
         }
         let text = String::from_utf8_lossy(&self.end_of_log().unwrap_or_default()).into_owned();
         let lines: Vec<&str> = text.lines().collect();
-        ensure!(!lines.is_empty(), "its log is empty");
-        bail!("its log ends with:\n{}", lines[lines.len().saturating_sub(LAST_LINES)..].join("\n"))
+        ensure!(!lines.is_empty(), Phrase("server-log-empty"));
+        bail!(text!("server-log-ends", last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")))
     }
 
     /// Where a person reads its log.
@@ -218,8 +215,7 @@ fn runs(config: &Config) -> bool {
 /// Another program's listener would look like a successful start.
 pub(super) fn check_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
     for address in listeners {
-        TcpListener::bind(address)
-            .with_context(|| format!("{address} cannot be opened: end the program that uses it"))?;
+        TcpListener::bind(address).with_context(|| text!("server-cannot-opened-end-program-uses", address))?;
     }
     Ok(())
 }

@@ -6,24 +6,24 @@ use crate::cmd::unseal::parse_phrase;
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::lock::CardVerdict;
 use plantao_client::volume::Volume;
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::RecoveryPhrase;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
-use plantao_text::lock::machine as say;
+use plantao_text::say;
 use std::io::IsTerminal as _;
 use std::path::Path;
 use zeroize::Zeroizing;
 
 const TRIES: usize = 3;
 const FILE_BYTES_MAX: u64 = 4_096;
-const NEEDS_FILE: &str = "without a terminal, add --card-file FILE";
+const NEEDS_FILE: Phrase = Phrase("server-without-terminal");
 
 /// Refuses a file that a thief of this server would get.
 pub(in crate::cmd) fn check_is_elsewhere(file: &Path) -> anyhow::Result<()> {
     ensure!(
         file == "-" || !Volume::of(&std::path::absolute(file)?).is_built_in(),
-        "{} is on this server's disk, where a thief could use it to unlock the data: use a USB drive or /dev/shm",
-        file.display()
+        text!("server-on-server-disk", file)
     );
     Ok(())
 }
@@ -32,11 +32,7 @@ pub(in crate::cmd) fn check_is_elsewhere(file: &Path) -> anyhow::Result<()> {
 pub(in crate::cmd) fn check_place(file: Option<&Path>) -> anyhow::Result<()> {
     match file {
         Some(file) => {
-            ensure!(
-                !file.exists(),
-                "{} already exists, and may be another unlock code: name a new file",
-                file.display()
-            )
+            ensure!(!file.exists(), text!("server-already-exists", file))
         }
         None => ensure!(std::io::stdin().is_terminal(), NEEDS_FILE),
     }
@@ -46,31 +42,31 @@ pub(in crate::cmd) fn check_place(file: Option<&Path>) -> anyhow::Result<()> {
 /// Makes the card of the computer `name`. It is in `file`, or the operator has typed it back.
 pub(in crate::cmd) fn hand_over(name: &str, file: Option<&Path>, console: Console) -> anyhow::Result<RecoveryPhrase> {
     check_place(file)?;
-    let (card, lang) = (RecoveryPhrase::generate(&SystemEntropy), console.lang);
+    let card = RecoveryPhrase::generate(&SystemEntropy);
     let text = card.to_text();
     if let Some(file) = file.filter(|file| *file != "-") {
         write_durably(&std::path::absolute(file)?, Zeroizing::new(format!("{}\n", *text)).as_bytes())?;
-        console.say(say::card_in_file(lang, file.display()));
+        console.say(text!("lock-card-in-file", file = file.display()));
         return Ok(card);
     }
-    console.say(say::card(lang, name, text.as_str()));
+    console.say(text!("lock-machine-card", name, phrase = text.as_str()));
     for _ in 0..TRIES {
         if file.is_some() || parse_phrase(&read(None, console)?).is_ok_and(|typed| typed.to_text() == text) {
             return Ok(card);
         }
-        console.say(say::other_card(lang));
+        console.say(text!("lock-other-card"));
     }
-    bail!("you did not retype the unlock code, so it is void and nothing has changed")
+    bail!(Phrase("server-you-did-not-retype-unlock"))
 }
 
 /// The text of a card, from `file` or from the terminal.
 pub(in crate::cmd) fn read(file: Option<&Path>, console: Console) -> anyhow::Result<Zeroizing<String>> {
     if let Some(file) = file {
         let bytes = Zeroizing::new(read_bounded(file, FILE_BYTES_MAX)?);
-        return plantao_client::text_file::decode(&bytes).context("the unlock code's file holds no text");
+        return plantao_client::text_file::decode(&bytes).context(Phrase("server-unlock-code-file-holds"));
     }
     ensure!(std::io::stdin().is_terminal(), NEEDS_FILE);
-    Ok(Zeroizing::new(rpassword::prompt_password(say::ask_card(console.lang))?))
+    Ok(Zeroizing::new(rpassword::prompt_password(say!(console.lang, "lock-ask-card"))?))
 }
 
 impl KeyBox {

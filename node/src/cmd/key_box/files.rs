@@ -6,6 +6,7 @@ use super::OpenBox;
 use anyhow::{Context as _, ensure};
 use minicbor::{Decode, Encode};
 use plantao_client::lock::KeyFolder;
+use plantao_message::{Phrase, text};
 use plantao_node_store::storage::fs::{create_dir_durably, rename_durably};
 use rustix::fs::{Mode, OFlags};
 use std::fs::{self, File, Metadata, Permissions};
@@ -91,7 +92,7 @@ impl BoxedFile {
 impl OpenBox<'_> {
     /// Puts `bytes` into the box, and then a link at `path`. It overwrites a file that was there.
     pub(in crate::cmd) fn insert(&mut self, path: &Path, owner: Owner, bytes: &[u8]) -> anyhow::Result<()> {
-        ensure!(self.contents.files.len() < FILES_MAX, "the key store holds at most 64 files");
+        ensure!(self.contents.files.len() < FILES_MAX, Phrase("server-key-store-holds-at-most"));
         let name = blake3::hash(path.as_os_str().as_encoded_bytes()).to_hex()[..16].to_owned();
         let file = BoxedFile { name, owner, bytes: bytes.to_vec(), next: None };
         let place = file.place(&self.place.folder);
@@ -113,7 +114,7 @@ impl OpenBox<'_> {
         if KeyFolder::of(path).is_some() {
             return Ok(());
         }
-        let bytes = read(path).with_context(|| format!("{} cannot be moved into memory", path.display()))?;
+        let bytes = read(path).with_context(|| text!("server-cannot-moved-into-memory", path))?;
         self.insert(path, Owner::of(&path.metadata()?), &bytes)
     }
 
@@ -162,7 +163,7 @@ fn open(path: &Path, access: OFlags) -> io::Result<File> {
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     let found = path.symlink_metadata()?;
     let is_plain = found.is_file() && found.nlink() == 1 && found.len() <= FILE_BYTES_MAX;
-    ensure!(is_plain, "it must be a plain file of at most 64 KiB, with no other link");
+    ensure!(is_plain, Phrase("server-must-plain-file"));
     let mut bytes = Vec::new();
     open(path, OFlags::RDONLY)?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
     Ok(bytes)

@@ -3,6 +3,7 @@
 use super::KeyBox;
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::{FOLDER, KeyFolder};
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use rustix::mount::{MountFlags, mount};
 use std::fs::{self, Permissions};
@@ -36,9 +37,9 @@ impl KeyBox {
                 mount(FOLDER, folder, "ramfs", MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID, None)?;
             }
             let is_ours = folder.symlink_metadata()?.uid() == self.directory.metadata()?.uid();
-            ensure!(is_ours, "it belongs to another user");
+            ensure!(is_ours, Phrase("server-belongs-to-another-user"));
             Ok(fs::set_permissions(folder, Permissions::from_mode(0o755))?)
         };
-        prepare().with_context(|| format!("the folder {} cannot be made in memory", folder.display()))
+        prepare().with_context(|| text!("server-folder-cannot-made-in-memory", folder))
     }
 }

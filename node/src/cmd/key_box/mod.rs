@@ -20,6 +20,7 @@ pub(super) use sealed::{Contents, Opener, SealedBox, Stage};
 use anyhow::{Context as _, ensure};
 use minicbor::{Decode, Encode};
 use plantao_client::lock::KeyFolder;
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_store::crypto::RecoveryPhrase;
 use plantao_node_store::storage::fs::{create_dir_durably, read_bounded, write_durably};
@@ -28,7 +29,7 @@ use std::path::{Path, PathBuf};
 
 const COPIES: [&str; 2] = ["box", "box2"];
 const BOX_BYTES_MAX: u64 = 16 << 20;
-const CLOSED: &str = "this server is locked: type its unlock code in its web app, or run plantaod lock card";
+const CLOSED: Phrase = Phrase("server-server-locked");
 
 /// Where a computer's box is.
 #[derive(Clone)]
@@ -68,10 +69,7 @@ pub(super) fn check_active_swap() -> anyhow::Result<()> {
 
 fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {
     let swap = plain.join(", ");
-    ensure!(
-        swap.is_empty(),
-        "the swap {swap} is not encrypted, so keys could reach the disk: run swapoff -a, remove its line from /etc/fstab, and erase it with wipefs -a, or systemd may turn it on again"
-    );
+    ensure!(swap.is_empty(), text!("server-swap-not-encrypted", swap));
     Ok(())
 }
 
@@ -86,7 +84,7 @@ impl KeyBox {
         match directory.join("memory").read_link() {
             Ok(folder) => Ok(Some(Self { directory, folder: KeyFolder(folder) }).filter(Self::exists)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error).context("the lock needs root: use sudo"),
+            Err(error) => Err(error).context(Phrase("server-lock-needs-root")),
         }
     }
 

@@ -10,6 +10,7 @@ use anyhow::Context as _;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use plantao_domain::{ClusterId, NodeId};
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_services::lock::{KeeperAddress, Secret};
 use plantao_node_store::crypto::slots::SlotPlace;
@@ -21,7 +22,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use zeroize::Zeroizing;
 
-pub(super) const DAMAGED: &str = "this server's key store is damaged: replace this node with plantao member replace";
+pub(super) const DAMAGED: Phrase = Phrase("server-server-key-store-damaged");
 const MAGIC: &[u8] = b"PLTBOX01";
 /// The frame is sealed like a row with this key.
 const PLACE: &[u8] = b"box";
@@ -161,7 +162,7 @@ impl SealedBox {
         self.slots.retain(|node, _| !former.contains_key(&node.0));
         for &KeeperAddress { node, .. } in &keepers {
             let secret = former.get(&node).copied().unwrap_or_else(|| random(&SystemEntropy));
-            anyhow::ensure!(!self.slots.contains_key(&NodeId(node)), "{node} is not the number of an unlock server");
+            anyhow::ensure!(!self.slots.contains_key(&NodeId(node)), text!("server-not-number-of-unlock-server", node));
             self.wrap(&key, Opener::Keeper(node, &secret))?;
             contents.keeper_secrets.insert(node, secret);
         }

@@ -11,21 +11,22 @@ use plantao_client::lock::KeyFolder;
 use plantao_client::pki::{Authority, IssuedRecord, KeyRequest, Passphrase, Request, Terms};
 use plantao_client::transport::{CredentialsPaths, Distrust, Leaf};
 use plantao_client::{Cluster, ConnectOptions, Error};
+use plantao_message::{Phrase, text};
 use plantao_node_raft::transport::replace_credentials;
 use plantao_proto::admin::v1::Certificate;
+use plantao_text::say;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant, SystemTime};
 
 const START_TIME_MAX: Duration = Duration::from_secs(120);
-const NO_NETWORK: &str = "locking needs this server's node to run, and a majority: see plantao status";
+const NO_NETWORK: Phrase = Phrase("server-locking-needs-server-node");
 
 pub(super) struct Issuer(Authority);
 
 impl Unit<'_> {
     pub(super) fn issuer(&self) -> anyhow::Result<Issuer> {
-        let (given, question) =
-            (self.arguments.authority.clone(), plantao_text::install::ask_medium(self.console.lang));
+        let (given, question) = (self.arguments.authority.clone(), say!(self.console.lang, "install-ask-medium"));
         let medium: PathBuf = self.console.ask(("--authority", given), &question, removable_medium())?;
         let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path) };
         let authority = Authority::open(&medium)?;
@@ -34,8 +35,7 @@ impl Unit<'_> {
         }
         let file = self.arguments.recovery_file.as_deref();
         file.map(check).transpose()?;
-        let phrase =
-            paper(file, "the CA is encrypted and needs the recovery key: add --recovery-file FILE", self.console)?;
+        let phrase = paper(file, Phrase("server-ca-encrypted-and-needs-recovery").local(), self.console)?;
         Ok(Issuer(Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?))
     }
 
@@ -106,7 +106,7 @@ impl Issuer {
                 && current.iter().all(|record| record.serial != *serial)
         });
         if former.values().any(|one| !is_replaced(&one.identity)) {
-            unit.console.say(plantao_text::lock::machine::operator_revoked(unit.console.lang, &unit.config.node.name));
+            unit.console.say(say!(unit.console.lang, "lock-operator-revoked", name = unit.config.node.name));
         }
         patiently(|| network.revoke(former.values().cloned().collect())).await.context(NO_NETWORK)?;
         leave(&network, &own).await
@@ -115,15 +115,13 @@ impl Issuer {
     fn request_like(&self, paths: &CredentialsPaths) -> anyhow::Result<Request> {
         let (serial, file) = (Leaf::read(&paths.certificate)?.serial, paths.certificate.display());
         let record = self.0.list()?.into_iter().find(|record| record.serial == serial);
-        Ok(Request::like(
-            &record.with_context(|| format!("this CA has not issued {file}: use the cluster's newest CA drive"))?,
-        )?)
+        Ok(Request::like(&record.with_context(|| text!("server-ca-not-issued", file))?)?)
     }
 
     /// Most units have no operator's access, so the command makes one of its own, whose key stays in this process.
     fn connect(&self, unit: &Unit<'_>) -> anyhow::Result<(Cluster, IssuedRecord)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
-        ensure!(node.cluster() == self.0.cluster(), "this is the CA of another cluster");
+        ensure!(node.cluster() == self.0.cluster(), Phrase("server-ca-of-another-cluster"));
         let (name, memory) =
             (format!("lock-{}", node.node_id().unwrap_or_default()).parse()?, tempfile::tempdir_in("/dev/shm")?);
         let request = Request { terms: Terms::default(), ..Request::of_operator(self.0.cluster(), &name) };

@@ -11,20 +11,20 @@ use super::{UNFINISHED, Unit};
 use crate::cmd::install::{Service, locking};
 use crate::cmd::key_box::{Contents, KeyBox, Stage, card, check_swap};
 use anyhow::{Context as _, ensure};
+use plantao_message::{Phrase, text};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_text::lock::machine as say;
 use std::fs::File;
 use std::os::unix::fs::MetadataExt as _;
 
 impl Unit<'_> {
     pub(super) async fn convert(&mut self, found: Option<KeyBox>) -> anyhow::Result<()> {
         let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity())
-            .context("this is not a node's directory")?;
+            .context(Phrase("server-not-node-directory"))?;
         ensure!(identity.keyed, locking::OFF_SITE);
         check_swap()?;
         let only = File::open(self.config_file.with_file_name("."))?;
-        ensure!(only.try_lock().is_ok(), "another plantaod lock is running on this server: end it first");
+        ensure!(only.try_lock().is_ok(), Phrase("server-another-plantaod-lock-running"));
         let (key_box, issuer) = match found {
             Some(key_box) => (key_box, None),
             None => self.begin().await.map(|(key_box, issuer)| (key_box, Some(issuer)))?,
@@ -35,20 +35,18 @@ impl Unit<'_> {
         locking::start_service(&key_box, &self.config_file, self.console).await?;
         self.go_on(&key_box, &identity, issuer).await.context(UNFINISHED)?;
         locking::report_keepers(&key_box, &self.config, self.console).await?;
-        self.readable_keys()?.iter().for_each(|key| self.console.say(say::key_left(self.console.lang, key.display())));
+        self.readable_keys()?.iter().for_each(|key| self.console.say(text!("lock-key-left", file = key.display())));
         Ok(())
     }
 
     /// Everything that can refuse comes before the card.
     async fn begin(&self) -> anyhow::Result<(KeyBox, Issuer)> {
-        ensure!(self.is_trial() || rustix::process::geteuid().is_root(), "the lock needs root: use sudo");
+        ensure!(self.is_trial() || rustix::process::geteuid().is_root(), Phrase("server-lock-needs-root"));
         let owner = self.config.node.data_dir.metadata()?.uid();
         ensure!(
             self.is_trial()
                 || matches!(Service::of_package("plantao"), Ok(Service::Package { user, .. }) if user == owner),
-            "nothing has changed, because a locked node runs as the user plantao, and {} belongs to another: install the package \
-             plantaod, give that user the node's data and key files, and start the node as that user",
-            self.config.node.data_dir.display()
+            text!("server-nothing-changed", data_dir = self.config.node.data_dir.display())
         );
         self.check_card_file()?;
         let mut contents = Contents::new(Stage::Keys);
@@ -61,7 +59,7 @@ impl Unit<'_> {
     }
 
     async fn go_on(&mut self, key_box: &KeyBox, identity: &NodeIdentity, issuer: Option<Issuer>) -> anyhow::Result<()> {
-        let (lang, escaped) = (self.console.lang, key_box.opened()?.escaped());
+        let escaped = key_box.opened()?.escaped();
         let stage = if escaped.is_empty() { key_box.opened()?.contents.stage } else { Stage::Keys };
         if stage == Stage::Done {
             return Ok(());
@@ -73,7 +71,7 @@ impl Unit<'_> {
         };
         let service = if self.is_trial() { Service::Trial } else { Service::of_package("plantao")? };
         if stage == Stage::Keys {
-            self.console.say(say::moving_keys(lang));
+            self.console.say(text!("lock-moving-keys"));
             enter(Stage::Keys)?;
             for key in self.own_credentials()?.into_iter().map(|paths| paths.key).chain(escaped) {
                 key_box.opened()?.take(&key)?;
@@ -85,7 +83,7 @@ impl Unit<'_> {
             drop(stopped);
         }
         service.start(&self.config_file, &self.config, self.console).await?;
-        self.console.say(say::replacing_certificates(lang));
+        self.console.say(text!("lock-replacing-certificates"));
         issuer.map_or_else(|| self.issuer(), Ok)?.replace_all(self, &service).await?;
         enter(Stage::Done)
     }

@@ -10,54 +10,47 @@ use super::unlock::{NOT_LOCKED, now_ms};
 use super::{ConfigArguments, examples};
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::lock::CardVerdict;
+use plantao_message::{Phrase, text};
 use plantao_node_app::config::Config;
-use plantao_text::lock::machine as say;
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 
-const UNFINISHED: &str = "the locking of this server is not finished: repeat plantaod lock";
+const UNFINISHED: Phrase = Phrase("server-locking-of-server-not-finished");
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Lock {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Configuration file.
     #[arg(
         long,
         global = true,
         env = "PLANTAO_CONFIG_FILE",
         default_value = "/etc/plantao/plantaod.toml",
-        value_name = "FILE"
+        value_name = "FILE",
+        help = "help-server-config"
     )]
     config: PathBuf,
-    /// File to write a new unlock code to, or to read the code from. Default: the terminal.
-    #[arg(long, global = true, value_name = "FILE")]
+    #[arg(long, global = true, value_name = "FILE", help = "help-server-lock-card-file")]
     card_file: Option<PathBuf>,
-    /// The CA drive, which holds the certificate authority. Default: ask.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help = "help-server-lock-authority")]
     authority: Option<PathBuf>,
-    /// File with the recovery key. Without it, the command asks for the key, which needs a terminal.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-archived-archive-recovery-file")]
     recovery_file: Option<PathBuf>,
-    /// Replace the unlock code of an unlocked server. The old code is not needed.
-    #[arg(long, group = "change")]
+    #[arg(long, group = "change", help = "help-server-lock-new-card")]
     new_card: bool,
-    /// Remove the lock: put the keys back on the disk, where a thief can read them.
-    #[arg(long, group = "change")]
+    #[arg(long, group = "change", help = "help-server-lock-off")]
     off: bool,
-    /// Declare that the old keys were only ever on a key drive, that it is destroyed, and that swap was never on.
-    #[arg(long, group = "change")]
+    #[arg(long, group = "change", help = "help-server-lock-stick-destroyed")]
     stick_destroyed: bool,
 }
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Unlock this server with its unlock code, or check the code if it is already unlocked.
-    #[command(after_help = examples::LOCK_CARD)]
+    #[command(after_help = examples::LOCK_CARD, about = "help-server-lock-card")]
     Card,
-    /// Keep a further key file in memory only, such as a program's or a bucket's.
-    #[command(after_help = examples::LOCK_ADD)]
+    #[command(after_help = examples::LOCK_ADD, about = "help-server-lock-add")]
     Add {
-        /// The key file. A symbolic link replaces it.
+        #[arg(help = "help-server-lock-add-file")]
         file: PathBuf,
     },
 }
@@ -71,7 +64,7 @@ struct Unit<'a> {
 }
 
 pub(super) async fn run(arguments: &Lock, console: Console) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let config_file = std::path::absolute(&arguments.config)?;
     let found = KeyBox::find(&config_file)?;
     let mut unit = Unit { arguments, config: load(&config_file)?, config_file, console };
@@ -94,12 +87,10 @@ impl Unit<'_> {
     fn type_card(&self, key_box: &KeyBox) -> anyhow::Result<()> {
         let (typed, lang) = (card::read(self.arguments.card_file.as_deref(), self.console)?, self.console.lang);
         self.console.say(match key_box.try_card(&typed, now_ms(&self.config))? {
-            CardVerdict::Opened => say::card_opened(lang),
-            CardVerdict::Right => say::card_right(lang),
-            CardVerdict::Mistyped => bail!("this unlock code has a typing mistake: check each letter and try again"),
-            CardVerdict::Foreign => bail!(
-                "this is not this server's unlock code: it may be another unit's, a replaced one, or the recovery key"
-            ),
+            CardVerdict::Opened => say!(lang, "lock-card-opened"),
+            CardVerdict::Right => say!(lang, "lock-card-right"),
+            CardVerdict::Mistyped => bail!(Phrase("server-unlock-code-typing-mistake")),
+            CardVerdict::Foreign => bail!(Phrase("server-not-server-unlock-code")),
         });
         Ok(())
     }
@@ -111,13 +102,9 @@ impl Unit<'_> {
         let own =
             own.into_iter().chain([KeyBox::directory(&self.config_file)]).chain(self.page().needed_while_locked());
         let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
-        ensure!(
-            !is_needed,
-            "{} must stay on the disk, because this server needs it in order to unlock",
-            file.display()
-        );
+        ensure!(!is_needed, text!("server-must-stay-on-disk", file));
         key_box.opened()?.take(&file)?;
-        self.console.say(say::added(self.console.lang, file.display()));
+        self.console.say(text!("lock-added", file = file.display()));
         Ok(())
     }
 
@@ -130,7 +117,7 @@ impl Unit<'_> {
         open.sealed.set_card(&open.contents, &card)?;
         open.contents.card_checked_ms = now_ms(&self.config);
         open.save()?;
-        self.console.say(say::card_replaced(self.console.lang));
+        self.console.say(text!("lock-card-replaced"));
         Ok(())
     }
 
@@ -140,21 +127,17 @@ impl Unit<'_> {
         ensure!(open.contents.stage != Stage::Keys, UNFINISHED);
         open.release_all()?;
         key_box.remove()?;
-        self.console.say(say::turned_off(self.console.lang));
+        self.console.say(text!("lock-turned-off"));
         Ok(())
     }
 
     fn forget_stick(&self, key_box: &KeyBox) -> anyhow::Result<()> {
         let mut open = key_box.opened()?;
         ensure!(open.contents.stage == Stage::Done, UNFINISHED);
-        ensure!(
-            open.contents.had_stick,
-            "this server's keys were not kept only on a key drive, so traces of them may remain until its disk is \
-             replaced or securely erased"
-        );
+        ensure!(open.contents.had_stick, Phrase("server-server-keys-not-kept"));
         open.contents.may_hold_old_keys = false;
         open.save()?;
-        self.console.say(say::stick_forgotten(self.console.lang));
+        self.console.say(text!("lock-stick-forgotten"));
         Ok(())
     }
 

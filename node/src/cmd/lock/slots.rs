@@ -11,13 +11,13 @@ use crate::cmd::key_box::{KeyBox, Owner};
 use crate::cmd::ownership::KeepOwner;
 use anyhow::{Context as _, ensure};
 use plantao_client::lock::place_of;
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{passphrase_cost, slot_secret};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_store::crypto::slots::SlotPlace;
 use plantao_node_store::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
-use plantao_text::lock::machine as say;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -27,9 +27,7 @@ impl Unit<'_> {
     /// Fails unless each can be read.
     pub(super) fn slot_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
         let file = |source: &SlotSource| {
-            let file = source.file().context(
-                "a credential of systemd cannot be locked: give slots.storage and slots.root a key_file first",
-            )?;
+            let file = source.file().context(Phrase("server-credential-of-systemd-cannot-locked"))?;
             slot_secret(&self.config, source).map(|_| file.clone())
         };
         [&self.config.slots.storage].into_iter().chain(&self.config.slots.root).map(file).collect()
@@ -55,8 +53,8 @@ impl Unit<'_> {
             let text = fs::read_to_string(&self.config_file)?.replace(&old, &new);
             Owner::of(&self.config_file.metadata()?).write(&self.config_file, text.as_bytes())?;
             self.config = load(&self.config_file)?;
-            ensure!(!self.slot_files()?.contains(&file), "in the configuration, replace {old} with {new}");
-            self.console.say(say::destroy_stick(self.console.lang, file.display()));
+            ensure!(!self.slot_files()?.contains(&file), text!("server-in-configuration", old, new));
+            self.console.say(text!("lock-destroy-stick", file = file.display()));
         }
         Ok(())
     }

@@ -1,12 +1,13 @@
 //! Why a quorum is not recovered. Every refusal leaves the directory as it was.
 
+use plantao_message::{Phrase, code, text};
 use plantao_node_store::storage::recovery::MarkError;
 
 /// A refusal of `plantaod quorum recover`.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RecoverError {
     /// Another network than the operator meant.
-    #[error("this directory belongs to the cluster {network}, but you confirmed {given:?}")]
+    #[error("{}", text!("code-OTHER_CLUSTER.detail", network, given = format!("{given:?}")))]
     OtherNetwork {
         /// The directory's.
         network: String,
@@ -14,13 +15,13 @@ pub(super) enum RecoverError {
         given: String,
     },
     /// There is nothing to recover.
-    #[error("the kept nodes are a majority of the voters ({voters}): nothing was lost")]
+    #[error("{}", text!("code-KEPT_NODES_ARE_MAJORITY.detail", voters))]
     Majority {
         /// The voters, by name.
         voters: String,
     },
     /// One survivor goes on.
-    #[error("--keep names {kept:?}, but must name only the node of this directory, {node}")]
+    #[error("{}", text!("code-KEPT_NODE_IS_ANOTHER.detail", kept = format!("{kept:?}"), node))]
     Kept {
         /// What was named.
         kept: String,
@@ -28,7 +29,7 @@ pub(super) enum RecoverError {
         node: String,
     },
     /// Nobody knows what it acknowledged.
-    #[error("the cluster cannot be recovered from this directory: {why}")]
+    #[error("{}", text!("code-DIRECTORY_UNRECOVERABLE.detail", why))]
     Untrusted {
         /// What is wrong.
         why: String,
@@ -40,27 +41,23 @@ pub(super) enum RecoverError {
 
 impl RecoverError {
     /// The number in `PLT-nnnn`.
-    pub(super) const fn code(&self) -> u16 {
+    pub(super) const fn code(&self) -> u32 {
         match self {
-            Self::OtherNetwork { .. } => 3203,
-            Self::Majority { .. } => 3204,
-            Self::Kept { .. } => 3205,
-            Self::Untrusted { .. } => 3206,
+            Self::OtherNetwork { .. } => code::OTHER_CLUSTER,
+            Self::Majority { .. } => code::KEPT_NODES_ARE_MAJORITY,
+            Self::Kept { .. } => code::KEPT_NODE_IS_ANOTHER,
+            Self::Untrusted { .. } => code::DIRECTORY_UNRECOVERABLE,
             Self::Mark(mark) => mark.code(),
         }
     }
 
     /// What to do about it.
-    pub(super) const fn help(&self) -> &'static str {
+    pub(super) const fn help(&self) -> Phrase {
         match self {
-            Self::OtherNetwork { .. } => "check which server and which configuration this is",
-            Self::Majority { .. } => "start these nodes: they elect a leader by themselves",
-            Self::Kept { .. } => {
-                "choose the survivor with `plantaod quorum show --against`; every other node joins as a new one"
-            }
-            Self::Untrusted { .. } => {
-                "check with `plantaod verify`; take another survivor, or read what is left with `plantaod extract`"
-            }
+            Self::OtherNetwork { .. } => Phrase("code-OTHER_CLUSTER.advice"),
+            Self::Majority { .. } => Phrase("code-KEPT_NODES_ARE_MAJORITY.advice"),
+            Self::Kept { .. } => Phrase("code-KEPT_NODE_IS_ANOTHER.advice"),
+            Self::Untrusted { .. } => Phrase("code-DIRECTORY_UNRECOVERABLE.advice"),
             Self::Mark(mark) => mark.help(),
         }
     }

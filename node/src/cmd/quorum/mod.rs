@@ -12,7 +12,6 @@ mod tests;
 use super::inspect::Output;
 use super::ownership::KeepOwner;
 use super::{ConfigArguments, exit};
-use crate::cmd::console::{Console, Translated};
 use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
 use error::{RecoverError, told};
@@ -21,6 +20,7 @@ use plantao_domain::command::{Actor, Envelope, Tag};
 use plantao_domain::id::ActorId;
 use plantao_domain::recovery::Recovery;
 use plantao_domain::{ClusterTime, Command, NodeId, codec};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::storage_key;
 use plantao_node_app::config::Config;
 use plantao_node_base::clock::{Clock, SystemClock};
@@ -51,11 +51,9 @@ pub struct Quorum {
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Show this stopped node's data and known voters, and what a recovery from it may lose.
-    #[command(after_help = super::examples::QUORUM_SHOW)]
+    #[command(after_help = super::examples::QUORUM_SHOW, about = "help-server-quorum-show")]
     Show(Show),
-    /// Make this stopped node the only member; others must join as new nodes. Writes that only they had are lost.
-    #[command(after_help = super::examples::QUORUM_RECOVER)]
+    #[command(after_help = super::examples::QUORUM_RECOVER, about = "help-server-quorum-recover")]
     Recover(Recover),
 }
 
@@ -64,11 +62,9 @@ enum Action {
 struct Show {
     #[command(flatten)]
     config: ConfigArguments,
-    /// Output of `quorum show -o json` on another surviving node, to learn which one to keep; may be repeated.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help = "help-server-quorum-show-against")]
     against: Vec<PathBuf>,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
 }
 
@@ -77,17 +73,13 @@ struct Show {
 struct Recover {
     #[command(flatten)]
     config: ConfigArguments,
-    /// The node to keep, by name or number; it must be the one in this data directory.
-    #[arg(long, value_name = "NODE", value_delimiter = ',', required = true)]
+    #[arg(long, value_name = "NODE", value_delimiter = ',', required = true, help = "help-server-quorum-recover-keep")]
     keep: Vec<String>,
-    /// Confirm with the cluster's name. Without it, the command only shows the plan.
-    #[arg(long, value_name = "CLUSTER")]
+    #[arg(long, value_name = "CLUSTER", help = "help-server-quorum-recover-confirm")]
     confirm: Option<String>,
-    /// The reason. Its hash goes into the audit trail; name no patient.
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-server-quorum-recover-reason")]
     reason: Option<String>,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
 }
 
@@ -119,24 +111,23 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = KeepOwner::of(&data);
-    let _lock = data.lock().context("the directory is in use: stop the node first")?;
+    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let begun = recovery::begun(&data)?.is_some();
     let ours = Survivor::open(&config, &data)?.shown(begun);
     let mut others = Vec::new();
     for path in &arguments.against {
         let bytes = read_bounded(path, REPORT_BYTES_MAX)?;
-        let other: Shown = serde_json::from_slice(&bytes)
-            .with_context(|| format!("{} is not the JSON of `plantaod quorum show`", path.display()))?;
+        let other: Shown =
+            serde_json::from_slice(&bytes).with_context(|| text!("server-not-json-of-plantaod-quorum", path))?;
         ensure!(
             other.cluster_id == ours.cluster_id && other.incarnation == ours.incarnation,
-            "{} is from another cluster or incarnation",
-            path.display()
+            text!("server-from-another-cluster-or-incarnation", file = path.display())
         );
         others.push(other);
     }
     let all: Vec<&Shown> = std::iter::once(&ours).chain(&others).collect();
     let keep = Shown::best(&all).map(|best| best.name.clone());
-    let mut out = Translated::default();
+    let mut out = std::io::stdout();
     if arguments.output == Output::Json {
         let mut value = serde_json::to_value(&ours)?;
         value["keep"] = keep.into();
@@ -147,39 +138,70 @@ fn show(arguments: &Show) -> anyhow::Result<ExitCode> {
     if !others.is_empty() {
         for other in &all {
             let last = other.last.map_or_else(|| "nothing".to_owned(), |last| entry(&last));
-            writeln!(out, "compared  {} ({}): {last}", other.node, other.name)?;
+            writeln!(out, "{}", text!("server-compared", node = other.node, name = other.name, last))?;
         }
-        writeln!(out, "keep      {}", keep.as_deref().unwrap_or("none of them can be trusted"))?;
+        writeln!(
+            out,
+            "{}",
+            text!("server-keep", keep = keep.as_deref().unwrap_or(Phrase("server-none-of-them-can-trusted").local()))
+        )?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
 fn entry(last: &EntryPlace) -> String {
-    format!("entry {} of term {}", last.index, last.term)
+    text!("server-entry-of-term", index = last.index, term = last.term).to_string()
 }
 
 fn print(out: &mut impl Write, shown: &Shown) -> std::io::Result<()> {
-    writeln!(out, "cluster   {} ({}), incarnation {}", shown.cluster, shown.cluster_id, shown.incarnation)?;
-    let (keyed, voter) = (if shown.keyed { "keyed" } else { "keyless" }, if shown.voter { "voter" } else { "learner" });
-    writeln!(out, "node      {} ({}), {keyed}, {voter}", shown.node, shown.name)?;
-    let last = shown.last.map_or_else(|| "no entry".to_owned(), |last| format!("last is {}", entry(&last)));
-    let at = shown.last_written_at.as_ref().map_or_else(String::new, |at| format!(", last write at {at}"));
+    writeln!(
+        out,
+        "{}",
+        text!(
+            "server-cluster-cluster-cluster-id-incarnation-incarnation",
+            cluster = shown.cluster,
+            cluster_id = shown.cluster_id,
+            incarnation = shown.incarnation
+        )
+    )?;
+    let (keyed, voter) = (
+        if shown.keyed { Phrase("server-keyed").local() } else { Phrase("server-keyless").local() },
+        if shown.voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() },
+    );
+    writeln!(out, "{}", text!("server-shown-node", node = shown.node, name = shown.name, keyed, voter))?;
+    let last = shown.last.map_or_else(
+        || Phrase("server-no-entry").to_string(),
+        |last| text!("server-last", last = entry(&last)).to_string(),
+    );
+    let at =
+        shown.last_written_at.as_ref().map_or_else(String::new, |at| text!("server-last-write-at", at).to_string());
     let (committed, applied) = (shown.committed_index, shown.applied_index);
-    writeln!(out, "log       {last}{at}; committed for certain up to {committed}, applied up to {applied}")?;
+    writeln!(out, "{}", text!("server-log-committed-for-certain-up", last, at, committed, applied))?;
     for member in &shown.members {
-        let role = if member.voter { "voter" } else { "learner" };
-        let this = if member.id == shown.node { ", this node" } else { "" };
-        writeln!(out, "member    {} ({}) at {}, {role}{this}", member.id, member.name, member.peer_address)?;
+        let role = if member.voter { Phrase("server-voter").local() } else { Phrase("server-learner").local() };
+        let this = if member.id == shown.node { Phrase("server-node").local() } else { "" };
+        writeln!(
+            out,
+            "{}",
+            text!(
+                "server-member-at",
+                id = member.id,
+                name = member.name,
+                peer_address = member.peer_address,
+                role,
+                this
+            )
+        )?;
     }
     if shown.changing {
-        writeln!(out, "change    a change of membership was under way")?;
+        writeln!(out, "{}", Phrase("server-change-change-of-membership-under"))?;
     }
     if shown.recovery_begun {
-        writeln!(out, "begun     a recovery was begun here and is not finished: repeat `plantaod quorum recover`")?;
+        writeln!(out, "{}", Phrase("server-begun-recovery-begun-here"))?;
     }
     match &shown.untrusted {
-        Some(why) => writeln!(out, "refused   {why}"),
-        None => writeln!(out, "lost      {}", shown.loss()),
+        Some(why) => writeln!(out, "{}", text!("server-refused", why)),
+        None => writeln!(out, "{}", text!("server-would-be-lost", loss = shown.loss())),
     }
 }
 
@@ -187,8 +209,8 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = KeepOwner::of(&data);
-    let _lock = data.lock().context("the directory is in use: stop the node first")?;
-    let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
+    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(told(&error));
     recovery::check_superseded(&data).map_err(|mark| refused(mark.into()))?;
     let (plan, seal) = if let Some(begun) = recovery::begun(&data).map_err(|mark| refused(mark.into()))? {
@@ -208,7 +230,7 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
         (plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?, survivor.seal)
     };
     let Some(confirmed) = &arguments.confirm else {
-        bail!("a recovery was begun here: repeat it with --confirm {}", identity.cluster_name);
+        bail!(text!("server-recovery-begun-here", cluster_name = identity.cluster_name));
     };
     if *confirmed != identity.cluster_name {
         let (network, given) = (identity.cluster_name, confirmed.clone());
@@ -228,7 +250,7 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
 pub(super) fn recover_own(config: &Config, order: &Order) -> anyhow::Result<u32> {
     let data = DataDir::new(&config.node.data_dir);
     let _owner = KeepOwner::of(&data);
-    let _lock = data.lock().context("the directory is in use")?;
+    let _lock = data.lock().context(Phrase("server-directory-in-use-2"))?;
     let refused = |error: RecoverError| anyhow!(told(&error));
     recovery::check(&data).map_err(|mark| refused(mark.into()))?;
     let survivor = Survivor::open(config, &data)?;
@@ -293,14 +315,14 @@ fn plan(
 ) -> anyhow::Result<BegunRecovery> {
     ensure!(
         (1..=REASON_BYTES_MAX).contains(&asked.reason.trim().len()),
-        "--reason must say why, in at most {REASON_BYTES_MAX} bytes"
+        text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX)
     );
     let identity = &survivor.identity;
     let us = identity.node.0;
-    let member = survivor.membership.member(us).context("this node is not a member")?;
+    let member = survivor.membership.member(us).context(Phrase("server-node-not-member"))?;
     let terms = [survivor.log.vote.map(|vote| vote.term), survivor.last.map(|last| last.term)];
     let highest = terms.into_iter().flatten().max().unwrap_or_default();
-    let incarnation = identity.incarnation.checked_add(1).context("the incarnation numbers are exhausted")?;
+    let incarnation = identity.incarnation.checked_add(1).context(Phrase("server-incarnation-numbers-exhausted"))?;
     let dropped = survivor.membership.voters().into_iter().filter(|voter| *voter != us).map(NodeId);
     let command = Command::NoteRecovery {
         recovery: Recovery {
@@ -326,7 +348,7 @@ fn plan(
         node: us,
         incarnation,
         base: survivor.last.map(EntryPlace::from),
-        term: highest.checked_add(1).context("the Raft term numbers are exhausted")?,
+        term: highest.checked_add(1).context(Phrase("server-raft-term-numbers-exhausted"))?,
         payloads: vec![
             offline::alone(us, &member.member)?.to_vec(),
             offline::proposal(Bytes::from(envelope))?.to_vec(),
@@ -338,17 +360,15 @@ fn plan(
 #[expect(clippy::print_stderr, reason = "what is asked for is no result")]
 fn propose(survivor: &Survivor) -> anyhow::Result<()> {
     let shown = survivor.shown(false);
-    print(&mut Translated::default(), &shown)?;
-    let question = format!(
-        "Nothing was done. This cluster would go on as incarnation {} with {} as its only voter; every other member is \
-         refused from then on, for good. First try to start any other voter, and compare survivors with `plantaod quorum \
-         show --against`. If units behind NAT have only lost their relay, replace it with `plantaod relay` instead. To do \
-         it, add: --confirm {} --reason TEXT",
-        shown.incarnation.saturating_add(1),
-        shown.name,
-        shown.cluster
-    );
-    eprintln!("{}", Console::current().translate(question));
+    print(&mut std::io::stdout(), &shown)?;
+    let question = text!(
+        "server-nothing-done",
+        incarnation = shown.incarnation.saturating_add(1),
+        name = shown.name,
+        cluster = shown.cluster
+    )
+    .to_string();
+    eprintln!("{}", question);
     Ok(())
 }
 
@@ -356,9 +376,9 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
     let next = vec![
         "plantaod run".to_owned(),
         "plantao status".to_owned(),
-        "plantao member add NAME for each new server".to_owned(),
+        Phrase("server-plantao-member-add-name").to_string(),
     ];
-    let mut out = Translated::default();
+    let mut out = std::io::stdout();
     if output == Output::Json {
         let recovered = Recovered {
             schema_version: 1,
@@ -374,8 +394,12 @@ fn report(identity: &NodeIdentity, plan: &BegunRecovery, output: Output) -> anyh
         return Ok(());
     }
     let (name, network) = (&identity.name, &identity.cluster_name);
-    writeln!(out, "cluster {network} goes on as incarnation {} with {name} alone", identity.incarnation)?;
+    writeln!(
+        out,
+        "{}",
+        text!("server-cluster-goes-on-as-incarnation", network, incarnation = identity.incarnation, name)
+    )?;
     let last = plan.base.map_or(0, |base| base.index);
-    writeln!(out, "everything up to entry {last} is kept; next: {}", next.join("; "))?;
+    writeln!(out, "{}", text!("server-everything-up-to-entry-kept", last, next = next.join("; ")))?;
     Ok(())
 }

@@ -14,6 +14,7 @@
 
 use super::error::RecoverError;
 use anyhow::{Context, bail, ensure};
+use plantao_message::Phrase;
 use plantao_node_app::app::log_identity;
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::identity::NodeIdentity;
@@ -52,15 +53,15 @@ pub(super) async fn execute(
         recovery::begin(data, plan)?;
     }
     after(Step::Begun)?;
-    let mut identity = NodeIdentity::load(&data.identity()).context("the identity cannot be read")?;
+    let mut identity = NodeIdentity::load(&data.identity()).context(Phrase("server-identity-cannot-read"))?;
     ensure!(
         identity.cluster.to_string() == plan.cluster && identity.node.0 == plan.node,
-        "the recovery that was begun here is another node's"
+        Phrase("server-recovery-begun-here-another-node")
     );
     if identity.incarnation < plan.incarnation {
         identity = identity
             .begin_incarnation(&data.identity(), plan.incarnation)
-            .context("the new incarnation cannot be written")?;
+            .context(Phrase("server-new-incarnation-cannot-written"))?;
     }
     after(Step::Identity)?;
     write_log(data, &identity, plan, Arc::clone(&seal), after).await?;
@@ -84,36 +85,38 @@ async fn write_log(
     after: After<'_>,
 ) -> anyhow::Result<()> {
     let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
-        .context("the log cannot be trusted any more")?;
+        .context(Phrase("server-log-cannot-trusted-any-more"))?;
     wal.save_vote(Ballot { term: plan.term, node: plan.node, committed: true })
         .await
-        .context("the vote cannot be written")?;
+        .context(Phrase("server-vote-cannot-written"))?;
     after(Step::Vote)?;
     let base = plan.base.map(EntryId::from);
     if let Some(base) = base.filter(|base| wal.state().last < Some(*base)) {
         // A snapshot led past the log: what lies between is in the state, as openraft's own start would find.
-        wal.purge(base).await.context("the log cannot be aligned with its snapshot")?;
+        wal.purge(base).await.context(Phrase("server-log-cannot-aligned-with-snapshot"))?;
     }
     let planned = entries(plan);
     let written = compare(&wal, base, &planned).await?;
     let missing = planned.get(written..).unwrap_or_default().to_vec();
     if !missing.is_empty() {
         let (tell, told) = oneshot::channel();
-        wal.append(missing, move |synced| drop(tell.send(synced))).await.context("the entries cannot be written")?;
-        told.await.context("the log stopped")?.context("the entries cannot be synced")?;
+        wal.append(missing, move |synced| drop(tell.send(synced)))
+            .await
+            .context(Phrase("server-entries-cannot-written"))?;
+        told.await.context(Phrase("server-log-stopped"))?.context(Phrase("server-entries-cannot-synced"))?;
     }
     after(Step::Entries)?;
     wal.save_committed(planned.last().map(|entry| entry.id));
-    wal.close().await.context("the log cannot be closed cleanly")?;
+    wal.close().await.context(Phrase("server-log-cannot-closed-cleanly"))?;
     after(Step::Committed)
 }
 
 /// How many of the planned entries follow the base in the log; anything else there is refused.
 async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyhow::Result<usize> {
     let first = base.map_or(0, |base| base.index + 1);
-    let found = wal.read(first..u64::MAX, None).await.context("the log cannot be read")?;
+    let found = wal.read(first..u64::MAX, None).await.context(Phrase("server-log-cannot-read"))?;
     if found.len() > planned.len() || planned.get(..found.len()) != Some(&found) {
-        let why = "its log has grown since the recovery began".to_owned();
+        let why = Phrase("server-log-grown-since-recovery-began").to_string();
         bail!(super::error::told(&RecoverError::Untrusted { why }));
     }
     Ok(found.len())
@@ -127,11 +130,11 @@ async fn verify(
     seal: Arc<dyn PayloadSeal>,
 ) -> anyhow::Result<()> {
     let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
-        .context("the log that was written does not open")?;
+        .context(Phrase("server-log-written-not-open"))?;
     let planned = entries(plan);
     let last = planned.last().map(|entry| entry.id);
     let state = wal.state();
     let whole = compare(&wal, plan.base.map(EntryId::from), &planned).await? == planned.len();
-    ensure!(whole && state.last == last && state.committed == last, "the log does not hold what was written to it");
-    wal.close().await.context("the log cannot be closed cleanly")
+    ensure!(whole && state.last == last && state.committed == last, Phrase("server-log-not-hold-what-written"));
+    wal.close().await.context(Phrase("server-log-cannot-closed-cleanly"))
 }

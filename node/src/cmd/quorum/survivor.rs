@@ -4,6 +4,7 @@
 use super::error::RecoverError;
 use anyhow::Context;
 use plantao_domain::{ClusterTime, codec};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{log_identity, owner, storage_key};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
@@ -74,28 +75,30 @@ pub(super) struct ShownMember {
 impl Survivor {
     /// Opens the directory; the caller holds its lock.
     pub(super) fn open(config: &Config, data: &DataDir) -> anyhow::Result<Self> {
-        let identity = NodeIdentity::load(&data.identity()).context("this is not a node's directory")?;
+        let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
         let key = storage_key(config, data, &identity)?;
         let seal = Arc::new(StorageSeal::new(key, identity.cluster, identity.node, &SystemEntropy));
         let untrusted = |why: anyhow::Error| RecoverError::Untrusted { why: format!("{why:#}") };
         let wal = Wal::open(data, log_identity(&identity), seal.clone(), WalOptions::default())
-            .context("its log cannot be trusted")
+            .context(Phrase("server-log-cannot-trusted-2"))
             .map_err(untrusted)?;
-        let snapshots = Snapshots::open(&data.snapshots(), seal.clone()).context("its snapshots cannot be read")?;
+        let snapshots =
+            Snapshots::open(&data.snapshots(), seal.clone()).context(Phrase("server-snapshots-cannot-read-2"))?;
         let options = StateOptions {
             dir: data.state(),
             owner: owner(&identity),
             engine: config.storage.engine,
             seal: seal.clone(),
         };
-        let opened = rebuild::open(&options, &snapshots).context("its state cannot be opened").map_err(untrusted)?;
+        let opened =
+            rebuild::open(&options, &snapshots).context(Phrase("server-state-cannot-opened-2")).map_err(untrusted)?;
         let meta = opened.store.meta();
         let log = wal.state();
         let place =
             |id: plantao_node_store::storage::state::EntryId| EntryId { term: id.term, node: id.node, index: id.index };
         let applied = meta.applied.map(place);
         let mut survivor = Self {
-            membership: membership_of_state(&meta.membership).context("its membership")?.unwrap_or_default(),
+            membership: membership_of_state(&meta.membership).context(Phrase("server-membership"))?.unwrap_or_default(),
             last: log.last.max(applied),
             last_time: (meta.last_time != 0).then(|| ClusterTime::saturating_from_millis(meta.last_time)),
             untrusted: None,
@@ -109,13 +112,12 @@ impl Survivor {
                 Start::Rebuilt { reason, .. } => format!(" ({reason})"),
                 Start::Created | Start::Verified | Start::Converted { .. } => String::new(),
             };
-            survivor.untrusted =
-                Some(format!("its state was lost{start}, and the log does not reach back to its snapshot"));
+            survivor.untrusted = Some(text!("server-state-lost", start).to_string());
         }
         let runtime = tokio::runtime::Builder::new_current_thread().build()?;
         runtime.block_on(survivor.follow(&wal))?;
         if survivor.untrusted.is_none() && survivor.membership.member(survivor.identity.node.0).is_none() {
-            survivor.untrusted = Some("its own log shows that it is not a member".to_owned());
+            survivor.untrusted = Some(Phrase("server-own-log-shows-not-member").to_string());
         }
         Ok(survivor)
     }
@@ -125,7 +127,7 @@ impl Survivor {
         let mut next = self.applied.map_or(0, |id| id.index + 1);
         let end = self.log.next_index();
         while next < end {
-            let entries = wal.read(next..end, Some(READ_BYTES)).await.context("its log cannot be read")?;
+            let entries = wal.read(next..end, Some(READ_BYTES)).await.context(Phrase("server-log-cannot-read-2"))?;
             let Some(last) = entries.last() else { break };
             next = last.id.index + 1;
             for entry in &entries {
@@ -133,7 +135,7 @@ impl Survivor {
                     self.membership = membership;
                 } else if let Some(envelope) = proposal_of(&entry.payload)? {
                     let envelope =
-                        codec::decode_envelope(&envelope).context("an entry of its log cannot be decoded")?;
+                        codec::decode_envelope(&envelope).context(Phrase("server-entry-of-log-cannot-decoded-2"))?;
                     self.last_time = self.last_time.max(Some(envelope.proposed_at));
                 }
             }
@@ -185,8 +187,8 @@ impl Shown {
     pub(super) fn loss(&self) -> String {
         let index = self.last.map_or(0, |last| last.index);
         match &self.last_written_at {
-            Some(at) => format!("nothing up to entry {index}; only writes that other nodes acknowledged after {at}"),
-            None => format!("nothing up to entry {index}; whatever others acknowledged after it"),
+            Some(at) => text!("server-nothing-up-to-entry-only-writes", index, at).to_string(),
+            None => text!("server-nothing-up-to-entry", index).to_string(),
         }
     }
 

@@ -5,9 +5,10 @@ use crate::cmd::console::Console;
 use anyhow::Context as _;
 use plantao_client::identity::Kind;
 use plantao_domain::{ActorId, View, rows};
+use plantao_message::text;
 use plantao_node_data::archive::Sources;
 use plantao_node_data::requests::{Plaintext, role_of};
-use plantao_text::disks as say;
+use plantao_text::say;
 use serde::Serialize;
 
 /// A person whose access has not ended.
@@ -42,23 +43,23 @@ pub(super) fn find_manager(sources: &Sources, view: &dyn View, login: &str) -> a
     managers.retain(|person| person.role == Kind::Manager.as_str());
     let logins = Vec::from_iter(managers.iter().map(|person| person.login.as_str())).join(", ");
     let found = managers.iter().find(|person| person.login.eq_ignore_ascii_case(login.trim()));
-    Ok(found.with_context(|| format!("--manager names no manager of this backup, whose managers are: [{logins}]"))?.id)
+    Ok(found.with_context(|| text!("server-manager-names-no-manager", logins))?.id)
 }
 
 pub(super) fn report(people: &[Person]) {
     let (console, waiting) = (Console::current(), Vec::from_iter(people.iter().filter(|person| person.unconfirmed)));
     if !people.is_empty() {
-        console.say(say::authenticators_of_then(console.lang));
+        console.say(text!("backup-authenticators-of-then"));
     }
     if waiting.is_empty() {
         return;
     }
-    console.say(say::await_readmission(console.lang, waiting.len()));
+    console.say(text!("backup-await-readmission", count = waiting.len()));
     for Person { login, name, role, .. } in &waiting {
-        console.say(format_args!("  {login}  {name} ({})", plantao_text::audit::told(console.lang, role)));
+        console.say(format_args!("  {login}  {name} ({})", say!(console.lang, "audit-key", key = role)));
     }
     console.say(match people.iter().find(|person| !person.unconfirmed) {
-        Some(manager) => say::manager_readmits(console.lang, &manager.login),
-        None => say::no_manager_named(console.lang),
+        Some(manager) => say!(console.lang, "backup-manager-readmits", login = manager.login),
+        None => say!(console.lang, "backup-no-manager-named"),
     });
 }

@@ -1,6 +1,7 @@
 //! A data directory during a restore. Its folder `restoring` says that everything beside it is ours to remove.
 
 use anyhow::{Context, bail, ensure};
+use plantao_message::{Phrase, text};
 use plantao_node_store::storage::fs::{DataDir, create_dir_durably, sync_dir};
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::lock::DirectoryLock;
@@ -19,19 +20,14 @@ impl Unfinished {
     pub(super) fn begin(data: DataDir) -> anyhow::Result<Self> {
         let root = data.root().display();
         create_dir_durably(data.root())?;
-        let lock = data
-            .lock()
-            .with_context(|| format!("a node or another restore uses {root}: restore on an empty server"))?;
-        ensure!(
-            !data.identity().exists(),
-            "{root} is a node's directory: move it away and keep it, or choose another node.data_dir"
-        );
+        let lock = data.lock().with_context(|| text!("server-node-or-another-restore-uses", root))?;
+        ensure!(!data.identity().exists(), text!("server-node-directory", root));
         if data.restoring().exists() {
-            clear(&data).context("the files of an interrupted restore cannot be removed")?;
+            clear(&data).context(Phrase("server-files-of-interrupted-restore"))?;
         }
         let of_a_node = [data.recovery(), data.superseded(), data.starts(), data.peers(), data.journal()];
         if let Some(found) = written(&data).iter().chain(&of_a_node).find(|path| has_content(path)) {
-            bail!("{} is left over from another node: move it away, or choose another node.data_dir", found.display());
+            bail!(text!("server-left-over-from-another-node", found));
         }
         create_dir_durably(&data.restoring())?;
         data.create()?;
@@ -49,7 +45,7 @@ impl Unfinished {
 
     /// The one step that makes it a node.
     pub(super) fn finish(self, identity: &NodeIdentity) -> anyhow::Result<()> {
-        identity.create(&self.data.identity()).context("the identity cannot be written")?;
+        identity.create(&self.data.identity()).context(Phrase("server-identity-cannot-written"))?;
         fs::remove_dir_all(self.data.restoring())?;
         Ok(sync_dir(self.data.root())?)
     }

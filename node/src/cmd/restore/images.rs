@@ -3,6 +3,7 @@
 use anyhow::Context;
 use plantao_domain::rows::{ImageRow, prefix};
 use plantao_domain::{ChunkId, View};
+use plantao_message::Phrase;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_data::archive::{Sources, chunks_of_image};
@@ -30,13 +31,13 @@ pub(super) fn count_absent(sources: &Sources, view: &dyn View) -> anyhow::Result
 fn open_directory(config: &Config) -> anyhow::Result<ChunkDirectory> {
     let Platform { clock, entropy, .. } = Platform::default();
     let options = DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
-    ChunkDirectory::open(options, clock, entropy).context("the chunk directory cannot be made")
+    ChunkDirectory::open(options, clock, entropy).context(Phrase("server-chunk-directory-cannot-made"))
 }
 
 fn put_chunk(directory: &ChunkDirectory, sources: &Sources, chunk: ChunkId) -> anyhow::Result<bool> {
     if directory.held(&chunk).is_none() || directory.get(chunk).is_err() {
         let Some(sealed) = sources.chunk(chunk)? else { return Ok(false) };
-        directory.put(chunk, &sealed).context("an image cannot be stored: check the free space")?;
+        directory.put(chunk, &sealed).context(Phrase("server-image-cannot-stored"))?;
     }
     Ok(true)
 }

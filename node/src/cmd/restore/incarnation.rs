@@ -18,6 +18,7 @@ use plantao_domain::rows::{self, ConsentRow, prefix};
 use plantao_domain::upgrade::level;
 use plantao_domain::{Actor, Command, ConsentId, Envelope, LogId, NodeId, Outcome, Overlay, PatientId, View, digest};
 use plantao_domain::{ActorId, Changes, ChunkId, ClusterTime, Interval, computers, people, privacy};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
 use plantao_node_data::archive::{Replayed, Sources, replay, scratch_state, tag_of_restore};
@@ -73,7 +74,7 @@ impl Later {
         progress: &Progress,
     ) -> anyhow::Result<Self> {
         let newest = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
-        let on_file = |files| progress.show(format_args!("later revocations: {files} files read"));
+        let on_file = |files: u64| progress.show(text!("server-later-revocations", files));
         let newest_at = replay(sources, None, &*newest, &on_file)?.time;
         let mut later = Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.0), ..Self::default() };
         for found in scan::<ConsentRow>(restored, prefix::CONSENT) {
@@ -148,7 +149,7 @@ fn revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::R
         if let Some((_, entry)) = page.iter().find(|(_, entry)| (entry.action, entry.object, entry.refusal) == wanted) {
             return Ok(entry.actor);
         }
-        after = Some(page.last().context("the audit trail lacks a revocation")?.0);
+        after = Some(page.last().context(Phrase("server-audit-trail-lacks-revocation"))?.0);
     }
 }
 
@@ -177,7 +178,7 @@ pub(super) fn begin(
     let lost_outboxes = lost_before_restore(&state, node, gap)?;
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
     let (member, description) = first_node(config);
-    let cluster = rows::cluster(&state)?.context("the archive holds no cluster")?;
+    let cluster = rows::cluster(&state)?.context(Phrase("server-archive-holds-no-cluster"))?;
     let mut rows = Overlay::new(state);
     rows.write(later.ended);
     rows.write(people::programs::without_secrets(&rows)?);
@@ -202,8 +203,7 @@ pub(super) fn begin(
         let done = plantao_domain::apply(&rows, LogId { term: applied.term, index: applied.index }, &envelope)?;
         ensure!(
             matches!(done.outcome, Outcome::Confirmed { .. }),
-            "the restored database rejected a step: {:?}",
-            done.outcome
+            text!("server-restored-database-rejected-step", outcome = format!("{:?}", done.outcome))
         );
         rows.write(done.changes);
     }

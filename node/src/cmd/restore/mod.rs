@@ -15,7 +15,6 @@ use super::inspect::Output;
 use super::lacks::{Lacks, Walked};
 use super::ownership::KeepOwner;
 use super::{ConfigArguments, erasures, init};
-use crate::cmd::console::Translated;
 use anyhow::{Context, bail};
 use directory::Unfinished;
 pub(super) use images::store_of;
@@ -24,6 +23,7 @@ pub(super) use incarnation::{Choices, Images, Mailing};
 use plantao_client::identity::Identity;
 use plantao_client::time::format_rfc3339;
 use plantao_domain::{ChunkId, NodeId, View, computers, upgrade};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{Platform, certificates, log_identity, owner};
 use plantao_node_app::config::Config;
 use plantao_node_data::archive::{Replayed, Sources, replay};
@@ -52,17 +52,13 @@ pub struct Restore {
     config: ConfigArguments,
     #[command(flatten)]
     archive: ArchiveArguments,
-    /// The login of a manager who still works at the clinic. Nobody else can sign in until this manager confirms them.
-    #[arg(long, value_name = "LOGIN")]
+    #[arg(long, value_name = "LOGIN", help = "help-server-install-first-setup-manager")]
     manager: Option<String>,
-    /// Forget the e-mail settings. Otherwise they stay, and nothing is sent until `plantao todo done real-cluster`.
-    #[arg(long)]
+    #[arg(long, help = "help-server-install-first-setup-no-mail")]
     no_mail: bool,
-    /// Skip the images, so that the clinic can work sooner. Restore them later with `plantao backup restore-images`.
-    #[arg(long)]
+    #[arg(long, help = "help-server-install-first-setup-images-later")]
     images_later: bool,
-    /// Output format.
-    #[arg(short, long, value_enum, default_value_t = Output::Text)]
+    #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
     output: Output,
 }
 
@@ -71,14 +67,14 @@ pub struct Restore {
 /// # Errors
 /// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
-    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Hold };
     let images = if arguments.images_later { Images::Later } else { Images::Now };
     let (config, archive) = (arguments.config.load()?, &arguments.archive);
     let choices = Choices { manager: arguments.manager.as_deref(), mailing, images };
     restore(&config, (archive, &archive.paper()?), choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
-        writeln!(Translated::default(), "next: plantaod run; then plantao member add NAME for each other server")?;
+        writeln!(std::io::stdout(), "{}", Phrase("server-next-plantaod-run-then-plantao"))?;
     }
     Ok(())
 }
@@ -110,7 +106,7 @@ pub(super) fn restore(
     let is_mail_held = plantao_domain::archive::is_mail_held(&node.state)?;
     let identity = node.finish(runtime)?;
 
-    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), Translated::default());
+    let (time, mut out) = (format_rfc3339(replayed.time.millis()).unwrap_or_default(), std::io::stdout());
     if output == Output::Json {
         let mut report = json!({
             "schema_version": 1, "kind": "restored",
@@ -126,50 +122,42 @@ pub(super) fn restore(
         return Ok(writeln!(std::io::stdout(), "{report:#}")?);
     }
     let NodeIdentity { cluster_name, node, name, .. } = identity;
-    writeln!(out, "cluster {cluster_name} is restored up to its change of {time} (entry {})", replayed.last.index)?;
+    writeln!(
+        out,
+        "{}",
+        text!("server-cluster-restored-up-to-change", cluster_name, time, index = replayed.last.index)
+    )?;
     writeln!(out, "{counts}")?;
     if !computers.is_empty() {
-        writeln!(out, "backups of computers: {}", computers.join(", "))?;
+        writeln!(out, "{}", text!("server-backups-of-computers-computers", computers = computers.join(", ")))?;
     }
     if consents > 0 {
-        writeln!(out, "{consents} consents revoked since then stay revoked")?;
+        writeln!(out, "{}", text!("server-consents-revoked-since-then-stay", consents))?;
     }
     erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
     let newest = format_rfc3339(sources.newest().until_ms).unwrap_or_default();
-    writeln!(
-        out,
-        "if the clinic changed its keys after {newest}, this cluster has the former keys and recovery key again: run \
-         plantao keys rotate"
-    )?;
+    writeln!(out, "{}", text!("server-if-clinic-changed-keys-after", newest))?;
     match revoked {
-        Some(Ok(count)) => writeln!(out, "{count} revoked certificates stay revoked")?,
-        Some(Err(error)) => writeln!(
-            out,
-            "the archived list of revoked certificates was not installed: {}\nif you kept the old CA, run `plantao pki \
-             crl --push` after the start",
-            error_chain(&error)
-        )?,
+        Some(Ok(count)) => writeln!(out, "{}", text!("server-revoked-certificates-stay-revoked", count))?,
+        Some(Err(error)) => {
+            writeln!(out, "{}", text!("server-archived-list-of-revoked-certificates", error = error_chain(&error)))?
+        }
         None => {}
     }
     lacks.print(&sources)?;
     access::report(&people);
     if choices.images == Images::Later {
-        writeln!(
-            out,
-            "the images and the computers' backups are still on the copy: once the node runs, bring them with\n\
-             plantao backup restore-images {}",
-            archive.from.join(" ")
-        )?;
+        writeln!(out, "{}", text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;
     }
     if absent > 0 {
-        writeln!(out, "{absent} images are incomplete on this copy: look for another disk or bucket")?;
+        writeln!(out, "{}", text!("server-images-incomplete-on-copy", absent))?;
     }
     if choices.mailing == Mailing::End {
-        writeln!(out, "e-mail is off in the restored cluster")?;
+        writeln!(out, "{}", Phrase("server-e-mail-off-in-restored"))?;
     } else if is_mail_held {
-        writeln!(out, "e-mail is held; if this is the real cluster and no rehearsal: plantao todo done real-cluster")?;
+        writeln!(out, "{}", Phrase("server-e-mail-held"))?;
     }
-    writeln!(out, "this is node {node} ({name}), the only server of the restored cluster until you add the others")?;
+    writeln!(out, "{}", text!("server-node-only-server-of-restored", node, name))?;
     Ok(())
 }
 
@@ -201,21 +189,20 @@ impl NewNode {
         let tls = certificates(config, &platform.clock)?;
         let node = match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == head.grant.network => NodeId(id),
-            Identity::Node { cluster, .. } => bail!(
-                "this archive is of the cluster {0}, not {cluster}: run setup with --network {0}, or use a certificate of {0}",
-                head.grant.network
-            ),
-            other => bail!(
-                "the certificate says {other}, and this node needs one such as spiffe://{}/node/1",
-                head.grant.network
-            ),
+            Identity::Node { cluster, .. } => {
+                bail!(text!("server-archive-of-cluster", network = head.grant.network, cluster))
+            }
+            other => bail!(text!("server-certificate-says-and-node-needs-one", other, network = head.grant.network)),
         };
         let mut identity = NodeIdentity {
             cluster: sources.cluster(),
             cluster_name: head.grant.network.clone(),
             node,
             name: config.node.name.clone(),
-            incarnation: sources.incarnation_max().checked_add(1).context("the incarnation numbers are exhausted")?,
+            incarnation: sources
+                .incarnation_max()
+                .checked_add(1)
+                .context(Phrase("server-incarnation-numbers-exhausted"))?,
             keyed: true,
             raised: None,
         };
@@ -229,11 +216,11 @@ impl NewNode {
             engine: config.storage.engine,
             seal: seal.clone(),
         };
-        let state = rebuild::open(&options, &snapshots).context("the node's database cannot be created")?.store;
+        let state = rebuild::open(&options, &snapshots).context(Phrase("server-node-database-cannot-created"))?.store;
 
         let progress = Progress::new();
         let replayed =
-            replay(sources, at_ms, &*state, &|files| progress.show(format_args!("rows: {files} files read")))?;
+            replay(sources, at_ms, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
         let mut later = match at_ms {
             Some(_) => Later::find(sources, &directory.scratch(), &state, &progress)?,
             None => Later::default(),
@@ -251,7 +238,7 @@ impl NewNode {
     pub(super) fn finish(self, runtime: &Handle) -> anyhow::Result<NodeIdentity> {
         self.snapshots
             .build_with(&mut *self.state.freeze()?, Threads::Several)
-            .context("the snapshot cannot be written")?;
+            .context(Phrase("server-snapshot-cannot-written"))?;
         let applied = self.state.checkpoint()?.applied.unwrap_or_default();
         let wal = Wal::create(self.directory.data(), log_identity(&self.identity), self.seal, WalOptions::default())?;
         runtime.block_on(async {

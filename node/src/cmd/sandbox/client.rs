@@ -6,6 +6,7 @@ use futures_util::TryStreamExt as _;
 use plantao_client::archive::sha256;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
+use plantao_message::Phrase;
 use plantao_node_data::drill::Sample;
 use plantao_proto::public::v1;
 use sha2::{Digest as _, Sha256};
@@ -82,6 +83,9 @@ pub(super) async fn cancel_and_undo(
     Box::pin(cluster.apply_restore(request, |_| ())).await?;
     let after: Vec<v1::Appointment> = cluster.appointments(day).try_collect().await?;
     let content = |booking| v1::Appointment { version: 0, ..booking };
-    ensure!(after.into_iter().map(content).eq(before.into_iter().map(content)), "the cancelled day did not come back");
+    ensure!(
+        after.into_iter().map(content).eq(before.into_iter().map(content)),
+        Phrase("server-cancelled-day-did-not-come")
+    );
     Ok(())
 }

@@ -15,6 +15,7 @@ use plantao_domain::command::AppointmentState;
 use plantao_domain::computers::{self, Arrival};
 use plantao_domain::rows::{self, AppointmentRow, AuditPlace, prefix};
 use plantao_domain::{AppointmentId, ImageId, RecordId, View, ViewFault, codec, digest};
+use plantao_message::{Phrase, text};
 use plantao_node_app::app::{App, Platform};
 use plantao_node_data::archive::{ReadError, Secret, Sources};
 use plantao_node_data::drill::{BackupSample, Findings, Order, Samples, Served, backup_files};
@@ -32,9 +33,9 @@ use zeroize::Zeroizing;
 pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     // If memory runs out faster than the node notices, the kernel takes this process first. Some containers refuse it.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-    plantao_node_store::crypto::process::close_to_others().context("core dumps cannot be turned off")?;
+    plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
-    std::io::stdin().read_exact(&mut *root).context("only a node runs this command: use `plantao drill run`")?;
+    std::io::stdin().read_exact(&mut *root).context(Phrase("server-only-node-runs-command"))?;
     std::io::stdin().lock().read_line(&mut order)?;
     let order: Order = serde_json::from_str(&order)?;
     let is_rotated = order.is_rotated;
@@ -44,7 +45,7 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
         std::process::exit(super::exit::FAILED.into());
     });
     let answer = rehearse(order, RootKey::from_bytes(&root), runtime).map_err(|error| match error.downcast_ref() {
-        Some(ReadError::Loss(lost) | ReadError::NoSnapshot(lost)) => format!("missing or damaged: {}", lost.join(", ")),
+        Some(ReadError::Loss(lost) | ReadError::NoSnapshot(lost)) => text!("server-missing-or-damaged", damaged = lost.join(", ")).to_string(),
         Some(ReadError::Foreign { .. }) if is_rotated => {
             "this copy belongs to another cluster, or has had no backup since the key rotation and needs the former recovery key"
                 .to_owned()
@@ -85,7 +86,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
     }
     Lacks::of(&sources, &node.replayed, &sampled)?;
     let last = rows::audit_newest(view, Some(AuditPlace { index: last_index + 1, ordinal: 0 }), 1)?.pop();
-    let (_, last) = last.context("the restored audit trail is empty")?;
+    let (_, last) = last.context(Phrase("server-restored-audit-trail-empty"))?;
     let (counts, image_bytes) = (Counts::of(view)?, rows::images_head(view)?.image_bytes);
     let day = if order.undoes_a_day { busiest_day(view)? } else { None };
     node.finish(runtime)?;
@@ -139,11 +140,11 @@ fn read_backups(samples: &[BackupSample], sources: &Sources, view: &dyn View) ->
         plain.computer_secrets(&computer)?;
         let arrival = computers::rows::arrivals(view, computer.id, sample.number, 1)?.pop();
         let Some(Arrival { file, .. }) = arrival.filter(|arrival| arrival.number == sample.number) else { continue };
-        let row = computers::rows::file(view, computer.id, file)?.context("a file of a backup has no row")?;
+        let row = computers::rows::file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
         let fetch = |chunk| Ok(sources.chunk(chunk)?.map(Vec::from));
         let bytes = repositories::read(&plain, &computer, (file, &row), &fetch)?;
         bytes.with_context(|| {
-            format!("missing or damaged: {} of the backups of {}", repositories::path(file), computer.name)
+            text!("server-missing-or-damaged-of-backups", file = repositories::path(file), name = computer.name)
         })?;
         count += 1;
     }

@@ -12,6 +12,7 @@ use super::directory::ChunkDirectory;
 use super::error::GetError;
 use super::store::ChunkStore;
 use plantao_domain::ChunkId;
+use plantao_message::text;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Chunks of one challenge: what a disk of 100 MB/s reads within a second; more are asked in several.
@@ -31,7 +32,7 @@ pub enum Possession {
 
 /// More chunks were asked for than a challenge may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a challenge names {chunks} chunks; at most {CHALLENGE_CHUNKS_MAX} are taken")]
+#[error("{}", text!("store-too-many-chunks", chunks, challenge_chunks_max = CHALLENGE_CHUNKS_MAX))]
 pub struct TooManyChunks {
     pub chunks: usize,
 }

@@ -4,6 +4,7 @@
 use crate::storage::fs::FsError;
 use crate::storage::lock::LockError;
 use plantao_domain::ChunkId;
+use plantao_message::{Phrase, text};
 use std::io;
 
 /// Why the chunk directory could not be opened.
@@ -76,7 +77,7 @@ impl PutError {
                 "look for disk errors in the system's journal, then restart the node"
             }
             Self::Lost => "put the chunk directory back or let the node make a new one; repair fills it",
-            Self::Stopped => "try again",
+            Self::Stopped => Phrase("store-try-again").local(),
         }
     }
 }
@@ -123,7 +124,7 @@ pub enum GetError {
         fault: Fault,
     },
     /// Nothing is known about the copy: the system could not be asked (too many open files, no memory). Try again.
-    #[error("cannot read chunk {id}")]
+    #[error("{}", text!("store-get-read", id))]
     Read {
         id: ChunkId,
         #[source]
@@ -145,7 +146,7 @@ impl GetError {
 #[derive(Debug, thiserror::Error)]
 pub enum RemoveError {
     /// The system refused to remove the file.
-    #[error("cannot remove chunk {id}")]
+    #[error("{}", text!("store-remove-remove", id))]
     Remove {
         id: ChunkId,
         #[source]

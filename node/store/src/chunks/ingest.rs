@@ -10,6 +10,7 @@
 
 use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe, has_dicom_preamble};
 use crate::crypto::chunk_seal::CHUNK_PLAINTEXT_BYTES_MAX;
+use plantao_message::{Phrase, text};
 use sha2::{Digest, Sha256};
 use std::ops::Range;
 use zeroize::Zeroizing;
@@ -60,14 +61,14 @@ pub enum IngestError {
         declared: u64,
     },
     /// It begins like something else.
-    #[error("the content was declared as {declared}, but looks like {}", describe(*found))]
+    #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
     OtherType {
         declared: ContentType,
         /// What it is; `None` for nothing that is taken.
         found: Option<ContentType>,
     },
     /// The bytes are not those that were meant.
-    #[error("the content does not match its SHA-256")]
+    #[error("{}", Phrase("store-ingest-other-digest"))]
     OtherDigest,
     /// It was refused before; nothing more is taken.
     #[error("this upload was refused already")]

@@ -16,6 +16,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use plantao_domain::command::Tag;
 use plantao_domain::rows::{KeyOwner, WrappedKey};
 use plantao_domain::{ClusterId, KeyId, Sealed};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::SharedEntropy;
 use sha2::Sha256;
 use std::collections::{BTreeMap, HashMap, VecDeque};
@@ -37,7 +38,7 @@ const PATIENT_ID_LABEL: &[u8] = b"plt1 patient id\x01";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// No root key: the node serves no content.
-    #[error("this node lacks the root key")]
+    #[error("{}", Phrase("store-key-sealed"))]
     Sealed,
     /// The root key is not the one that wraps this cluster's epoch keys.
     #[error("the root key does not open the key of epoch {epoch}")]

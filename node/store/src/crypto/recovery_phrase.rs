@@ -7,6 +7,7 @@
 //!
 //! 136 bits are random. The last 24 tell a typing error from the wrong phrase: one in 17 million errors slips through.
 
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{Entropy, random};
 use std::fmt::Write as _;
 use zeroize::{Zeroize, Zeroizing};
@@ -24,19 +25,19 @@ const TEXT_BYTES_MAX: usize = 1024;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PhraseError {
     /// Groups are missing or doubled.
-    #[error("a recovery key has 32 letters and digits, this one has {found}")]
+    #[error("{}", text!("store-phrase-length", found))]
     Length {
         /// How many there are, not counting spaces and hyphens.
         found: usize,
     },
     /// A character that no phrase has.
-    #[error("group {group} of the recovery key has a character that recovery keys never contain")]
+    #[error("{}", text!("store-phrase-symbol", group))]
     Symbol {
         /// Which group of four, from 1.
         group: usize,
     },
     /// All characters are possible, together they are not.
-    #[error("the recovery key has a typing error: its checksum does not match")]
+    #[error("{}", Phrase("store-phrase-check"))]
     Check,
 }
 

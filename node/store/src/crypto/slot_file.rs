@@ -10,6 +10,7 @@
 
 use super::slots::{SLOT_BYTES, Slot, SlotError};
 use crate::storage::fs::{FsError, create_dir_durably, read_bounded, remove_durably, write_durably, write_over};
+use plantao_message::text;
 use std::path::{Path, PathBuf};
 
 /// A slot's place on disk: `NAME.slot` and `NAME.slot2` in one directory.
@@ -59,7 +60,7 @@ pub enum SlotFileError {
         source: SlotError,
     },
     /// Neither copy can be read.
-    #[error("cannot read the slot at {path}")]
+    #[error("{}", text!("store-slot-file-read", path))]
     Read {
         /// The first copy.
         path: PathBuf,
@@ -67,7 +68,7 @@ pub enum SlotFileError {
         source: FsError,
     },
     /// It could not be written; the old slot still counts, or the new one, never none.
-    #[error("cannot write the slot at {path}")]
+    #[error("{}", text!("store-slot-file-write", path))]
     Write {
         /// The copy that was being written.
         path: PathBuf,

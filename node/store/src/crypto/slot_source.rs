@@ -3,6 +3,7 @@
 //!
 //! Refusals name the path and the reason, never a byte of what the file holds.
 
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use rustix::fs::OFlags;
 use serde::Deserialize;
@@ -56,7 +57,7 @@ pub enum SlotSecret {
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
     /// It is not there, or may not be read.
-    #[error("cannot read {path}")]
+    #[error("{}", text!("system-cannot-read", path))]
     Read {
         path: PathBuf,
         #[source]
@@ -71,17 +72,17 @@ pub enum SourceError {
         data_dir: PathBuf,
     },
     /// A directory, a pipe, a device.
-    #[error("{path} is not a regular file")]
+    #[error("{}", text!("store-source-not-afile", path))]
     NotAFile { path: PathBuf },
     /// Others than the owner may read or write it.
-    #[error("{path} is accessible to other users (mode {mode:03o})")]
+    #[error("{}", text!("store-source-exposed", path, mode = format!("{mode:03o}")))]
     Exposed {
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
     },
     /// Too much for a secret.
-    #[error("{path} is larger than 1024 bytes")]
+    #[error("{}", text!("store-source-too-large", path))]
     TooLarge { path: PathBuf },
     /// Not 32 bytes in any of the three forms.
     #[error("{path} does not hold a key of 32 bytes, plain, in hexadecimal or in base64")]
@@ -104,10 +105,10 @@ impl SourceError {
     /// What a person can do about it.
     pub fn help(&self) -> &'static str {
         match self {
-            Self::Read { .. } => "check that the medium is mounted and that the daemon's user owns the file",
+            Self::Read { .. } => Phrase("store-check-medium-mounted-and-daemon").local(),
             Self::InsideDataDir { .. } => "move the file to another medium and change the path in the configuration",
             Self::NotAFile { .. } => "give the path of the file itself",
-            Self::Exposed { .. } => "run `chmod 600` on the file and make the daemon's user its owner",
+            Self::Exposed { .. } => Phrase("store-run-chmod-600-on-file").local(),
             Self::TooLarge { .. } | Self::NotAKey { .. } | Self::NotRandom { .. } => {
                 "make a new key: `openssl rand -hex 32 > FILE`; the slot must then be made again"
             }

@@ -21,6 +21,7 @@ use super::slot_source::SlotSecret;
 use argon2::{Algorithm, Argon2, Params, Version};
 use hkdf::Hkdf;
 use plantao_domain::{ClusterId, NodeId};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::{Entropy, random};
 use sha2::Sha256;
 use zeroize::Zeroizing;
@@ -124,7 +125,7 @@ pub enum SlotError {
     #[error("the slot has format version {0}, which this version does not know")]
     UnknownVersion(u8),
     /// The slot is sound, the secret is not the one it was made with.
-    #[error("the passphrase or key file does not open the key slot")]
+    #[error("{}", Phrase("store-slot-wrong-secret"))]
     WrongSecret,
     /// A passphrase was given for a slot that opens with a key, or the other way round.
     #[error("the slot opens with a {expected:?}, a {given:?} was given")]
@@ -187,11 +188,9 @@ impl SlotError {
     /// What a person can do about it.
     pub fn help(&self) -> &'static str {
         match self {
-            Self::Damaged(_) => {
-                "restore the slot's file from its second copy, or make a new slot with the recovery key"
-            }
+            Self::Damaged(_) => Phrase("store-restore-slot-file-from-second").local(),
             Self::UnknownVersion(_) => "run the version of plantaod that made the slot, or a later one",
-            Self::WrongSecret => "check the passphrase, key file or credential; wrong attempts lock nothing",
+            Self::WrongSecret => Phrase("store-check-passphrase").local(),
             Self::OtherSecretKind { .. } => "name the source the slot was made with in the configuration",
             Self::OtherCluster { .. } | Self::OtherNode { .. } => {
                 "do not copy slots between directories: join the node again and it makes its own"

@@ -15,6 +15,7 @@ mod writer;
 use crate::crypto::JournalSeal;
 use plantao_domain::audit::ReadNote;
 use plantao_domain::{Actor, ClusterTime, JournalId, PatientId, audit::Object};
+use plantao_message::Phrase;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -39,10 +40,10 @@ pub struct Read {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoteError {
     /// The reserve is used up: the log took nothing for too long.
-    #[error("the read audit journal is full")]
+    #[error("{}", Phrase("store-note-full"))]
     Full,
     /// The disk failed; the node must stop.
-    #[error("the read audit journal cannot be written")]
+    #[error("{}", Phrase("server-read-audit-journal-cannot-written"))]
     Broken,
 }
 

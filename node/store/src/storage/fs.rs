@@ -6,6 +6,7 @@
 //! After a crash the old content or the new one is there, never a mixture. Files are made with mode 0600, directories
 //! with 0700.
 
+use plantao_message::text;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
@@ -20,7 +21,7 @@ pub const TEMPORARY_SUFFIX: &str = ".partial";
 #[derive(Debug, thiserror::Error)]
 pub enum FsError {
     /// The operating system refused.
-    #[error("cannot {operation} {path}")]
+    #[error("{}", text!("store-file-operation-failed", operation, path))]
     Io {
         /// What was tried, as a verb.
         operation: &'static str,
@@ -29,13 +30,13 @@ pub enum FsError {
         source: io::Error,
     },
     /// Longer than the reader takes.
-    #[error("{path} is larger than {bytes_max} bytes")]
+    #[error("{}", text!("store-fs-too-large", path, bytes_max))]
     TooLarge { path: PathBuf, bytes_max: u64 },
     /// Not a file at all, or a link.
-    #[error("{path} is not a regular file")]
+    #[error("{}", text!("store-source-not-afile", path))]
     NotAFile { path: PathBuf },
     /// Others than the owner may read or write it.
-    #[error("{path} is accessible to other users (mode {mode:03o}): it must be 600 or 400")]
+    #[error("{}", text!("store-fs-exposed", path, mode = format!("{mode:03o}")))]
     Exposed {
         path: PathBuf,
         /// Its permission bits.

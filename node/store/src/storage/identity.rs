@@ -6,6 +6,7 @@
 use super::fs::{FsError, read_bounded, write_durably};
 use plantao_domain::upgrade::LEVEL_FIRST;
 use plantao_domain::{ClusterId, NodeId};
+use plantao_message::{Phrase, text};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -45,19 +46,19 @@ pub struct Raised {
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     /// The file cannot be read.
-    #[error("cannot read the node's identity")]
+    #[error("{}", Phrase("store-identity-read"))]
     Read(#[source] FsError),
     /// The file cannot be written.
-    #[error("cannot write the node's identity")]
+    #[error("{}", Phrase("store-identity-write"))]
     Write(#[source] FsError),
     /// There is none.
-    #[error("this directory belongs to no node yet")]
+    #[error("{}", Phrase("store-identity-absent"))]
     Absent,
     /// It was altered.
-    #[error("the node's identity is damaged")]
+    #[error("{}", Phrase("store-identity-damaged"))]
     Damaged,
     /// A newer version wrote it.
-    #[error("the node's identity has format {found}, and this version reads {FORMAT}")]
+    #[error("{}", text!("store-identity-format", found, format = FORMAT))]
     Format {
         /// What the file says.
         found: u32,

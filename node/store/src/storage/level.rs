@@ -7,6 +7,7 @@
 pub use plantao_domain::upgrade::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
 
 use super::identity::{IdentityError, NodeIdentity, Raised};
+use plantao_message::{Phrase, code, text};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -19,7 +20,7 @@ pub const PROGRAM: &str = env!("CARGO_PKG_VERSION");
 #[derive(Debug, thiserror::Error)]
 pub enum LevelError {
     /// A newer program wrote it, and the network's upgrade was ended with that.
-    #[error("the cluster is at format level {level}{}, and this program ({PROGRAM}) reads up to {newest}", by(.program))]
+    #[error("{}", text!("code-LEVEL_TOO_NEW.detail", level, program = by(program), program2 = PROGRAM, newest))]
     TooOld {
         /// What it would have to read.
         level: u32,
@@ -29,7 +30,7 @@ pub enum LevelError {
         program: String,
     },
     /// The mark cannot be written.
-    #[error("the format level cannot be noted in the node's identity")]
+    #[error("{}", Phrase("code-MARKER_UNUSABLE.note"))]
     Note(#[source] IdentityError),
 }
 
@@ -39,20 +40,18 @@ fn by(program: &str) -> String {
 
 impl LevelError {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
-            Self::TooOld { .. } => 3209,
-            Self::Note(_) => 3208,
+            Self::TooOld { .. } => code::LEVEL_TOO_NEW,
+            Self::Note(_) => code::MARKER_UNUSABLE,
         }
     }
 
     /// What to do about it.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::TooOld { .. } => {
-                "install that version of plantaod, or a newer one; if `upgrade.level_max` is set, remove it"
-            }
-            Self::Note(_) => "check the directory's owner and permissions, and the disk",
+            Self::TooOld { .. } => Phrase("code-LEVEL_TOO_NEW.advice"),
+            Self::Note(_) => Phrase("code-MARKER_UNUSABLE.advice"),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! One process per data directory: an exclusive lock on a file, which the kernel releases when the process ends.
 
+use plantao_message::text;
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,10 +24,10 @@ impl Drop for DirectoryLock {
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
     /// Another process works in it. Stop that one first.
-    #[error("the data directory is in use by another process, which holds {path}")]
+    #[error("{}", text!("store-lock-held", path))]
     Held { path: PathBuf },
     /// The lock file cannot be opened or locked.
-    #[error("cannot lock {path}")]
+    #[error("{}", text!("store-lock-io", path))]
     Io {
         path: PathBuf,
         #[source]

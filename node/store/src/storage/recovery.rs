@@ -6,6 +6,7 @@
 
 use super::fs::{DataDir, FsError, read_bounded, remove_durably, write_durably};
 use super::wal::EntryId;
+use plantao_message::{Phrase, code, text};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
@@ -72,47 +73,43 @@ struct Framed<T> {
 pub enum MarkError {
     /// It is a member of the past.
     #[error(
-        "the cluster was recovered without this node: it is at incarnation {incarnation}, and this directory is older"
-    )]
+        "{}", text!("code-LEFT_OUT_OF_RECOVERY.detail", incarnation))]
     Superseded {
         /// The newer incarnation.
         incarnation: u32,
     },
     /// Half of it may be written.
-    #[error("a quorum recovery was begun in this directory and is not finished")]
+    #[error("{}", Phrase("code-RECOVERY_UNFINISHED.detail"))]
     Unfinished,
     /// A mark is there and cannot be understood.
-    #[error("the marker file {file} is damaged, or from another version")]
+    #[error("{}", text!("code-MARKER_DAMAGED.detail", file))]
     Damaged {
         /// Its name.
         file: &'static str,
     },
     /// A mark cannot be read or written.
-    #[error("a marker file in the data directory cannot be read or written")]
+    #[error("{}", Phrase("code-MARKER_UNUSABLE.file"))]
     File(#[source] FsError),
 }
 
 impl MarkError {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
-            Self::Superseded { .. } => 3201,
-            Self::Unfinished => 3202,
-            Self::Damaged { .. } => 3207,
-            Self::File(_) => 3208,
+            Self::Superseded { .. } => code::LEFT_OUT_OF_RECOVERY,
+            Self::Unfinished => code::RECOVERY_UNFINISHED,
+            Self::Damaged { .. } => code::MARKER_DAMAGED,
+            Self::File(_) => code::MARKER_UNUSABLE,
         }
     }
 
     /// What to do about it.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
-            Self::Superseded { .. } => {
-                "set this data directory aside, keep it until you are sure that no data is missing, and join as a new \
-                 node: `plantao member add NAME`, `plantaod join`"
-            }
-            Self::Unfinished => "repeat the same `plantaod quorum recover`: it resumes where it stopped",
-            Self::Damaged { .. } => "set this data directory aside and join as a new node",
-            Self::File(_) => "check the directory's owner and permissions, and the disk",
+            Self::Superseded { .. } => Phrase("code-LEFT_OUT_OF_RECOVERY.advice"),
+            Self::Damaged { .. } => Phrase("code-MARKER_DAMAGED.advice"),
+            Self::File(_) => Phrase("code-MARKER_UNUSABLE.advice"),
+            _ => code::fix(self.code()),
         }
     }
 }

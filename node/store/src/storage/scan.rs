@@ -4,6 +4,7 @@ use minicbor::Decode;
 use plantao_domain::rows::{KeyRange, PatientRow, prefix};
 use plantao_domain::view::Order;
 use plantao_domain::{View, ViewFault, codec};
+use plantao_message::text;
 use serde::{Deserialize, Serialize};
 
 /// A running node applies nothing while a page is read.
@@ -69,7 +70,11 @@ impl Counts {
 impl std::fmt::Display for Counts {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { patients, bookings, records, consents, images } = self;
-        write!(f, "{patients} patients, {bookings} bookings, {records} records, {consents} consents, {images} images")
+        write!(
+            f,
+            "{}",
+            text!("store-patients-bookings-records-consents-images", patients, bookings, records, consents, images)
+        )
     }
 }
 

@@ -10,6 +10,7 @@
 //! Sequence `n` is written to slot `n % 2`, so a torn write hits the older slot only. A reader takes the valid slot
 //! with the higher sequence; a slot of zeros was never written; anything else that does not check is damaged.
 
+use plantao_message::text;
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -64,7 +65,7 @@ pub enum WatermarkError {
     #[error("cannot use the watermark")]
     File(#[source] FsError),
     /// A slot cannot be written or synced.
-    #[error("cannot write the watermark {path}")]
+    #[error("{}", text!("store-watermark-write", path))]
     Write {
         path: PathBuf,
         #[source]

@@ -1,7 +1,7 @@
 //! The conditional create of a patient: it finds the one who has an identifier, or derives the id that racing requests share.
 //! A derived id also recognises an erased patient without erasure tokens, such as one who was erased before format level 7.
 
-use super::{NOT_ONE_PERSON, Sent, Target, patient, sent};
+use super::{Sent, Target, patient, sent};
 use crate::fhir::issue::{ERASED_FIX, Issue};
 use crate::fhir::program::{Program, Stored};
 use data_encoding::HEXLOWER;
@@ -12,6 +12,7 @@ use plantao_client::import::intake::Item;
 use plantao_client::import::{SharedKey, is_cpf_system, is_same_person};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::words::fold;
+use plantao_message::code;
 use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
@@ -142,9 +143,8 @@ async fn search(
     let Some(id) = main else { return Ok(None) };
     if !agrees {
         let what = "the patient who has this identifier may be another person: name, birth date and CPF do not confirm each other";
-        return Err(
-            Issue::new(409, what, "search by the identifier, and let a person compare the two").coded(NOT_ONE_PERSON)
-        );
+        return Err(Issue::new(409, what, "search by the identifier, and let a person compare the two")
+            .coded(code::NOT_ONE_PERSON));
     }
     if stored.is_none() {
         stored = Some(program.read("Patient", id).await?);

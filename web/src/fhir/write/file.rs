@@ -16,6 +16,7 @@ use plantao_client::id::{LabelKind, id_for_label};
 use plantao_client::images::{self, KIND_OF_TERM, NewDocument, NewImage, PutOptions};
 use plantao_client::import::intake::fhir::span_of;
 use plantao_client::import::intake::{DOCUMENT_BYTES_MAX, Item, Record};
+use plantao_message::code;
 use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::select_request::Selection;
@@ -27,7 +28,6 @@ const FILE_BYTES_MAX: usize = 16 << 20;
 /// The kinds that the page knows. The first is for a file that names none of them.
 const DOCUMENT_KINDS: [&str; 4] = ["other", "report", "term", "contract"];
 const PHOTO_KINDS: [&str; 3] = ["exam", "before", "after"];
-const NO_CONSENT: u32 = 1302;
 
 pub(super) async fn write(program: &Program, mut sent: Sent) -> Result<Reply, Issue> {
     let mut content = sent.members.get("content");
@@ -274,7 +274,9 @@ async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue>
     });
     let fix =
         "create a Consent for clinical-images; for the picture of a paper, set type.text to report, term or contract";
-    valid.ok_or_else(|| Issue::new(422, "the patient has no valid consent for photographs", fix).coded(NO_CONSENT))
+    valid.ok_or_else(|| {
+        Issue::new(422, "the patient has no valid consent for photographs", fix).coded(code::NO_IMAGE_CONSENT)
+    })
 }
 
 async fn withdraw(program: &Program, patient: Id, current: &Content) -> Result<Reply, Issue> {

@@ -28,6 +28,7 @@ use futures_util::future::BoxFuture;
 use plantao_client::fhir::served::{self, Members};
 use plantao_client::import::intake::{Item, Who};
 use plantao_client::{Error, Id, Written};
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
@@ -35,10 +36,7 @@ use plantao_proto::public::v1::selected::Content;
 /// What the history of a chart gives as the reason. FHIR's update has no place for one.
 const REASON: &str = "Alterado pelo programa, via FHIR";
 /// The id or the CPF is taken.
-const EXISTS: [u32; 2] = [1202, 1211];
-/// Another write of the batch was refused.
-const DEPENDS: u32 = 1104;
-const NOT_ONE_PERSON: u32 = 1213;
+const EXISTS: [u32; 2] = [code::ALREADY_EXISTS, code::DUPLICATE_PATIENT];
 
 struct Target {
     id: Id,
@@ -97,7 +95,7 @@ async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (
         }
     };
     let refusals = outcomes.iter().enumerate().filter_map(|(place, outcome)| Some((place, outcome.as_ref().err()?)));
-    match refusals.min_by_key(|(_, error)| error.code() == Some(DEPENDS)) {
+    match refusals.min_by_key(|(_, error)| error.code() == Some(code::BATCH_BROKEN)) {
         Some((place, error)) => Err((Some(place), Issue::from(error.clone()).of_reference())),
         None => Ok(outcomes.into_iter().flatten().collect()),
     }

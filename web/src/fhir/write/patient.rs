@@ -1,6 +1,6 @@
 //! A `Patient` as a registration or its correction.
 
-use super::{Change, NOT_ONE_PERSON, Planning};
+use super::{Change, Planning};
 use crate::fhir::issue::Issue;
 use axum::body::Bytes;
 use plantao_client::fhir::name_parts;
@@ -9,6 +9,7 @@ use plantao_client::id::{LabelKind, id_of};
 use plantao_client::import::intake::{Mention, Patient};
 use plantao_client::import::{is_cpf_system, is_other_person};
 use plantao_client::words::fold;
+use plantao_message::code;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -42,7 +43,7 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
     }
     if is_other_person(&person, stored) {
         let what = "this id is another person's: the name differs, and so does the birth date or the CPF";
-        return Err(Issue::new(409, what, "check the id; staff can make such a correction").coded(NOT_ONE_PERSON));
+        return Err(Issue::new(409, what, "check the id; staff can make such a correction").coded(code::NOT_ONE_PERSON));
     }
     // A death that staff have recorded stays, until a program gives another day. Many send `deceasedBoolean: false` for everybody.
     let recorded = stored.demographics.as_ref().and_then(|who| who.death.clone());

@@ -1,10 +1,11 @@
 //! Several resources as one all-or-nothing batch of writes.
 
-use super::{Change, DEPENDS, EXISTS, Sent, Target, commit};
+use super::{Change, EXISTS, Sent, Target, commit};
 use crate::fhir::issue::Issue;
 use crate::fhir::metadata::Family;
 use crate::fhir::program::Program;
 use crate::fhir::reply::Reply;
+use plantao_message::code;
 use plantao_proto::public::v1::KeptContent;
 use plantao_proto::public::v1::selected::Content;
 use serde_json::json;
@@ -14,7 +15,9 @@ type Entry = (Option<String>, Sent);
 
 pub(in crate::fhir) async fn transaction(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
     match attempt(program, entries).await {
-        Err(issue) if EXISTS.contains(&issue.code) || issue.code == DEPENDS => attempt(program, entries).await,
+        Err(issue) if EXISTS.contains(&issue.code) || issue.code == code::BATCH_BROKEN => {
+            attempt(program, entries).await
+        }
         done => done,
     }
 }

@@ -14,7 +14,7 @@ use super::silent_units::{self, Warning};
 use super::{patient_visits, patients, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
-use crate::problem::{ID_IN_USE, Problem, STALE_VERSION};
+use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
 use askama::Template;
@@ -25,6 +25,7 @@ use choices::Choices;
 use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
@@ -138,7 +139,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
         }
     };
     match done {
-        Err(problem) if problem.code == Some(ID_IN_USE) => {
+        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => {
             visit.call.fields.remove("novo");
             let what = "Este agendamento já tinha sido salvo, com outros dados.";
             let fix = "Para mudá-lo, abra o cartão dele na agenda. Agendar de novo reserva um segundo horário.";
@@ -164,7 +165,7 @@ async fn other_unit(visit: &Visit, id: &Bytes) -> Option<String> {
 
 fn suggest_booking(found: &History, visit: &mut Visit) {
     let (slot, fields) = (found.slot(), &mut visit.call.fields);
-    let is_stale = visit.call.problem.as_ref().is_some_and(|problem| problem.code == Some(STALE_VERSION));
+    let is_stale = visit.call.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
     // Delivery gives a provisional version another number, although nobody has changed the booking.
     let is_delivered = |seen| is_provisional(seen) && !is_provisional(found.now.version) && !is_stale;
     if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != found.now.version && !is_delivered(seen)) {

@@ -4,7 +4,7 @@ use super::series::Series;
 use super::vacancy::{Whom, with_room};
 use crate::pages::agenda_view::View;
 use crate::pages::{history, occupancy, odd_day, undo, words};
-use crate::problem::{Problem, STALE_VERSION};
+use crate::problem::Problem;
 use crate::receipts::{Receipt, Step, Undo};
 use crate::visit::Visit;
 use axum::body::Bytes;
@@ -13,6 +13,7 @@ use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::error::CODE_SLOT_TAKEN;
 use plantao_client::services::{LOCAL, Written};
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 
@@ -50,7 +51,7 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
     };
     let (version, changed) = match written.map(|written| visit.note(written)) {
         Ok(written) => (written.version, written.changed),
-        Err(error) if error.code() == Some(STALE_VERSION) && is_done(visit, &id, seen_version, &slot).await => {
+        Err(error) if error.code() == Some(code::STALE_VERSION) && is_done(visit, &id, seen_version, &slot).await => {
             (seen_version + 1, false)
         }
         Err(error) => return Err(occupancy::explain(visit, error, slot.start_ms..slot.end_ms).await),

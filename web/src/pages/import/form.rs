@@ -10,6 +10,7 @@ use crate::pages::words::{cpf, phones};
 use crate::problem::Problem;
 use plantao_client::import::intake::{Format, Layout, MarkAnswer, Meaning, Status, TableKind};
 use plantao_client::import::{Decision, FileReport, HeldPatient, ImportReport, MissingBookings, Person};
+use plantao_message::Text;
 use plantao_text::Lang;
 use plantao_text::import::{self, Medium};
 
@@ -48,7 +49,11 @@ fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
 
 /// With a first entry that asks for a choice, unless there is one.
 fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<Offer> {
-    let all = all.iter().map(|(value, caption, meaning)| Offer { value, caption, is_chosen: Some(meaning) == present });
+    let all = all.iter().map(|(value, caption, meaning)| Offer {
+        value,
+        caption: (*caption).into(),
+        is_chosen: Some(meaning) == present,
+    });
     present.is_none().then(Offer::unanswered).into_iter().chain(all).collect()
 }
 
@@ -63,13 +68,13 @@ pub(super) struct Part<'a> {
 /// An entry of a select.
 pub(super) struct Offer {
     pub(super) value: &'static str,
-    pub(super) caption: &'static str,
+    pub(super) caption: String,
     pub(super) is_chosen: bool,
 }
 
 impl Offer {
-    const fn unanswered() -> Self {
-        Self { value: UNANSWERED, caption: "Escolha…", is_chosen: true }
+    fn unanswered() -> Self {
+        Self { value: UNANSWERED, caption: "Escolha…".into(), is_chosen: true }
     }
 }
 
@@ -197,7 +202,7 @@ impl Part<'_> {
         };
         let unknown =
             (self.kind().is_none() && !self.is_ignored()).then_some(Offer { value: "", ..Offer::unanswered() });
-        let ignored = Offer { value: IGNORED, caption: "(não importar)", is_chosen: self.is_ignored() };
+        let ignored = Offer { value: IGNORED, caption: "(não importar)".into(), is_chosen: self.is_ignored() };
         unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).chain([ignored]).collect()
     }
 
@@ -231,7 +236,8 @@ impl Part<'_> {
                 caption: words::meaning(meaning),
                 is_chosen: !is_asked && Some(meaning) == column.meaning,
             };
-            let kept = Offer { value: "", caption: "(só guardar)", is_chosen: !is_asked && column.meaning.is_none() };
+            let kept =
+                Offer { value: "", caption: "(só guardar)".into(), is_chosen: !is_asked && column.meaning.is_none() };
             // A select that lacked the present meaning would send another one.
             let present = column.meaning.filter(|meaning| !possible.contains(meaning));
             let offers = is_asked
@@ -256,7 +262,7 @@ impl Part<'_> {
 
     /// How much it has, or why it is not read.
     pub(super) fn about(&self) -> String {
-        let why = self.file.why.as_deref().unwrap_or_default();
+        let why = Text::Literal(self.file.why.clone().unwrap_or_default());
         let problem = import::Problem { code: self.file.code, why, ..Default::default() };
         match (self.file.is_read, self.file.needs_attention) {
             (true, _) => words::items(self.file.entries),
@@ -284,7 +290,11 @@ impl Doubt<'_> {
     }
 
     pub(super) fn answers(&self) -> [Offer; 3] {
-        let offer = |value, caption, decision| Offer { value, caption, is_chosen: self.decision == decision };
+        let offer = |value, caption: &str, decision| Offer {
+            value,
+            caption: caption.into(),
+            is_chosen: self.decision == decision,
+        };
         [
             offer("mesma", "É a mesma pessoa", Some(Decision::SamePerson)),
             offer("outra", "É outra pessoa", Some(Decision::OtherPerson)),

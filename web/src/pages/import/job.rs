@@ -220,7 +220,7 @@ impl<'a> Preview<'a> {
     fn missing_bookings(&self) -> [Offer; 3] {
         form::MISSING.map(|(value, caption, missing)| Offer {
             value,
-            caption,
+            caption: caption.into(),
             is_chosen: missing == self.choices.missing,
         })
     }

@@ -1,21 +1,23 @@
-//! The words of the import's pages. Those that the tool says too come from [`plantao_text::import`].
+//! The words of the import's pages. Those that the tool says too come from the catalogue.
 
 use plantao_client::import::intake::{Layout, Meaning, TableKind};
 use plantao_client::import::{Issue, RefusedRow};
 use plantao_proto::public::v1;
 use plantao_text::Lang::PtBr;
-use plantao_text::import::{self as text, Medium, Problem};
+use plantao_text::import::{Medium, Problem};
+use plantao_text::say;
 
-pub(super) fn table_kind(kind: TableKind) -> &'static str {
-    text::table_kind(PtBr, kind.name())
+pub(super) fn table_kind(kind: TableKind) -> String {
+    say!(PtBr, "import-table-kind", key = kind.name())
 }
 
-pub(super) fn meaning(meaning: Meaning) -> &'static str {
-    text::meaning(PtBr, meaning.name())
+pub(super) fn meaning(meaning: Meaning) -> String {
+    say!(PtBr, "import-meaning", key = meaning.name())
 }
 
 pub(super) fn of_issue(issue: &Issue) -> Problem<'_> {
-    let Issue { file, line, column, code, fields, why, help, .. } = issue;
+    let Issue { file, line, column, code, fields, texts, .. } = issue;
+    let [why, help] = texts.clone();
     Problem { file, line: *line, column: column.as_deref(), code: *code, fields, other: None, why, help }
 }
 
@@ -46,7 +48,7 @@ pub(super) fn reason(row: &RefusedRow, layout: &Layout, issue: Option<&Issue>) -
     match (issue, row.code) {
         (Some(issue), _) => of_issue(issue).reason(Medium::Page),
         (None, Some(_)) => Problem { code: row.code, column, ..Problem::default() }.reason(Medium::Page),
-        (None, None) => text::say::unexplained(PtBr),
+        (None, None) => say!(PtBr, "import-unexplained"),
     }
 }
 
@@ -54,7 +56,12 @@ pub(super) fn reason(row: &RefusedRow, layout: &Layout, issue: Option<&Issue>) -
 pub(super) fn undo_count(count: &v1::UndoCount) -> String {
     let kind = count.kind().as_str_name().trim_start_matches("ITEM_KIND_").to_lowercase();
     let step = count.step().as_str_name().trim_start_matches("UNDO_STEP_").to_lowercase();
-    format!("{}: {} · {}", text::item_kind(PtBr, &kind), number(count.count), text::undo_step(PtBr, &step))
+    format!(
+        "{}: {} · {}",
+        say!(PtBr, "import-item-kind", key = kind),
+        number(count.count),
+        say!(PtBr, "import-undo-step", key = step)
+    )
 }
 
 /// Word and tone.

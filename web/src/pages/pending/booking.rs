@@ -9,12 +9,12 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::when;
 use jiff::civil::{Date, Weekday};
+use plantao_message::code;
 use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
 use plantao_proto::public::v1::{self, ResourceKind};
 
 /// So many times are suggested on the wanted day, and one more on the next working day.
 const SAME_DAY_MAX: usize = 2;
-const SLOT_TAKEN: u32 = 1204;
 const KEEPS_THE_OTHER: &str = "O que foi feito aqui é descartado, e isso não pode ser desfeito. O paciente continua com o agendamento confirmado.";
 
 pub(super) struct Rebooking {
@@ -68,7 +68,7 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
                 "Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(),
                 Some((APPLY, "Fechar a pendência")),
             ),
-            None if case.item.code == SLOT_TAKEN => (
+            None if case.item.code == code::SLOT_TAKEN => (
                 "O horário estava ocupado, e agora está livre.".to_owned(),
                 Some((APPLY, "Registrar como foi feito aqui")),
             ),

@@ -5,6 +5,7 @@ use crate::fields::id_text;
 use crate::pages::record;
 use crate::problem::Problem;
 use crate::visit::Visit;
+use plantao_message::code;
 use plantao_proto::public::v1::{self, PendingTopic};
 use plantao_text::{Lang, codes};
 
@@ -14,8 +15,6 @@ pub(super) const MERGE: &str = "juntar";
 pub(super) const OTHER_TIME: &str = "horario";
 pub(super) const ENCAIXE: &str = "encaixe";
 pub(super) const DISCARD: &str = "descartar";
-
-const NEEDS_APPROVAL: u32 = 1820;
 
 #[derive(Default)]
 pub(super) struct Card {
@@ -139,7 +138,7 @@ impl Case<'_> {
     }
 
     pub(super) const fn needs_approval(&self) -> bool {
-        self.item.code == NEEDS_APPROVAL
+        self.item.code == code::NEEDS_APPROVAL
     }
 
     /// Why the network did not apply it, as a sentence; empty if it gave no reason.
@@ -147,7 +146,7 @@ impl Case<'_> {
         if self.needs_approval() {
             return format!("{} perdeu o acesso enquanto a unidade estava sem internet.", self.author());
         }
-        let told = |code: &codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
+        let told = |code: codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
         codes::find(self.item.code).map(told).unwrap_or_default()
     }
 }

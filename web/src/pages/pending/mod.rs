@@ -26,13 +26,13 @@ use card::Card;
 use data_encoding::HEXLOWER;
 use plantao_client::identity::Kind::{Clinician, Dpo, Manager, Operator, Reception};
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
 use plantao_proto::public::v1::PendingTopic::{Chart, File};
 use std::sync::Arc;
 
 const TITLE: &str = "Pendências";
-const CLOSED_OR_GROWN: u32 = 1822;
 
 #[derive(Template)]
 #[template(path = "pending_list.html")]
@@ -207,7 +207,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     let during = request.slot.as_ref().map_or(0..0, |slot| slot.start_ms..slot.end_ms);
     match cluster.resolve_pending(request).await {
         Ok(_) => {}
-        Err(error) if error.code() == Some(CLOSED_OR_GROWN) => return Err(closed()),
+        Err(error) if error.code() == Some(code::PENDING_CHANGED) => return Err(closed()),
         Err(error) => return Err(occupancy::explain(visit, error, during).await),
     }
     let receipt = Receipt { deed: "Pendência resolvida", detail, ..Receipt::default() };

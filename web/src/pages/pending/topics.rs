@@ -4,14 +4,13 @@
 
 use super::card::{APPLY, Card, Case, Discard, MERGE, Side};
 use crate::fields::id_text;
-use crate::pages::merge::CPF_TAKEN;
 use crate::pages::{history, patients, record, words};
-use crate::problem::STALE_VERSION;
 use axum::body::Bytes;
 use plantao_client::identity::Kind;
 use plantao_client::patients::called;
 use plantao_client::readable::Summary;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1::{self, MediaType, PendingAction};
 use plantao_text::Lang;
 
@@ -35,11 +34,11 @@ pub(super) async fn patient(case: &Case<'_>) -> Card {
         return cpf_of_another(case, sides);
     }
     let (title, advice) = match case.item.code {
-        STALE_VERSION => {
+        code::STALE_VERSION => {
             (format!("O cadastro de {name} mudou em dois lugares"), "Confira com o paciente o que vale:".into())
         }
         // Nobody else has the CPF any more, usually because the two registrations were merged.
-        CPF_TAKEN => (
+        code::DUPLICATE_PATIENT => (
             format!("A alteração no cadastro de {name} já pode entrar"),
             "O CPF já não está em outro cadastro. Confira os dados:".into(),
         ),
@@ -105,8 +104,8 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
     let authored_ms = current.as_ref().and_then(|found| found.head.as_ref()).map_or(0, |head| head.authored_ms);
     let is_withdrawn = current.as_ref().and_then(|found| found.head.as_ref()).is_some_and(|head| head.withdrawn);
     let turn = match (&content.steps[..], is_withdrawn) {
-        ([_], false) if case.item.code == STALE_VERSION => "Retirada do prontuário.",
-        ([_], true) if case.item.code == STALE_VERSION => "Devolução ao prontuário.",
+        ([_], false) if case.item.code == code::STALE_VERSION => "Retirada do prontuário.",
+        ([_], true) if case.item.code == code::STALE_VERSION => "Devolução ao prontuário.",
         _ => "Retirada do prontuário, ou devolução a ele.",
     };
     let own = Side {
@@ -121,7 +120,7 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
         _ if is_consent => {
             (format!("Uma alteração em um termo de {name} não entrou"), case.reason(), "Aplicar ao termo")
         }
-        STALE_VERSION => (
+        code::STALE_VERSION => (
             format!("Um registro de {name} mudou em dois lugares"),
             question_about_record(&content.steps, is_withdrawn).to_owned(),
             "Vale o que foi feito aqui",
@@ -157,7 +156,7 @@ pub(super) async fn file(case: &Case<'_>) -> Card {
     let size = plantao_text::size(Lang::PtBr, file.bytes);
     let mut own = Side {
         texts: Vec::from_iter(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty())),
-        details: vec![history::joined(&[&file.name, words::told(&file.kind), &size]), case.signature("salvo")],
+        details: vec![history::joined(&[&file.name, &words::told(&file.kind), &size]), case.signature("salvo")],
         ..case.own_side()
     };
     let request = v1::GetImageRequest { read: Some(LOCAL), image_id: file.id.clone() };

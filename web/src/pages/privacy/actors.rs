@@ -6,11 +6,15 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
 use plantao_client::services::LOCAL;
+use plantao_message::Phrase;
 use plantao_proto::public::v1;
-use plantao_text::{Lang, desk as say};
+use plantao_text::Lang;
 
 /// Access that was not used for a whole quarter is probably not needed.
 const IDLE_DAYS_MAX: u32 = 91;
+
+const ONLY_OWN_UNITS: Phrase = Phrase("privacy-only-own-units");
+const UNUSED_CERTIFICATES: Phrase = Phrase("privacy-unused-certificates");
 
 #[derive(Template)]
 #[template(path = "privacy/actors.html")]

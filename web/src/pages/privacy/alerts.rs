@@ -7,6 +7,7 @@ use crate::visit::Visit;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1::{self, AlertKind};
 
 pub(super) const PATH: &str = "/privacidade/alertas";
@@ -16,7 +17,6 @@ const NAMELESS: &str = "alguém sem nome na rede";
 const LISTED: u32 = 20;
 /// Pages of 100 that are searched for one alert.
 const SEARCHED_PAGES: usize = 20;
-const OWN_ALERT: u32 = 1802;
 
 #[derive(Template)]
 #[template(path = "privacy/alerts.html")]
@@ -54,7 +54,7 @@ async fn review(visit: &Visit) -> Result<String, Problem> {
 
 fn refused(error: plantao_client::Error) -> Problem {
     match error.code() {
-        code @ Some(OWN_ALERT) => Problem {
+        code @ Some(code::NEEDS_SECOND_PERSON) => Problem {
             code,
             ..refusal(
                 "Este alerta é sobre você.",

@@ -1,7 +1,7 @@
 //! *Eliminações*: the list of all erasures, and one erasure with its confirmation and its cancellation.
 
 use super::staff::Staff;
-use super::{NOT_THIS_STEP, asked_page, change, check_role, check_tick, expired, page, patient, problem, words};
+use super::{asked_page, change, check_role, check_tick, expired, page, patient, problem, words};
 use crate::call::Answer;
 use crate::fields::id_text;
 use crate::pages::patient_list::PatientList;
@@ -14,6 +14,7 @@ use data_encoding::HEXLOWER;
 use futures_util::TryStreamExt as _;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1::{self, ErasureBasis, ErasureStage};
 
 pub(super) const LIST_PATH: &str = "/privacidade/eliminacoes";
@@ -146,7 +147,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
         }
         "cancelar" if before.cancelled_by == me => {}
         "cancelar" => match visit.cluster.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await {
-            Err(error) if error.code() != Some(NOT_THIS_STEP) || before.stage() != ErasureStage::Cancelled => {
+            Err(error) if error.code() != Some(code::NOT_THIS_STEP) || before.stage() != ErasureStage::Cancelled => {
                 return Err(problem(error));
             }
             _ => {}

@@ -3,13 +3,14 @@
 use super::staff::Staff;
 use super::{change, check_role, check_tick, page, problem, words};
 use crate::call::Answer;
-use crate::problem::{NO_SESSION, Problem};
+use crate::problem::Problem;
 use crate::visit::Visit;
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};
 use data_encoding::HEXLOWER;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1::{self, RotationCause, RotationStage};
 
 pub(super) const PATH: &str = "/privacidade/chaves";
@@ -31,7 +32,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     match reading.await {
         Ok((keys, staff)) => page(&visit, PATH, &Keys { visit: &visit, keys, staff }),
         // The switch ends every session, often while this page loads after the confirmation.
-        Err(problem) if problem.code == Some(NO_SESSION) => Ok(Redirect::to("/entrar").into_response()),
+        Err(problem) if problem.code == Some(code::NO_SESSION) => Ok(Redirect::to("/entrar").into_response()),
         Err(problem) => Err(problem),
     }
 }

@@ -50,6 +50,7 @@ use jiff::civil::DateTime;
 use plantao_client::Error;
 use plantao_client::identity::Kind;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
+use plantao_message::code;
 use plantao_proto::public::v1;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -93,10 +94,6 @@ const GROUPS: [(&str, &[Tab]); 5] = [
 ];
 /// For the turn of a large download. A second click finds the first one ended within this time.
 const TURN_WAIT: Duration = Duration::from_secs(5);
-const NOT_THIS_STEP: u32 = 1840;
-const INCOMPLETE_FILE: u32 = 1850;
-const NO_BASIS: u32 = 1851;
-const NO_CLINICIAN: u32 = 1852;
 
 #[derive(Template)]
 #[template(path = "privacy/frame.html")]
@@ -239,16 +236,16 @@ fn refusal(what: &str, fix: &str) -> Problem {
 pub(super) fn problem(error: Error) -> Problem {
     let code = error.code();
     let (what, fix) = match code {
-        Some(NOT_THIS_STEP) => ("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora."),
-        Some(INCOMPLETE_FILE) => (
+        Some(code::NOT_THIS_STEP) => ("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora."),
+        Some(code::INCIDENT_INCOMPLETE) => (
             "O incidente ainda está incompleto, ou já foi encerrado.",
             "Nada foi alterado. Para encerrar, defina o alcance e registre as comunicações. Depois de encerrado, ele só aceita anotações.",
         ),
-        Some(NO_BASIS) => (
+        Some(code::NO_LEGAL_BASIS) => (
             "Falta a base legal para guardar dados nesse país.",
             "Nada foi alterado. Registre a base legal abaixo, e depois confirme o país.",
         ),
-        Some(NO_CLINICIAN) => {
+        Some(code::NO_CLINICIAN) => {
             ("Essa pessoa não tem acesso como profissional de saúde.", "Nada foi alterado. Escolha outra pessoa.")
         }
         _ => return error.into(),

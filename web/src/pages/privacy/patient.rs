@@ -2,10 +2,7 @@
 
 use super::holds::{self, Line};
 use super::staff::Staff;
-use super::{
-    NOT_THIS_STEP, acts_as_officer, change, change_as_officer, check_role, copies, expired, page, problem, refusal,
-    words,
-};
+use super::{acts_as_officer, change, change_as_officer, check_role, copies, expired, page, problem, refusal, words};
 use crate::call::Answer;
 use crate::fields::{Fields, id_text};
 use crate::pages::patient_list::PatientList;
@@ -19,6 +16,7 @@ use axum::response::IntoResponse as _;
 use plantao_client::Id;
 use plantao_client::identity::Kind;
 use plantao_client::services::LOCAL;
+use plantao_message::code;
 use plantao_proto::public::v1;
 
 pub(super) const PATH: &str = "/privacidade/paciente";
@@ -143,7 +141,7 @@ async fn release_label(visit: &Visit) -> Result<String, Problem> {
     let patient_id = found.ok_or_else(Problem::not_found)?.to_wire();
     match visit.cluster.release_patient(v1::ReleasePatientRequest { header: None, patient_id }).await {
         Ok(_) => Ok(format!("{PATH}?salvo=1")),
-        Err(error) if error.code() == Some(NOT_THIS_STEP) => Err(refusal(
+        Err(error) if error.code() == Some(code::NOT_THIS_STEP) => Err(refusal(
             "Nenhum paciente eliminado tinha este número, ou ele já foi liberado.",
             "Nada foi alterado. Digite o número como ele aparece no arquivo da importação.",
         )),
@@ -158,7 +156,7 @@ async fn lift(visit: &Visit, patient_id: Bytes) -> Result<(), Problem> {
         return Ok(());
     }
     match visit.cluster.lift_hold(v1::LiftHoldRequest { header: None, patient_id }).await {
-        Err(error) if error.code() != Some(NOT_THIS_STEP) => Err(problem(error)),
+        Err(error) if error.code() != Some(code::NOT_THIS_STEP) => Err(problem(error)),
         _ => Ok(()),
     }
 }

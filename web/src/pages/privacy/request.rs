@@ -12,16 +12,12 @@ use axum::body::Bytes;
 use futures_util::future::try_join_all;
 use plantao_client::identity::Kind;
 use plantao_client::{Error, Id};
+use plantao_message::code;
 use plantao_proto::public::v1::{self, ErasureBasis};
 use std::collections::BTreeSet;
 
 /// As many as the node takes in one erasure.
 pub(super) const PEOPLE_MAX: usize = 100;
-const STILL_BOOKED: u32 = 1231;
-const STILL_KEPT: u32 = 1242;
-const ON_HOLD: u32 = 1243;
-const ALREADY_REQUESTED: u32 = 1244;
-const HAS_PENDING_ITEM: u32 = 1245;
 
 #[derive(Template)]
 #[template(path = "privacy/request.html")]
@@ -88,7 +84,7 @@ async fn request(visit: &Visit, ids: &[Bytes]) -> Result<String, Problem> {
         Ok(written) => return Ok(erasure::href(written.version)),
         Err(error) => error,
     };
-    if error.code() == Some(ALREADY_REQUESTED)
+    if error.code() == Some(code::ALREADY_REQUESTED)
         && let Some(number) = same_request(visit, ids).await
     {
         return Ok(erasure::href(number));
@@ -108,13 +104,13 @@ async fn same_request(visit: &Visit, ids: &[Bytes]) -> Option<u32> {
 /// Names the person whom the refusal concerns.
 async fn explain(visit: &Visit, error: Error) -> Problem {
     let (what, fix) = match error.code() {
-        Some(STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),
-        Some(ON_HOLD) => ("Há um bloqueio legal", "Desmarque essa pessoa, ou retire antes o bloqueio."),
-        Some(ALREADY_REQUESTED) => ("Já existe outro pedido de eliminação", "Desmarque essa pessoa."),
-        Some(HAS_PENDING_ITEM) => {
+        Some(code::STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),
+        Some(code::LEGAL_HOLD) => ("Há um bloqueio legal", "Desmarque essa pessoa, ou retire antes o bloqueio."),
+        Some(code::ALREADY_REQUESTED) => ("Já existe outro pedido de eliminação", "Desmarque essa pessoa."),
+        Some(code::HAS_PENDING_ITEM) => {
             ("Há uma pendência em aberto", "Desmarque essa pessoa, ou peça à unidade que resolva a pendência.")
         }
-        Some(STILL_BOOKED) => ("Ainda há um agendamento por vir", "Peça à recepção que o cancele, e repita."),
+        Some(code::STILL_BOOKED) => ("Ainda há um agendamento por vir", "Peça à recepção que o cancele, e repita."),
         _ => return problem(error),
     };
     let mut what = what.to_owned();

@@ -31,7 +31,7 @@ impl Card {
     }
 }
 
-/// Word, class and advice. A cause with its own remedy explains a late backup.
+/// Phrase, class and advice. A cause with its own remedy explains a late backup.
 fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
     match computer.state() {
         BackupState::Removed => ("Retirado", "mute", "Se foi engano, avise a TI antes dessa data.".to_owned()),

@@ -11,7 +11,7 @@ use plantao_client::Error;
 use plantao_client::desk::theft::{silent_keepers, state_words, waiting_for_keepers};
 use plantao_client::identity::Kind;
 use plantao_proto::public::v1::{self, LockState};
-use plantao_text::Lang;
+use plantao_text::{Lang, say};
 
 #[derive(Template)]
 #[template(path = "protection_locks.html")]
@@ -126,7 +126,7 @@ fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
             facts.push("Depois de uma falta de energia, é preciso digitar o código de desbloqueio.".to_owned())
         }
         "" if computer.has_portable_router => {
-            facts.push(plantao_text::changes::portable_router(plantao_text::Lang::PtBr, &computer.name))
+            facts.push(say!(plantao_text::Lang::PtBr, "change-portable-router", name = computer.name))
         }
         "" if computer.has_router => {}
         "" => facts.push("A rede não conhece o roteador dele, e não percebe se ele mudar de lugar.".to_owned()),

@@ -14,11 +14,10 @@ use plantao_client::identity::{Slug, WHOLE_NETWORK};
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_client::words::fold;
 use plantao_client::{Error, Written, id_for_label};
+use plantao_message::code;
 use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{self, AppointmentState, EntryKind};
 
-const STILL_BOOKED: u32 = 1231;
-const EXISTS: u32 = 1202;
 /// The end of the year 9999.
 const END_OF_TIME_MS: i64 = 253_402_300_799_000;
 /// So many bookings are named when they stand in the way of a retirement.
@@ -91,7 +90,7 @@ async fn add_unit(visit: &Visit) -> Result<String, Problem> {
     let unit = Some(v1::Unit { id: id.clone(), slug: slug.clone(), name, ..Default::default() });
     match cluster.register_unit(v1::RegisterUnitRequest { header: None, unit }).await {
         Ok(written) if !was_ignored(&written) => {}
-        Err(error) if error.code() != Some(EXISTS) => return Err(error.into()),
+        Err(error) if error.code() != Some(code::ALREADY_EXISTS) => return Err(error.into()),
         _ => return Err(Problem::invalid("Outra unidade já tem este nome curto.")),
     }
     let zone = Some(v1::UnitZone { unit_id: id, name: fields.get("fuso").to_owned() });
@@ -119,7 +118,7 @@ async fn retire(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
     let id = visit.call.fields.id("id")?;
     let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.clone(), undo: false };
     let Err(error) = visit.cluster.retire_entry(request).await else { return Ok(()) };
-    let is_booked = error.code() == Some(STILL_BOOKED);
+    let is_booked = error.code() == Some(code::STILL_BOOKED);
     let mut problem = Problem::from(error);
     if is_booked && let Some(times) = coming_bookings(visit, kind, id).await {
         problem.what = format!("Ainda há agendamentos por vir: {times}.");

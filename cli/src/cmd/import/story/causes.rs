@@ -4,8 +4,8 @@ use super::EXAMPLES;
 use crate::cmd::import::words::{problem, some_of};
 use plantao_client::import::intake::Format;
 use plantao_client::import::{Cause, FileReport, ImportReport, Issue, IssueKind};
-use plantao_text::Lang;
-use plantao_text::import::{Medium, Problem, say};
+use plantao_text::import::{Medium, Problem};
+use plantao_text::{Lang, say};
 use std::collections::HashMap;
 
 /// Every other file that was not read is named, but a folder of photographs can have thousands.
@@ -32,9 +32,9 @@ pub(super) fn lines(cause: &Cause, report: &ImportReport, lang: Lang) -> Vec<Str
         issues.iter().take(EXAMPLES).map(|issue| place(&problem(issue), lang)).collect()
     };
     let more = cause.count.saturating_sub(places.len() as u64);
-    let more = (more > 0 && !places.is_empty()).then(|| say::and_more(lang, more));
+    let more = (more > 0 && !places.is_empty()).then(|| say!(lang, "import-and-more", count = more));
     if cause.code.is_none() && issues.is_empty() {
-        return vec![format!("{mark} {}× {}", cause.count, say::unexplained(lang))];
+        return vec![format!("{mark} {}× {}", cause.count, say!(lang, "import-unexplained"))];
     }
     let mut lines = vec![format!("{mark} {}× {} → {}", cause.count, first.cause(lang), first.remedy(medium))];
     lines.extend(places.into_iter().chain(more).map(|place| format!("    {place}")));
@@ -65,5 +65,5 @@ fn unread_files(cause: &Cause, issues: &[&Issue], report: &ImportReport, lang: L
 fn columns_found(file: &FileReport, lang: Lang) -> Option<String> {
     let layout = file.table.as_ref().filter(|layout| layout.kind.is_none())?;
     let titles: Vec<&str> = layout.columns.iter().map(|column| column.title.as_str()).collect();
-    Some(say::columns_found(lang, some_of(&titles, TITLES_SHOWN, lang)))
+    Some(say!(lang, "import-columns-found", titles = some_of(&titles, TITLES_SHOWN, lang)))
 }

@@ -4,8 +4,7 @@ use crate::cmd::import::words::{key, some_of};
 use crate::escape::shown;
 use plantao_client::import::intake::{Format, Layout};
 use plantao_client::import::{FileReport, ImportReport};
-use plantao_text::import::{format, meaning, say, status, table_kind};
-use plantao_text::{Lang, codes};
+use plantao_text::{Lang, codes, say};
 
 /// More files of one format are only counted.
 const FILES_SHOWN: usize = 10;
@@ -23,25 +22,25 @@ pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<St
     let mut lines: Vec<String> = tables.iter().flat_map(|files| of_tables(files, report, lang)).collect();
     lines.extend(grouped(others, |file| file.format).iter().flat_map(|files| of_format(files, lang)));
     if !lines.is_empty() {
-        lines.insert(0, say::files_read(lang));
+        lines.insert(0, say!(lang, "import-files-read"));
     }
     for file in report.files.iter().filter(|file| file.needs_attention && report.is_dry_run) {
         if let Some(layout) = &file.table {
-            lines.push(say::columns_of_unread(lang, &file.file));
+            lines.push(say!(lang, "import-columns-of-unread", file = file.file));
             lines.extend(with_samples(layout, lang).into_iter().map(|line| format!("    {line}")));
         }
     }
     let passed_over: u64 = report.files.iter().map(|file| file.passed_over).sum();
     if passed_over > 0 {
-        lines.push(say::passed_over(lang, passed_over));
+        lines.push(say!(lang, "import-passed-over", count = passed_over));
     }
     let ignored = report.files.iter().filter(|file| !file.is_read && !file.needs_attention).collect();
     for files in grouped(ignored, |file| file.code) {
         let why = files[0].code.and_then(codes::find).map(|code| code.what(lang)).unwrap_or_default();
-        lines.push(say::files_ignored(lang, why, names(&files, lang)));
+        lines.push(say!(lang, "import-files-ignored", why, names = names(&files, lang)));
     }
     if report.is_dry_run && !tables.is_empty() {
-        lines.push(say::how_to_match(lang));
+        lines.push(say!(lang, "import-how-to-match"));
     }
     if !lines.is_empty() {
         lines.push(String::new());
@@ -53,12 +52,21 @@ fn of_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> Vec<St
     let is_dry_run = report.is_dry_run;
     let Some(layout @ Layout { kind, .. }) = &files[0].table else { return Vec::new() };
     let (kind, entries) = (key(kind), files.iter().map(|file| file.entries).sum::<u64>());
-    let mut lines = vec![format!("  {}", say::file_read(lang, names(files, lang), table_kind(lang, &kind), entries))];
+    let mut lines = vec![format!(
+        "  {}",
+        say!(
+            lang,
+            "import-file-read",
+            name = names(files, lang),
+            format = say!(lang, "import-table-kind", key = kind),
+            entries
+        )
+    )];
     // The text of a nightly import ends up in logs, so only a dry run shows values.
     let mut explained = if is_dry_run { with_samples(layout, lang) } else { titles(layout, lang) };
     let mut words: Vec<String> = Vec::new();
     for it in files.iter().filter_map(|file| file.table.as_ref()).flat_map(|layout| &layout.questions.statuses) {
-        let word = format!("“{}” → {}", it.word, status(lang, &key(it.status)));
+        let word = format!("“{}” → {}", it.word, say!(lang, "import-status", key = &key(it.status)));
         words.extend(Some(word).filter(|word| is_dry_run && !words.contains(word)));
     }
     explained.extend(wrapped(words.into_iter()));
@@ -68,11 +76,11 @@ fn of_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> Vec<St
 
 fn titles(Layout { columns, .. }: &Layout, lang: Lang) -> Vec<String> {
     let matched = columns.iter().filter_map(|column| Some((&column.title, key(column.meaning?))));
-    let mut explained = wrapped(matched.map(|(title, key)| format!("{title} → {}", meaning(lang, &key))));
+    let mut explained = wrapped(matched.map(|(title, key)| format!("{title} → {}", say!(lang, "import-meaning", key))));
     let kept = columns.iter().filter(|column| column.meaning.is_none() && !column.title.is_empty());
     let kept: Vec<&str> = kept.map(|column| column.title.as_str()).collect();
     if !kept.is_empty() {
-        explained.push(say::only_kept(lang, some_of(&kept, KEPT_COLUMNS_SHOWN, lang)));
+        explained.push(say!(lang, "import-only-kept", titles = some_of(&kept, KEPT_COLUMNS_SHOWN, lang)));
     }
     explained
 }
@@ -81,7 +89,9 @@ fn titles(Layout { columns, .. }: &Layout, lang: Lang) -> Vec<String> {
 fn with_samples(Layout { columns, questions, .. }: &Layout, lang: Lang) -> Vec<String> {
     let heads = Vec::from_iter(columns.iter().enumerate().map(|(at, column)| {
         let title = if column.title.is_empty() { format!("#{}", at + 1) } else { column.title.clone() };
-        let becomes = column.meaning.map_or_else(|| say::kept(lang), |it| meaning(lang, &key(it)).to_owned());
+        let becomes = column
+            .meaning
+            .map_or_else(|| say!(lang, "import-kept"), |it| say!(lang, "import-meaning", key = &key(it)).to_owned());
         format!("{title} → {becomes}{}", if questions.columns.contains(&at) { " (?)" } else { "" })
     }));
     let width = heads.iter().map(|head| head.chars().count()).max().unwrap_or(0).min(LINE_CHARS / 2);
@@ -91,11 +101,16 @@ fn with_samples(Layout { columns, questions, .. }: &Layout, lang: Lang) -> Vec<S
 
 fn of_format(files: &[&FileReport], lang: Lang) -> Vec<String> {
     let key = key(files[0].format);
-    let name = format(lang, &key);
+    let name = say!(lang, "import-format", key);
     if files.len() > FILES_SHOWN || !matches!(files[0].format, Format::Fhir | Format::Calendar) {
-        return vec![format!("  {}", say::files_of_format(lang, name, files.len()))];
+        return vec![format!("  {}", say!(lang, "import-files-of-format", format = name, count = files.len()))];
     }
-    files.iter().map(|file| format!("  {}", say::file_read(lang, &file.file, name, file.entries))).collect()
+    files
+        .iter()
+        .map(|file| {
+            format!("  {}", say!(lang, "import-file-read", name = file.file, format = name, entries = file.entries))
+        })
+        .collect()
 }
 
 fn names(files: &[&FileReport], lang: Lang) -> String {

@@ -11,15 +11,14 @@ use super::typed::Typed;
 use super::words::problem;
 use crate::escape::{shell_word, shown};
 use plantao_client::import::{ImportReport, IssueKind, StoredInDoubt};
-use plantao_text::import::{Medium, Problem, say};
-use plantao_text::{Lang, Say, codes};
+use plantao_message::code;
+use plantao_text::import::{Medium, Problem};
+use plantao_text::{Lang, codes, say};
 
 /// Examples of each kind that are printed. The JSON has up to a thousand.
 const EXAMPLES: usize = 5;
 const PROOF_ISSUES_SHOWN: usize = 20;
 const ERASED_SHOWN: usize = 20;
-/// Repeating the import with the same certificate would end the same way.
-const ROLE_DENIED: u32 = 1001;
 
 /// What became of an import.
 pub(super) struct Outcome<'a> {
@@ -53,13 +52,19 @@ impl Outcome<'_> {
         let Self { report, lang, .. } = *self;
         let erased: Vec<&str> = report.erased_places.iter().take(ERASED_SHOWN).map(String::as_str).collect();
         let remarks = [
-            (report.blocks.read, say::blocks(lang, report.blocks.read)),
-            (report.awaiting_clinician, say::awaiting_clinician(lang, report.awaiting_clinician)),
-            (report.encaixes, say::encaixes(lang, report.encaixes)),
-            (report.images_without_consent, say::images_without_consent(lang, report.images_without_consent)),
-            (report.patients_from_agenda, say::patients_from_agenda(lang, report.patients_from_agenda)),
-            (report.of_erased_patients, say::of_erased_patients(lang, report.of_erased_patients)),
-            (report.of_erased_patients, say::erased_places(lang, erased.join(", "))),
+            (report.blocks.read, say!(lang, "import-blocks", count = report.blocks.read)),
+            (report.awaiting_clinician, say!(lang, "import-awaiting-clinician", count = report.awaiting_clinician)),
+            (report.encaixes, say!(lang, "import-encaixes", count = report.encaixes)),
+            (
+                report.images_without_consent,
+                say!(lang, "import-images-without-consent", count = report.images_without_consent),
+            ),
+            (
+                report.patients_from_agenda,
+                say!(lang, "import-patients-from-agenda", count = report.patients_from_agenda),
+            ),
+            (report.of_erased_patients, say!(lang, "import-of-erased-patients", count = report.of_erased_patients)),
+            (report.of_erased_patients, say!(lang, "import-erased-places", places = erased.join(", "))),
         ];
         remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, remark)| remark).collect()
     }
@@ -71,9 +76,9 @@ impl Outcome<'_> {
             titled(title, texts.iter().filter(|_| report.is_dry_run).map(|text| format!("  {text}")))
         };
         [
-            list(say::new_names(lang), &report.new_names),
-            list(say::new_places(lang), &report.new_places),
-            list(say::block_reasons(lang), &report.block_reasons),
+            list(say!(lang, "import-new-names"), &report.new_names),
+            list(say!(lang, "import-new-places"), &report.new_places),
+            list(say!(lang, "import-block-reasons"), &report.block_reasons),
         ]
         .concat()
     }
@@ -82,21 +87,27 @@ impl Outcome<'_> {
         let Self { report, lang, .. } = *self;
         let line = |it: &StoredInDoubt| {
             let place = Problem { file: &it.file, line: it.line, ..Problem::default() }.place(Medium::Terminal(lang));
-            format!("  {}", say::stored_item(lang, place, it.id, it.patient_id, it.code))
+            format!(
+                "  {}",
+                say!(lang, "import-stored-item", place, id = it.id, patient = it.patient_id, code = it.code)
+            )
         };
-        titled(say::stored_in_doubt(lang, report.stored_in_doubt.len()), report.stored_in_doubt.iter().map(line))
+        titled(
+            say!(lang, "import-stored-in-doubt", count = report.stored_in_doubt.len()),
+            report.stored_in_doubt.iter().map(line),
+        )
     }
 
     fn set_aside(&self) -> Vec<String> {
         let causes = self.report.causes.iter().filter(|cause| cause.what == IssueKind::SetAside);
         let lines = causes.flat_map(|cause| causes::lines(cause, self.report, self.lang));
-        titled(say::set_aside(self.lang, self.report.set_aside_count), lines)
+        titled(say!(self.lang, "import-set-aside", count = self.report.set_aside_count), lines)
     }
 
     fn problems(&self) -> Vec<String> {
         let causes = self.report.causes.iter().filter(|cause| cause.what != IssueKind::SetAside);
         let lines = causes.flat_map(|cause| causes::lines(cause, self.report, self.lang));
-        titled(say::problems(self.lang, self.report.issue_count), lines)
+        titled(say!(self.lang, "import-problems", count = self.report.issue_count), lines)
     }
 
     fn duplicates(&self) -> Vec<String> {
@@ -104,8 +115,8 @@ impl Outcome<'_> {
         let pairs = report.duplicates.iter().take(EXAMPLES);
         let pairs = pairs.map(|one| format!("  {}:{} ≈ {}", one.file, one.line, one.other));
         let more = report.duplicate_count.saturating_sub(EXAMPLES as u64);
-        let more = (more > 0).then(|| format!("  {}", say::and_more(lang, more)));
-        titled(say::duplicates(lang, report.duplicate_count), pairs.chain(more))
+        let more = (more > 0).then(|| format!("  {}", say!(lang, "import-and-more", count = more)));
+        titled(say!(lang, "import-duplicates", count = report.duplicate_count), pairs.chain(more))
     }
 
     /// Without names, because this text ends up in logs.
@@ -114,26 +125,26 @@ impl Outcome<'_> {
         let choices = report.held.iter().take(EXAMPLES).flat_map(|patient| {
             let command = |flag: &str| format!("{} {flag} {}", typed.command, shell_word(&patient.key));
             [
-                format!("  {}", say::held_patient(lang, &patient.key, patient.patient_id)),
-                format!("    {}", say::if_same(lang, command("--same-person"))),
-                format!("    {}", say::if_other(lang, command("--other-person"))),
+                format!("  {}", say!(lang, "import-held-patient", key = patient.key, id = patient.patient_id)),
+                format!("    {}", say!(lang, "import-if-same", command = command("--same-person"))),
+                format!("    {}", say!(lang, "import-if-other", command = command("--other-person"))),
             ]
         });
         let more = report.held.len().saturating_sub(EXAMPLES);
-        let more = (more > 0).then(|| format!("  {}", say::more_held(lang, more)));
-        titled(say::held(lang, report.held.len()), choices.chain(more))
+        let more = (more > 0).then(|| format!("  {}", say!(lang, "import-more-held", count = more)));
+        titled(say!(lang, "import-held", count = report.held.len()), choices.chain(more))
     }
 
     fn proofs(&self) -> Vec<String> {
         let Self { proofs, lang, .. } = *self;
         let issues = proofs.issues().take(PROOF_ISSUES_SHOWN);
         let issues = issues.map(|issue| format!("▲ {}", problem(issue).sentence(Medium::Terminal(lang))));
-        let mut lines = titled(say::problems_of_proof(lang), issues);
+        let mut lines = titled(say!(lang, "import-problems-of-proof"), issues);
         for (endpoint, report) in proofs.images_read_back.iter().filter(|(_, report)| report.holds()) {
-            lines.push(lang.say(&Say::ImagesReadBack { endpoint: endpoint.clone(), images: report.identical }));
+            lines.push(say!(lang, "cli-images-read-back", endpoint, images = report.identical));
         }
         for (endpoint, report) in proofs.read_back.iter().filter(|(_, report)| report.holds()) {
-            lines.push(lang.say(&Say::ReadBack { endpoint: endpoint.clone(), records: report.identical }));
+            lines.push(say!(lang, "cli-read-back", endpoint, records = report.identical));
         }
         lines
     }
@@ -142,14 +153,18 @@ impl Outcome<'_> {
         let Self { report, lang, typed, .. } = *self;
         let mut lines = self.refused.to_vec();
         if let Some(id) = report.id {
-            lines.push(say::how_to_undo(lang, format!("{} import undo {id}", typed.tool)));
+            lines.push(say!(lang, "import-how-to-undo", command = format!("{} import undo {id}", typed.tool)));
         }
         if let Some(why) = &report.stopped {
             let known = report.stopped_code.and_then(codes::find);
             let why = known.map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.what(lang), code.number));
-            let is_denied = report.stopped_code == Some(ROLE_DENIED);
-            lines.push(if is_denied { say::denied(lang, why) } else { lang.say(&Say::ImportStopped { why }) });
-            lines.extend(report.is_dry_run.then(|| say::dry_run(lang)));
+            let is_denied = report.stopped_code == Some(code::DENIED);
+            lines.push(if is_denied {
+                say!(lang, "import-denied", why)
+            } else {
+                say!(lang, "cli-import-stopped", why)
+            });
+            lines.extend(report.is_dry_run.then(|| say!(lang, "import-dry-run")));
         } else {
             lines.push(self.verdict());
         }
@@ -160,17 +175,19 @@ impl Outcome<'_> {
         let Self { report, proofs, lang, .. } = *self;
         let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remarks().is_empty();
         match (report.changes(), report.issue_count) {
-            (changes, 0) if report.is_dry_run => say::dry_run_clean(lang, changes),
-            (changes, problems) if report.is_dry_run => say::dry_run_with_problems(lang, changes, problems),
-            (0, problems @ 1..) => say::nothing_imported(lang, problems),
-            (_, problems @ 1..) => say::done_in_part(lang, problems),
-            _ if !report.refused_rows.is_empty() => say::rows_wait(lang, report.refused_rows.len()),
-            _ if proofs.found_nothing_to_read() => say::nothing_to_read_back(lang),
-            _ if !proofs.hold() => say::not_proven(lang),
-            (0, _) if report.files.iter().all(|file| file.entries == 0) => say::nothing_to_import(lang),
-            (0, _) => lang.say(&Say::NothingChanged),
-            _ if has_remarks => say::done_with_remarks(lang),
-            _ => lang.say(&Say::ImportDone),
+            (changes, 0) if report.is_dry_run => say!(lang, "import-dry-run-clean", changes),
+            (changes, problems) if report.is_dry_run => {
+                say!(lang, "import-dry-run-with-problems", changes, count = problems)
+            }
+            (0, problems @ 1..) => say!(lang, "import-nothing-imported", count = problems),
+            (_, problems @ 1..) => say!(lang, "import-done-in-part", count = problems),
+            _ if !report.refused_rows.is_empty() => say!(lang, "import-rows-wait", count = report.refused_rows.len()),
+            _ if proofs.found_nothing_to_read() => say!(lang, "import-nothing-to-read-back"),
+            _ if !proofs.hold() => say!(lang, "import-not-proven"),
+            (0, _) if report.files.iter().all(|file| file.entries == 0) => say!(lang, "import-nothing-to-import"),
+            (0, _) => say!(lang, "cli-nothing-changed"),
+            _ if has_remarks => say!(lang, "import-done-with-remarks"),
+            _ => say!(lang, "cli-import-done"),
         }
     }
 }

@@ -15,9 +15,10 @@ use crate::session::Session;
 use crate::{input, when};
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_client::desk::{all_affected, sheets, theft};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, IncidentScope};
-use plantao_text::desk as say;
+use plantao_text::say;
 use std::path::{Path, PathBuf};
 
 /// The 4,000 characters of an entry, at four bytes each.
@@ -27,77 +28,68 @@ const COUNTING_MS: i64 = 120_000;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum IncidentCommand {
-    /// List the incidents, newest first
+    #[command(about = "help-privacy-incident-list")]
     List,
-    /// Record a new incident, which starts the deadline for reporting it
+    #[command(about = "help-privacy-incident-open")]
     Open(OpenArgs),
-    /// Show the history of an incident, and what is left to do
+    #[command(about = "help-privacy-incident-show")]
     Show {
-        /// The number of the incident
+        #[arg(help = "help-privacy-incident-entry-number")]
         number: u32,
-        /// Write the report, its signature and the cluster's public key into this directory
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", help = "help-erasure-report-out")]
         out: Option<PathBuf>,
     },
-    /// Add a note to the incident
-    #[command(mut_arg("text", |text| text.required(true)))]
+    #[command(mut_arg("text", |text| text.required(true)), about = "help-privacy-incident-note")]
     Note {
         #[command(flatten)]
         entry: EntryArgs,
-        /// The phase that the note belongs to
-        #[arg(long, value_name = "PHASE")]
+        #[arg(long, value_name = "PHASE", help = "help-privacy-incident-note-phase")]
         phase: Phase,
     },
-    /// Say whose data is concerned, and count the patients
+    #[command(about = "help-privacy-incident-scope")]
     Scope {
         #[command(flatten)]
         entry: EntryArgs,
         #[command(flatten)]
         scope: ScopeArgs,
     },
-    /// Correct when the clinic learnt of the incident
-    #[command(mut_arg("text", |text| text.required(true)))]
+    #[command(mut_arg("text", |text| text.required(true)), about = "help-privacy-incident-known")]
     Known {
         #[command(flatten)]
         entry: EntryArgs,
-        /// When the clinic learnt of it: a day, a time, or how long ago, such as 2h
+        #[arg(help = "help-privacy-incident-open-known")]
         time: String,
     },
-    /// Record a notice, or the decision to send none
+    #[command(about = "help-privacy-incident-decide")]
     Decide {
         #[command(flatten)]
         entry: EntryArgs,
-        /// What was done; no-notice needs its reason in --text
-        #[arg(requires_if("no-notice", "text"))]
+        #[arg(requires_if("no-notice", "text"), help = "help-privacy-incident-decide-decision")]
         decision: Decision,
-        /// When it was done: a day, a time, or how long ago, such as 2h (default: now)
-        #[arg(long, value_name = "TIME")]
+        #[arg(long, value_name = "TIME", help = "help-privacy-incident-decide-at")]
         at: Option<String>,
     },
-    /// Close the incident; afterwards it accepts only notes
+    #[command(about = "help-privacy-incident-close")]
     Close {
         #[command(flatten)]
         entry: EntryArgs,
-        /// Do not ask for confirmation
-        #[arg(long)]
+        #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
-    /// List the affected patients with their contacts; each is an audited read
+    #[command(about = "help-privacy-incident-affected")]
     Affected {
-        /// The number of the incident
+        #[arg(help = "help-privacy-incident-entry-number")]
         number: u32,
-        /// Write a spreadsheet (CSV) to this file instead; it must not exist
-        #[arg(long, value_name = "FILE")]
+        #[arg(long, value_name = "FILE", help = "help-privacy-statistics-to")]
         to: Option<PathBuf>,
     },
-    /// Print the drafts of the notices to the ANPD and to the patients
+    #[command(about = "help-privacy-incident-draft")]
     Draft {
-        /// The number of the incident
+        #[arg(help = "help-privacy-incident-entry-number")]
         number: u32,
-        /// Only the notice to this recipient
+        #[arg(help = "help-privacy-incident-draft-recipient")]
         recipient: Option<Recipient>,
-        /// Write the drafts and the signed file of the incident into this directory
-        #[arg(long, value_name = "DIR")]
+        #[arg(long, value_name = "DIR", help = "help-privacy-incident-draft-out")]
         out: Option<PathBuf>,
     },
 }
@@ -105,16 +97,13 @@ pub(super) enum IncidentCommand {
 /// What happened, and since when the clinic knows.
 #[derive(Debug, Args)]
 pub(super) struct OpenArgs {
-    /// A short title, without patients' names
+    #[arg(help = "help-privacy-incident-open-title")]
     title: String,
-    /// When the clinic learnt of it: a day, a time, or how long ago, such as 2h
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-privacy-incident-open-known")]
     known: Option<String>,
-    /// Mark the incident as a drill
-    #[arg(long)]
+    #[arg(long, help = "help-privacy-incident-open-practice")]
     practice: bool,
-    /// The alert that it began with, which then counts as reviewed
-    #[arg(long, value_name = "NUMBER")]
+    #[arg(long, value_name = "NUMBER", help = "help-privacy-incident-open-alert")]
     alert: Option<u32>,
     #[command(flatten)]
     write: Write,
@@ -123,10 +112,9 @@ pub(super) struct OpenArgs {
 /// What every entry has.
 #[derive(Debug, Args)]
 pub(super) struct EntryArgs {
-    /// The number of the incident
+    #[arg(help = "help-privacy-incident-entry-number")]
     number: u32,
-    /// What happened, without patients' names; - reads the standard input
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help = "help-privacy-alert-review-explanation")]
     text: Option<String>,
     #[command(flatten)]
     write: Write,
@@ -135,23 +123,23 @@ pub(super) struct EntryArgs {
 /// Either actors in a period, or a lost place.
 #[derive(Debug, Args)]
 pub(super) struct ScopeArgs {
-    /// The patients whom this login or UNIT/ROLE/NAME read or changed; may be repeated
-    #[arg(long, value_name = "LOGIN", required_unless_present = "lost", requires = "from")]
+    #[arg(
+        long,
+        value_name = "LOGIN",
+        required_unless_present = "lost",
+        requires = "from",
+        help = "help-privacy-incident-scope-actor"
+    )]
     actor: Vec<String>,
-    /// With --actor: from this day or time on, or for this long, such as 30d
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-privacy-incident-scope-from")]
     from: Option<String>,
-    /// The day or time at which the misuse ended or the equipment was lost (default: now)
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", help = "help-privacy-incident-scope-until")]
     until: Option<String>,
-    /// All patients on this lost server, disk or bucket
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"], requires = "keys")]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["actor", "from"], requires = "keys", help = "help-privacy-incident-scope-lost")]
     lost: Option<String>,
-    /// With --lost: its keys or the recovery key were taken too. A unit's server without the lock holds its keys
-    #[arg(long, conflicts_with = "actor", group = "keys")]
+    #[arg(long, conflicts_with = "actor", group = "keys", help = "help-privacy-incident-scope-keys-lost")]
     keys_lost: bool,
-    /// With --lost: no key was taken with it, as with a backup disk or the off-site server
-    #[arg(long, conflicts_with = "actor", group = "keys")]
+    #[arg(long, conflicts_with = "actor", group = "keys", help = "help-privacy-incident-scope-keys-safe")]
     keys_safe: bool,
 }
 
@@ -239,7 +227,7 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
                     .iter()
                     .for_each(|line| session.advise(line));
             }
-            session.confirm_text(yes, &say::ask_close(session.out.lang, entry.number))?;
+            session.confirm_text(yes, &say!(session.out.lang, "privacy-ask-close", number = entry.number))?;
             ("incident.close", entry, Step::Decision(IncidentDecision::Closed.into()))
         }
     };
@@ -311,7 +299,10 @@ impl ScopeArgs {
         let to_ms = self.until.map_or(Ok(when::now_ms()), end)?;
         let from_ms = self.from.map_or(Ok(0), |text| zone.ago(&text))?;
         if to_ms <= from_ms {
-            return Err(Failure::BadValue { field: "--until", why: "the period ends before it begins".to_owned() });
+            return Err(Failure::BadValue {
+                field: "--until",
+                why: Phrase("server-period-ends-before-begins").to_string(),
+            });
         }
         let known = if self.actor.is_empty() { Vec::new() } else { actors::all(cluster).await? };
         let found = self.actor.iter().map(|name| actors::find(&known, name).map(|actor| actor.id.clone()));
@@ -325,7 +316,7 @@ async fn affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls, sessio
     let patients = all_affected(cluster.patiently().client(), number).await?;
     let Some(file) = file else { return session.list(&view::affected(lang, &patients)) };
     let name = file.keep_with(sheets::affected(&patients).as_bytes())?;
-    session.list(&sheet(lang, &name, patients.len(), say::sheet_has_contacts(lang)))
+    session.list(&sheet(lang, &name, patients.len(), say!(lang, "privacy-sheet-has-contacts")))
 }
 
 fn draft(
@@ -346,7 +337,7 @@ fn draft(
         all.into_iter().filter(|(recipient, _, text)| only.map_or(!text.is_empty(), |only| only == *recipient))
     {
         if text.is_empty() {
-            return Err(Failure::NotThere { why: say::next_decide(session.out.lang, number) });
+            return Err(Failure::NotThere { why: say!(session.out.lang, "privacy-next-decide", number) });
         }
         // The officer completes a draft by hand, so `.draft` keeps a second run away from the finished notice.
         let path = out.map(|directory| directory.join(format!("incident-{number}-{recipient}.draft.txt")));
@@ -357,6 +348,10 @@ fn draft(
     }
     let (lang, is_practice) = (session.out.lang, file.incident.as_ref().is_some_and(|incident| incident.practice));
     session.out.report(&view::drafts(lang, &drafts, &files))?;
-    session.advise(&if is_practice { say::practice_sends_nothing(lang) } else { say::drafts_are_not_sent(lang) });
+    session.advise(&if is_practice {
+        say!(lang, "privacy-practice-sends-nothing")
+    } else {
+        say!(lang, "privacy-drafts-are-not-sent")
+    });
     Ok(Exit::Done)
 }

@@ -8,49 +8,52 @@ use crate::ids;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::when::{birth_date_told, rfc3339_if_set};
+use plantao_message::Phrase;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{
     AffectedCount, AffectedPatient, AsOf, ComputerLock, GetIncidentResponse, Incident, IncidentDecision, IncidentEntry,
     IncidentPhase, IncidentScope, KnownActor,
 };
-use plantao_text::desk::{self as say, DeskWord};
-use plantao_text::{Lang, Word};
+use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 
-fn phase(wire: i32) -> (&'static str, DeskWord) {
+fn phase(wire: i32) -> (&'static str, Phrase) {
     match IncidentPhase::try_from(wire).unwrap_or_default() {
-        IncidentPhase::Identification => ("identification", DeskWord::Identification),
-        IncidentPhase::Assessment => ("assessment", DeskWord::Assessment),
-        IncidentPhase::Containment => ("containment", DeskWord::Containment),
-        IncidentPhase::Eradication => ("eradication", DeskWord::Eradication),
-        IncidentPhase::Recovery => ("recovery", DeskWord::Recovery),
-        IncidentPhase::Communication => ("communication", DeskWord::Communication),
-        IncidentPhase::Unspecified => ("unknown", DeskWord::Unknown),
+        IncidentPhase::Identification => ("identification", Phrase("privacy-identification")),
+        IncidentPhase::Assessment => ("assessment", Phrase("privacy-assessment")),
+        IncidentPhase::Containment => ("containment", Phrase("privacy-containment")),
+        IncidentPhase::Eradication => ("eradication", Phrase("privacy-eradication")),
+        IncidentPhase::Recovery => ("recovery", Phrase("recovery")),
+        IncidentPhase::Communication => ("communication", Phrase("privacy-communication")),
+        IncidentPhase::Unspecified => ("unknown", Phrase("unknown")),
     }
 }
 
 /// A file without a note is still in its first phase.
-fn current_phase(incident: &Incident) -> (&'static str, DeskWord) {
+fn current_phase(incident: &Incident) -> (&'static str, Phrase) {
     phase(incident.phase.max(IncidentPhase::Identification.into()))
 }
 
-fn decision(wire: i32) -> (&'static str, DeskWord) {
+fn decision(wire: i32) -> (&'static str, Phrase) {
     match IncidentDecision::try_from(wire).unwrap_or_default() {
-        IncidentDecision::AuthorityTold => ("authority_told", DeskWord::AuthorityTold),
-        IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", DeskWord::AuthorityToldInPart),
-        IncidentDecision::SupplementSent => ("supplement_sent", DeskWord::SupplementSent),
-        IncidentDecision::PatientsTold => ("patients_told", DeskWord::PatientsTold),
-        IncidentDecision::DeclarationSent => ("declaration_sent", DeskWord::DeclarationSent),
-        IncidentDecision::NoNotice => ("no_notice", DeskWord::NoNotice),
-        IncidentDecision::Closed => ("closed", DeskWord::Closed),
-        IncidentDecision::Unspecified => ("unknown", DeskWord::Unknown),
+        IncidentDecision::AuthorityTold => ("authority_told", Phrase("privacy-authority-told")),
+        IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", Phrase("privacy-authority-told-in-part")),
+        IncidentDecision::SupplementSent => ("supplement_sent", Phrase("privacy-supplement-sent")),
+        IncidentDecision::PatientsTold => ("patients_told", Phrase("privacy-patients-told")),
+        IncidentDecision::DeclarationSent => ("declaration_sent", Phrase("privacy-declaration-sent")),
+        IncidentDecision::NoNotice => ("no_notice", Phrase("privacy-no-notice")),
+        IncidentDecision::Closed => ("closed", Phrase("privacy-closed")),
+        IncidentDecision::Unspecified => ("unknown", Phrase("unknown")),
     }
 }
 
 fn state(lang: Lang, incident: &Incident) -> Cell {
     match incident.closed_ms {
-        0 => toned(format!("{}: {}", DeskWord::Open.say(lang), current_phase(incident).1.say(lang)), Tone::Warn),
-        _ => DeskWord::Closed.say(lang).into(),
+        0 => toned(
+            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase(incident).1)),
+            Tone::Warn,
+        ),
+        _ => lang.word(Phrase("privacy-closed")).into(),
     }
 }
 
@@ -69,10 +72,10 @@ fn scope_text(reader: &Reader<'_>, scope: &IncidentScope, known: &[KnownActor]) 
     match (scope.lost_place.as_str(), scope.keys_lost) {
         ("", _) => {
             let names: Vec<String> = scope.actor_ids.iter().map(|id| name(id)).collect();
-            say::scope_actors(lang, names.join(", "), from, until)
+            say!(lang, "privacy-scope-actors", names = names.join(", "), from, until)
         }
-        (place, true) => say::scope_lost_with_keys(lang, place, until),
-        (place, false) => say::scope_lost(lang, place, until),
+        (place, true) => say!(lang, "privacy-scope-lost-with-keys", place, until),
+        (place, false) => say!(lang, "privacy-scope-lost", place, until),
     }
 }
 
@@ -81,11 +84,18 @@ fn count_value(count: AffectedCount) -> Value {
 }
 
 fn count_text(lang: Lang, count: AffectedCount) -> String {
-    say::affected(lang, count.patients, count.minors, count.elderly, count.without_age)
+    say!(
+        lang,
+        "privacy-affected",
+        patients = count.patients,
+        minors = count.minors,
+        elderly = count.elderly,
+        without_age = count.without_age
+    )
 }
 
 pub(super) fn count_line(lang: Lang, incident: &Incident) -> Option<String> {
-    incident.affected.map(|count| format!("{}: {}", DeskWord::Patients.say(lang), count_text(lang, count)))
+    incident.affected.map(|count| format!("{}: {}", lang.word(Phrase("privacy-patients")), count_text(lang, count)))
 }
 
 fn value(incident: &Incident) -> Value {
@@ -104,13 +114,13 @@ fn value(incident: &Incident) -> Value {
 /// What the law asks for, and a closed file still takes.
 pub(super) fn omissions(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
     let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
-    let declaration =
-        if_set(declaration_due_day.as_str()).map(|due| say::next_declaration(lang, day(lang, due), number));
+    let declaration = if_set(declaration_due_day.as_str())
+        .map(|due| say!(lang, "privacy-next-declaration", day = day(lang, due), number));
     let notes = file
         .missing
         .iter()
         .map(|wire| phase(*wire))
-        .map(|(key, word)| say::record_lacks(lang, word.say(lang), number, key));
+        .map(|(key, word)| say!(lang, "privacy-record-lacks", what = lang.word(word), number, phase = key));
     declaration.into_iter().chain(notes).collect()
 }
 
@@ -120,15 +130,18 @@ pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> 
     if incident.closed_ms != 0 {
         return omissions;
     }
-    lines.extend(incident.scope.is_none().then(|| say::next_scope(lang, number)));
+    lines.extend(incident.scope.is_none().then(|| say!(lang, "privacy-next-scope", number)));
     if !incident.no_notice && (incident.authority_told_ms == 0 || incident.patients_told_ms == 0) {
-        lines.extend([say::next_notices(lang, day(lang, &incident.due_day), number), say::next_decide(lang, number)]);
+        lines.extend([
+            say!(lang, "privacy-next-notices", day = day(lang, &incident.due_day), number),
+            say!(lang, "privacy-next-decide", number),
+        ]);
     }
     let supplement = if_set(incident.supplement_due_day.as_str());
-    lines.extend(supplement.map(|due| say::next_supplement(lang, day(lang, due), number)));
-    lines.extend((incident.can_close && omissions.is_empty()).then(|| say::next_close(lang, number)));
+    lines.extend(supplement.map(|due| say!(lang, "privacy-next-supplement", day = day(lang, due), number)));
+    lines.extend((incident.can_close && omissions.is_empty()).then(|| say!(lang, "privacy-next-close", number)));
     lines.extend(omissions);
-    lines.extend(incident.practice.then(|| say::practice_sends_nothing(lang)));
+    lines.extend(incident.practice.then(|| say!(lang, "privacy-practice-sends-nothing")));
     lines
 }
 
@@ -146,13 +159,13 @@ pub(in crate::cmd::privacy) fn list(reader: &Reader<'_>, at: Option<&AsOf>, inci
         ]
     };
     let columns = vec![
-        Column::number(DeskWord::Number.into()),
-        Column::of(DeskWord::Title.into()),
-        Column::of(DeskWord::Practice.into()),
-        Column::of(DeskWord::Known.into()),
-        Column::of(DeskWord::Deadline.into()),
-        Column::number(DeskWord::Patients.into()),
-        Column::of(Word::State),
+        Column::number(Phrase("privacy-number")),
+        Column::of(Phrase("privacy-title")),
+        Column::of(Phrase("privacy-practice")),
+        Column::of(Phrase("privacy-known")),
+        Column::of(Phrase("privacy-deadline")),
+        Column::number(Phrase("privacy-patients")),
+        Column::of(Phrase("state")),
     ];
     Report {
         kind: "incidents",
@@ -184,14 +197,16 @@ fn entry_value(entry: &IncidentEntry) -> Value {
 fn entry_lines(reader: &Reader<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
     let step = match &entry.step {
-        Some(Step::Phase(wire)) => phase(*wire).1.say(lang).to_owned(),
+        Some(Step::Phase(wire)) => lang.word(phase(*wire).1).to_owned(),
         Some(Step::Decision(wire)) if entry.done_ms != 0 => {
-            format!("{}: {}", decision(*wire).1.say(lang), reader.zone.minute(entry.done_ms, lang))
+            format!("{}: {}", lang.word(decision(*wire).1), reader.zone.minute(entry.done_ms, lang))
         }
-        Some(Step::Decision(wire)) => decision(*wire).1.say(lang).to_owned(),
-        Some(Step::KnownMs(ms)) => format!("{}: {}", DeskWord::Known.say(lang), reader.zone.minute(*ms, lang)),
-        Some(Step::Scope(scope)) => format!("{}: {}", DeskWord::Scope.say(lang), scope_text(reader, scope, known)),
-        None => DeskWord::Unknown.say(lang).to_owned(),
+        Some(Step::Decision(wire)) => lang.word(decision(*wire).1).to_owned(),
+        Some(Step::KnownMs(ms)) => format!("{}: {}", lang.word(Phrase("privacy-known")), reader.zone.minute(*ms, lang)),
+        Some(Step::Scope(scope)) => {
+            format!("{}: {}", lang.word(Phrase("privacy-scope")), scope_text(reader, scope, known))
+        }
+        None => lang.word(Phrase("unknown")).to_owned(),
     };
     let heading = format!("{} · {} · {step}", reader.zone.minute(entry.at_ms, lang), entry.by);
     std::iter::once(heading).chain(entry.text.lines().map(|line| format!("    {line}"))).collect()
@@ -207,22 +222,25 @@ pub(in crate::cmd::privacy) fn file(
     let (lang, incident) = (reader.lang, &file.incident.clone().unwrap_or_default());
     let time = |ms| reader.zone.minute_if_set(ms, lang);
     let texts = [
-        (DeskWord::Incident, incident.number.to_string()),
-        (DeskWord::Title, incident.title.clone()),
-        (DeskWord::Practice, yes_or_no(lang, incident.practice).text),
-        (DeskWord::Known, time(incident.known_ms)),
-        (DeskWord::Deadline, day(lang, &incident.due_day)),
-        (DeskWord::Scope, incident.scope.as_ref().map(|scope| scope_text(reader, scope, known)).unwrap_or_default()),
-        (DeskWord::Patients, incident.affected.map(|count| count_text(lang, count)).unwrap_or_default()),
-        (DeskWord::AuthorityTold, time(incident.authority_told_ms)),
-        (DeskWord::SupplementDue, day(lang, &incident.supplement_due_day)),
-        (DeskWord::PatientsTold, time(incident.patients_told_ms)),
-        (DeskWord::DeclarationDue, day(lang, &incident.declaration_due_day)),
-        (DeskWord::DeclarationSent, time(incident.declared_ms)),
+        (Phrase("privacy-incident"), incident.number.to_string()),
+        (Phrase("privacy-title"), incident.title.clone()),
+        (Phrase("privacy-practice"), yes_or_no(lang, incident.practice).text),
+        (Phrase("privacy-known"), time(incident.known_ms)),
+        (Phrase("privacy-deadline"), day(lang, &incident.due_day)),
+        (
+            Phrase("privacy-scope"),
+            incident.scope.as_ref().map(|scope| scope_text(reader, scope, known)).unwrap_or_default(),
+        ),
+        (Phrase("privacy-patients"), incident.affected.map(|count| count_text(lang, count)).unwrap_or_default()),
+        (Phrase("privacy-authority-told"), time(incident.authority_told_ms)),
+        (Phrase("privacy-supplement-due"), day(lang, &incident.supplement_due_day)),
+        (Phrase("privacy-patients-told"), time(incident.patients_told_ms)),
+        (Phrase("privacy-declaration-due"), day(lang, &incident.declaration_due_day)),
+        (Phrase("privacy-declaration-sent"), time(incident.declared_ms)),
     ];
     let given = texts.into_iter().filter(|(_, text)| !text.is_empty());
-    let mut fields: Vec<(Word, Cell)> = given.map(|(word, text)| (word.into(), text.into())).collect();
-    fields.push((Word::State, state(lang, incident)));
+    let mut fields: Vec<(Phrase, Cell)> = given.map(|(word, text)| (word, text.into())).collect();
+    fields.push((Phrase("state"), state(lang, incident)));
     let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
     let advice: Vec<String> = next_steps(lang, file).into_iter().chain(files.advice(lang)).collect();
     let findings = file.theft.iter().flat_map(|theft| theft_view::lines(reader, theft, lost)).collect();
@@ -255,9 +273,10 @@ pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]
             "phones": patient.phones, "email": patient.email, "civil_name": if_set(patient.civil_name.as_str()),
         })
     };
-    let mut columns = Vec::from([Word::Name, Word::BirthDate, Word::Phones, Word::Email].map(Column::of));
+    let mut columns =
+        Vec::from([Phrase("name"), Phrase("birth-date"), Phrase("phones"), Phrase("email")].map(Column::of));
     // Scripts find the id in the fifth column.
-    columns.extend([Column::of(Word::Id).wide(), Column::of(DeskWord::CivilName.into())]);
+    columns.extend([Column::of(Phrase("id")).wide(), Column::of(Phrase("privacy-civil-name"))]);
     Report {
         kind: "affected_patients",
         head: Map::new(),
@@ -276,7 +295,7 @@ pub(in crate::cmd::privacy) struct Draft<'a> {
 
 /// For people, the texts themselves, or the files that hold them.
 pub(in crate::cmd::privacy) fn drafts(lang: Lang, drafts: &[Draft<'_>], files: &SignedFiles) -> Report {
-    let written = drafts.iter().filter_map(|draft| Some((Word::File, draft.file.clone()?.into())));
+    let written = drafts.iter().filter_map(|draft| Some((Phrase("file"), draft.file.clone()?.into())));
     let shown: Vec<&str> =
         drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();
     let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.advice(lang)).collect();

@@ -9,6 +9,7 @@ use http::{Method, StatusCode};
 use object_store::ClientOptions;
 use object_store::aws::{AwsAuthorizer, AwsCredentialProvider};
 use object_store::client::{HttpClient, HttpConnector as _, HttpRequestBody, ReqwestConnector};
+use plantao_message::{Phrase, Text, text};
 use std::time::Duration;
 
 /// The longest answer is a page of 1,000 versions, each with a key of up to 1 KiB.
@@ -19,7 +20,7 @@ const FIRST_RETRY_AFTER: Duration = Duration::from_millis(100);
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CallError {
     /// The server answered, and `code` is its name for the reason.
-    #[error("the server answered HTTP {} {code}", status.as_u16())]
+    #[error("{}", text!("client-call-refused", status = status.as_u16(), code))]
     Refused { status: StatusCode, code: String },
     #[error("{0}")]
     Unanswered(Failure),
@@ -107,7 +108,7 @@ impl Api {
         while let Some(piece) = pieces.try_next().await? {
             answer.extend_from_slice(&piece);
             if answer.len() > ANSWER_BYTES_MAX {
-                return Err("the answer of the server is too long".into());
+                return Err(Text::from(Phrase("client-answer-of-server-too-long")).into());
             }
         }
         Ok((status, String::from_utf8_lossy(&answer).into_owned()))

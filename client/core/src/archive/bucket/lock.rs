@@ -13,6 +13,7 @@ use super::{Bucket, xml};
 use crate::archive::{BucketWarning, DAY_MS, KEPT_DAYS_MIN};
 use crate::time::{format_rfc3339, parse_rfc3339};
 use futures_util::future::try_join_all;
+use plantao_message::{Phrase, Text};
 
 const COMPLIANCE: &str = "COMPLIANCE";
 /// The goal moves on by this much. Each move costs one request for each chunk, and no lock can be shortened again.
@@ -93,7 +94,7 @@ impl Bucket {
         if let Some(last) = rest.last()
             && !self.is_locked(last, goal_ms).await?
         {
-            return Err(CallError::Unanswered("the server refuses to extend an object lock".into()));
+            return Err(CallError::Unanswered(Text::from(Phrase("client-server-refuses-to-extend-object")).into()));
         }
         Ok(self.retention(&oldest).await?.map(|(mode, _)| mode))
     }

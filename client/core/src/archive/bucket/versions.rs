@@ -15,6 +15,7 @@ use crate::archive::{BucketWarning, COPY_ID_FILE, DAY_MS, Error, KEPT_DAYS_MIN};
 use crate::time::parse_rfc3339;
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
+use plantao_message::{Phrase, Text};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{MutexGuard, PoisonError};
 
@@ -155,7 +156,7 @@ impl Bucket {
             }
             after = next;
         }
-        Err(CallError::Unanswered("the server's list of versions does not end".into()))
+        Err(CallError::Unanswered(Text::from(Phrase("client-server-list-of-versions")).into()))
     }
 }
 

@@ -4,9 +4,10 @@
 use super::super::listeners::Handler;
 use super::SERVICES;
 use super::outbound::{Relay, Target, find_target};
+use plantao_message::code;
 use plantao_node_raft::consensus::{Affiliation, Consensus, DiskFault};
-use plantao_node_raft::refusal::error_status;
 use plantao_node_raft::transport::PeerChannels;
+use plantao_proto::refusal::error_status;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -54,8 +55,13 @@ pub(in crate::app) fn around_bad_disk(local: Handler, consensus: Consensus, rela
             Some(_) if path == CONDITION => local(request),
             Some(fault) => {
                 let text = format!("the disk of this node {}, and no other node can take the request", fault.verb());
-                let refusal =
-                    error_status(Code::Unavailable, text, 2308, "ask another node; look: plantao status", true);
+                let refusal = error_status(
+                    Code::Unavailable,
+                    text,
+                    code::DISK_HANGS,
+                    "ask another node; look: plantao status",
+                    true,
+                );
                 Box::pin(std::future::ready(refusal.into_http()))
             }
         }

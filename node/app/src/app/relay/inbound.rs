@@ -3,10 +3,12 @@
 use super::super::listeners::Handler;
 use super::{HEALTH, SERVICES, take};
 use http::{Request, Response};
+use plantao_message::Phrase;
 use plantao_node_raft::consensus::Consensus;
 use plantao_node_raft::peer::{Caller, Gate};
 use plantao_node_raft::transport::{PeerIdentity, Plane, PlaneLayer};
 use plantao_node_services::telemetry::RequestMeter;
+use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc::Router;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -92,6 +94,8 @@ impl Relayed {
             )));
         }
         let caller = node.and_then(|node| node.bring(chain).ok());
-        caller.map(Some).ok_or_else(|| Status::invalid_argument("the certificate of the program is missing"))
+        caller
+            .map(Some)
+            .ok_or_else(|| worded_status(tonic::Code::InvalidArgument, Phrase("server-certificate-of-program-missing")))
     }
 }

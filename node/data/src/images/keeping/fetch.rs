@@ -5,6 +5,7 @@ use super::{Keeper, wanted};
 use crate::images::peer_wire::Refusal;
 use crate::images::{ChunkReceipt, KeepError, PeerError};
 use plantao_domain::{ChunkId, NodeId, ViewFault};
+use plantao_message::Phrase;
 use plantao_node_store::chunks::calendar::Cap;
 use plantao_node_store::chunks::lanes::Waiting;
 use std::collections::BTreeMap;
@@ -33,7 +34,7 @@ pub(super) enum FetchError {
     #[error("it was not kept here")]
     Keep(#[source] KeepError),
     /// Who has it cannot be found out.
-    #[error("the state of this node cannot be read")]
+    #[error("{}", Phrase("request-fetch-state"))]
     State(#[from] ViewFault),
 }
 

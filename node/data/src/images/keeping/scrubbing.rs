@@ -2,6 +2,7 @@
 
 use super::{Keeper, named};
 use plantao_domain::ChunkId;
+use plantao_message::code;
 use plantao_node_store::chunks::Fault;
 use plantao_node_store::chunks::scrub::Scrub;
 use std::sync::Arc;
@@ -29,7 +30,12 @@ pub async fn scrub(keeper: Keeper, findings: mpsc::Sender<(ChunkId, Fault)>, sto
     let (found, mut finding) = mpsc::channel::<(ChunkId, Fault)>(FOUND_MAX);
     let telling = async {
         while let Some((id, fault)) = finding.recv().await {
-            warn!(chunk = named(&id), fault = fault.word(), code = 3101, "a bad copy was found and set aside");
+            warn!(
+                chunk = named(&id),
+                fault = fault.word(),
+                code = code::BAD_CHUNKS,
+                "a bad copy was found and set aside"
+            );
             // Full: the comparison finds it.
             let _ = findings.try_send((id, fault));
         }

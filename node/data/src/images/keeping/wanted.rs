@@ -6,6 +6,7 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, ExpectedChunks, ExpectedCursor, PAGE_ROWS_MAX, PartOf, PartRow, UploadState};
 use plantao_domain::view::Order;
 use plantao_domain::{ChunkId, ClusterTime, NodeId, StoreIncarnation, UploadId, View, ViewFault};
+use plantao_message::Phrase;
 use plantao_node_store::chunks::ChunkDirectory;
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
@@ -122,7 +123,7 @@ pub(super) fn is_expected(view: &dyn View, node: NodeId, chunk: ChunkId) -> Resu
 /// Why a comparison ended early.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CompareError {
-    #[error("the state of this node cannot be read")]
+    #[error("{}", Phrase("request-fetch-state"))]
     State(#[from] ViewFault),
     #[error("the names of the chunk directory cannot be listed")]
     Names(#[source] io::Error),

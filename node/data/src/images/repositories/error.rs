@@ -2,6 +2,7 @@
 
 use crate::{images, requests};
 use plantao_domain::{Rejection, ViewFault};
+use plantao_message::{Phrase, code};
 
 /// Each variant calls for a different reaction from the operator.
 #[derive(Debug, thiserror::Error)]
@@ -13,56 +14,44 @@ pub enum RepositoryError {
     #[error(transparent)]
     Refused(#[from] Rejection),
     /// One answer for both causes, so that it tells a stranger nothing.
-    #[error("the computer is not known, or the password of its account is wrong")]
+    #[error("{}", Phrase("code-WRONG_PASSWORD"))]
     WrongPassword,
-    #[error("this account belongs to another computer than this repository")]
+    #[error("{}", Phrase("code-OTHER_REPOSITORY"))]
     OtherRepository,
-    #[error("the bytes of the file do not match its name")]
+    #[error("{}", Phrase("code-FILE_NAME_MISMATCH"))]
     OtherDigest,
-    #[error("the repository has no such file")]
+    #[error("{}", Phrase("code-NO_SUCH_FILE"))]
     NoSuchFile,
-    #[error("this address is a read-only view of the repository at an earlier time")]
+    #[error("{}", Phrase("code-ONLY_READS"))]
     OnlyReads,
-    #[error(
-        "another computer has installed the backup script under this name, so the backups of this one do not count"
-    )]
+    #[error("{}", Phrase("code-SECOND_WRITER"))]
     SecondWriter,
-    #[error("the disk of this node has no more room for backups")]
+    #[error("{}", Phrase("code-NO_ROOM_FOR_BACKUPS"))]
     NoRoom,
 }
 
 impl RepositoryError {
     /// The number in `PLT-nnnn`.
-    pub const fn code(&self) -> u16 {
+    pub const fn code(&self) -> u32 {
         match self {
             Self::Storage(error) => error.code(),
             Self::Refused(rejection) => rejection.code(),
-            Self::WrongPassword => 1901,
-            Self::OtherRepository => 1902,
-            Self::OtherDigest => 1903,
-            Self::NoSuchFile => 1911,
-            Self::OnlyReads => 1912,
-            Self::SecondWriter => 1913,
-            Self::NoRoom => 2410,
+            Self::WrongPassword => code::WRONG_PASSWORD,
+            Self::OtherRepository => code::OTHER_REPOSITORY,
+            Self::OtherDigest => code::FILE_NAME_MISMATCH,
+            Self::NoSuchFile => code::NO_SUCH_FILE,
+            Self::OnlyReads => code::ONLY_READS,
+            Self::SecondWriter => code::SECOND_WRITER,
+            Self::NoRoom => code::NO_ROOM_FOR_BACKUPS,
         }
     }
 
     /// What to do.
-    pub const fn help(&self) -> &'static str {
+    pub const fn help(&self) -> Phrase {
         match self {
             Self::Storage(error) => error.help(),
             Self::Refused(rejection) => rejection.help(),
-            Self::WrongPassword => "make a new script with `plantao computer renew NAME`, and install it",
-            Self::OtherRepository => "use the address that `plantao computer add` printed for this computer",
-            Self::OtherDigest => "run the backup again; if this repeats, test the computer's memory",
-            Self::NoSuchFile => "if restic deleted it, bring it back with `plantao computer undelete`",
-            Self::OnlyReads => "run restic with --no-lock",
-            Self::SecondWriter => {
-                "turn this backup off, add this computer under a name of its own, or install the script here again"
-            }
-            Self::NoRoom => {
-                "give the node a larger disk, or back up less; chunks.backup_reserve stays free for the clinic's own data"
-            }
+            _ => code::fix(self.code()),
         }
     }
 }

@@ -13,6 +13,7 @@ use plantao_domain::computers::{
 use plantao_domain::images::{BackupUpload, CHUNK_BYTES, ChunkEntry, Receipt, part_digest};
 use plantao_domain::rows::KeyOwner;
 use plantao_domain::{Command, ImageId, Rejection, UploadId};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::random;
 use plantao_node_base::work;
 use plantao_node_store::chunks::PutError;
@@ -42,7 +43,7 @@ impl Admitted {
     /// It has another length.
     pub fn push(&mut self, piece: Bytes) -> Result<(), RepositoryError> {
         if piece.is_empty() || piece.len() as u64 != self.missing_bytes().min(CHUNK_BYTES.into()) {
-            return Err(invalid("data", "must have 1 MiB, or be the rest of the file"));
+            return Err(invalid("data", Phrase("request-must-1-mib")));
         }
         self.pieces.push(piece);
         Ok(())
@@ -53,7 +54,7 @@ impl Admitted {
     }
 }
 
-fn invalid(field: &'static str, why: &'static str) -> RepositoryError {
+fn invalid(field: &'static str, why: Phrase) -> RepositoryError {
     requests::Error::Invalid { field, why }.into()
 }
 
@@ -70,9 +71,9 @@ impl Repositories {
     ) -> Result<(ComputerRow, Admission), RepositoryError> {
         let computer = self.current_computer(access).await?;
         if file.kind.is_small() && !(1..=SMALL_FILE_BYTES_MAX).contains(&bytes) {
-            return Err(invalid("bytes", "a config, a key and a lock have 1 byte to 4 KiB"));
+            return Err(invalid("bytes", Phrase("request-config-key-and-lock-1")));
         } else if !(1..=FILE_BYTES_MAX).contains(&bytes) {
-            return Err(invalid("bytes", "a file has 1 byte to 80 MiB, so --pack-size is at most 64"));
+            return Err(invalid("bytes", Phrase("request-file-1-byte-to-80")));
         }
         let admission = admit(self.requests().view(), &computer, file, bytes)??;
         let needs_room = admission == Admission::New && !file.kind.is_small();
@@ -109,7 +110,7 @@ impl Repositories {
 
     async fn write(&self, admitted: Admitted) -> Result<(), RepositoryError> {
         if admitted.missing_bytes() > 0 {
-            return Err(invalid("data", "ends before the file does"));
+            return Err(invalid("data", Phrase("request-ends-before-file")));
         }
         let Admitted { computer, file, bytes, admission, flaw, pieces, _memory } = admitted;
         if file.kind != FileKind::Config && sha256(pieces.clone()).await? != file.sha256 {

@@ -9,6 +9,7 @@ use plantao_domain::outcome::What;
 use plantao_domain::provisional::{Verdict, has_lost_access};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{ImageId, Rejection, UploadId};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::random;
 use std::sync::Arc;
 use std::time::Duration;
@@ -116,7 +117,7 @@ impl Images {
         let mut next = opened.map_or(0, |view| view.next);
         while next < file.chunks() {
             if !requests.has_majority() {
-                return Err(requests::Error::Unavailable { why: "this node is cut off again" }.into());
+                return Err(requests::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
             let mut taking = self.take(&actor, upload).await?;
             while next < file.chunks()
@@ -130,7 +131,9 @@ impl Images {
         let sha256 = file.found.sha256.as_slice().try_into().map_err(|_| requests::Error::Damaged)?;
         match self.finish(actor, upload, sha256, file.image.bytes).await? {
             Finished::Committed { .. } => Ok(()),
-            Finished::Waiting(_) => Err(requests::Error::Unavailable { why: "no second site has the file yet" }.into()),
+            Finished::Waiting(_) => {
+                Err(requests::Error::Unavailable { why: Phrase("request-no-second-site-file") }.into())
+            }
             Finished::Rejected(rejection) => Err(Error::Refused(rejection)),
         }
     }

@@ -9,6 +9,7 @@ use crate::requests::{self, Caller, ImageFound, Requests, Written};
 use bytes::Bytes;
 use plantao_domain::images::{FRAME_BYTES, NewImage, stored_bytes};
 use plantao_domain::{Actor, RequestId};
+use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_store::chunks::ingest::{Cutter, Declared, IngestError};
 use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
@@ -85,7 +86,7 @@ impl Images {
         let FileChunk { request, file: Begin { image, content, .. }, sequence, data } = chunk;
         let (requests, parts) = (self.requests(), Parts { request, unit: image.unit, bytes: image.bytes });
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
-            .map_err(|_| requests::Error::Invalid { field: "file.sha256", why: "is missing" })?;
+            .map_err(|_| requests::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
         check_chunk(&image, sequence, &data)?;
         let intake = self.0.waiting.of(request)?;
         let mut intake = intake.lock().await;

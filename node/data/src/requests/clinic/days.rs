@@ -9,6 +9,7 @@ use plantao_domain::command::AppointmentState;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, AuditFrom, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Interval, PatientId, UnitId, View, ViewFault};
+use plantao_message::Phrase;
 use std::collections::{BTreeMap, BTreeSet};
 
 const BOOKINGS_MAX: usize = 3 * PAGE_ROWS_MAX;
@@ -56,7 +57,7 @@ pub struct Contact {
 impl Requests {
     pub async fn open_agenda(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Days, Error> {
         if days.length_ms() > OPENED_MS_MAX {
-            return Err(Error::Invalid { field: "to_ms", why: "is more than a week after from_ms" });
+            return Err(Error::Invalid { field: "to_ms", why: Phrase("request-more-than-week-after") });
         }
         self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
         let mut read = Ok(Default::default());

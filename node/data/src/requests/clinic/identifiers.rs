@@ -9,6 +9,7 @@ use plantao_domain::command::Tag;
 use plantao_domain::identifiers::{Tokens, objects};
 use plantao_domain::rows::{self, ImageRow};
 use plantao_domain::{ImageId, View};
+use plantao_message::Phrase;
 
 const IDENTIFIER: &str = "identifier";
 const REPLACES: &str = "replaces";
@@ -28,7 +29,7 @@ impl Requests {
     pub(in crate::requests) fn identified_by(&self, value: &str) -> Result<Vec<[u8; 16]>, Error> {
         let found = objects(self.view(), self.keyed(IDENTIFIER, value.as_bytes())?)?;
         if found.len() == rows::PAGE_ROWS_MAX {
-            return Err(Error::Invalid { field: "identifier", why: "matches too many records: name the patient too" });
+            return Err(Error::Invalid { field: "identifier", why: Phrase("request-matches-too-many-records") });
         }
         Ok(found)
     }

@@ -9,6 +9,7 @@ use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, PatientId, Role, UnitId, View};
+use plantao_message::Phrase;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// More than a busy unit changes in two days, and still a list that somebody can work through.
@@ -105,7 +106,7 @@ fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(Aud
             return Ok(found);
         }
     }
-    Err(Error::Invalid { field: "since_ms", why: "has too many changes after it: choose a later time" })
+    Err(Error::Invalid { field: "since_ms", why: Phrase("request-too-many-changes-after") })
 }
 
 fn chart_of(entry: &AuditEntry) -> Option<PatientId> {

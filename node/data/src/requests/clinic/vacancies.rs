@@ -9,6 +9,7 @@ use plantao_domain::imports::is_erased_or_hidden;
 use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, Occupancy, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, AppointmentId, ClusterTime, Interval, PatientId, RoomId, UnitId, View, ViewFault};
+use plantao_message::Phrase;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,10 +39,7 @@ impl Requests {
     pub async fn free_times(&self, actor: &Actor, wish: Wish) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
         let (view, Wish { slot, patient, moved, hours }) = (self.view(), wish);
         if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
-            return Err(Error::Invalid {
-                field: "to_ms",
-                why: "gives more than two days, or the slot is too long or empty",
-            });
+            return Err(Error::Invalid { field: "to_ms", why: Phrase("request-gives-more-than-two-days") });
         }
         self.may_read(actor, Module::Agenda, Some(slot.unit), Object::Many, None).await?;
         if let Some(patient) = patient {
@@ -81,7 +79,7 @@ impl Requests {
         blocks: &[(Resource, Interval)],
     ) -> Result<(Vec<Booking>, usize), Error> {
         if blocks.len() > BLOCKS_MAX {
-            return Err(Error::Invalid { field: "blocks", why: "are more than 2,000" });
+            return Err(Error::Invalid { field: "blocks", why: Phrase("request-more-than-2-000") });
         }
         self.may_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
         let (view, mut found) = (self.view(), BTreeMap::new());

@@ -12,6 +12,7 @@ use plantao_domain::rows::KeyOwner;
 use plantao_domain::{
     Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
 };
+use plantao_message::Phrase;
 use plantao_node_store::crypto::Kind;
 
 /// What a source says about a booking, besides its document.
@@ -77,7 +78,7 @@ impl Requests {
         mut draft: ImportDraft,
     ) -> Result<Command, Error> {
         let Some(import) = import else {
-            return Err(Error::Invalid { field: "plantao-import", why: "is missing: only an import may do this" });
+            return Err(Error::Invalid { field: "plantao-import", why: Phrase("request-missing-only-import-may") });
         };
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
             self.keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;

@@ -14,6 +14,7 @@ use plantao_domain::people::{Authenticate, Step};
 use plantao_domain::provisional::{Origin, VERSION_MIN};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{Actor, Command, Outcome, Rejection, RequestId, UnitId, early_answer, foresee, stays_in};
+use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::FsError;
@@ -235,9 +236,13 @@ impl Requests {
     fn check_room(&self, entry: &Entry) -> Result<(), Error> {
         let queue = self.outbox().queue();
         match entry.is_change() {
-            true if self.has_bad_disk() => Err(Error::OutboxFull { why: "is on a disk that is full or fails" }),
-            true if queue.is_full(&self.outbox().settings) => Err(Error::OutboxFull { why: "has reached its limit" }),
-            false if queue.sign_ins() >= SIGN_INS_MAX => Err(Error::OutboxFull { why: "holds too many sign-ins" }),
+            true if self.has_bad_disk() => Err(Error::OutboxFull { why: Phrase("request-on-disk-full-or-fails") }),
+            true if queue.is_full(&self.outbox().settings) => {
+                Err(Error::OutboxFull { why: Phrase("request-reached-limit") })
+            }
+            false if queue.sign_ins() >= SIGN_INS_MAX => {
+                Err(Error::OutboxFull { why: Phrase("request-holds-too-many-sign-ins") })
+            }
             _ => Ok(()),
         }
     }
@@ -295,5 +300,5 @@ pub(super) fn disk_fails(fault: FsError) -> Error {
         *logged = Some(Instant::now());
         error!(error = format!("{:#}", anyhow::Error::new(fault)), "the files of the outbox cannot be used");
     }
-    Error::OutboxFull { why: "cannot use its disk; the node's log says why" }
+    Error::OutboxFull { why: Phrase("request-cannot-use-disk") }
 }

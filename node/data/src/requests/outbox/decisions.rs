@@ -16,7 +16,7 @@ use std::sync::Arc;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Decision {
     Confirmed { version: u32 },
-    Refused { code: u16 },
+    Refused { code: u32 },
 }
 
 impl From<&Outcome> for Decision {

@@ -10,6 +10,7 @@ use plantao_client_core::identity::Identity;
 use plantao_domain::Interval;
 use plantao_domain::audit::Object;
 use plantao_domain::rows::{self, Fate};
+use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_store::outbox::{Name, OutboxFiles};
 use std::collections::BTreeSet;
@@ -100,7 +101,9 @@ impl Requests {
     fn read_entry(&self, files: &OutboxFiles, name: Name) -> Result<Option<(Entry, usize)>, Error> {
         let opened = files.read(name, |bytes| match self.open_entry(&bytes) {
             Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
-            Ok(Err(Unopened::UnknownUnit)) if self.may_lag() => Some(Err(Error::Unavailable { why: "this node lags" })),
+            Ok(Err(Unopened::UnknownUnit)) if self.may_lag() => {
+                Some(Err(Error::Unavailable { why: Phrase("request-node-lags") }))
+            }
             Ok(Err(_)) => None,
             Err(error) => Some(Err(error)),
         });
@@ -204,7 +207,7 @@ impl Requests {
             None => {}
         }
         if self.outbox().queue().requests.len() >= IMPORTED_MAX {
-            return Err(Error::OutboxFull { why: "has reached its limit" });
+            return Err(Error::OutboxFull { why: Phrase("request-reached-limit") });
         }
         if let Some(file) = entry.file() {
             let parts = Parts::of(&entry, file);

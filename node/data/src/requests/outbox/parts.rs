@@ -14,6 +14,7 @@ use plantao_domain::outcome::What;
 use plantao_domain::provisional::{Origin, VERSION_MIN};
 use plantao_domain::rows::{self, KeyOwner, PAGE_ROWS_MAX, Purpose};
 use plantao_domain::{Actor, ImageId, Outcome, Rejection, RequestId, Sealed, UnitId, consents};
+use plantao_message::Phrase;
 use plantao_node_store::crypto::Kind;
 use plantao_node_store::outbox::Name;
 use std::sync::Arc;
@@ -147,12 +148,10 @@ impl Requests {
             queue.arrivals.iter().filter(|(request, _)| **request != parts.request).map(|(_, arrival)| arrival.bytes);
         let bytes: u64 = queue.files.values().map(|file| file.file_bytes()).chain(arriving).sum();
         if bytes + parts.bytes > FILE_BYTES_MAX || queue.files.len() + queue.arrivals.len() >= FILES_MAX {
-            return Err(Error::OutboxFull {
-                why: "has no room for this file: it holds at most 5,000 files and 2 GiB in all",
-            });
+            return Err(Error::OutboxFull { why: Phrase("request-no-room-for-file-holds") });
         }
         if free_bytes.is_some_and(|free| free < parts.bytes + FREE_BYTES_MIN) {
-            return Err(Error::OutboxFull { why: "has no room for this file: its disk is nearly full" });
+            return Err(Error::OutboxFull { why: Phrase("request-no-room-for-file") });
         }
         Ok(())
     }

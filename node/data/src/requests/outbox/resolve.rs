@@ -16,6 +16,7 @@ use plantao_domain::patients::Merge;
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, PendingRow};
 use plantao_domain::{Actor, Command, ConsentId, Outcome, RecordId, Rejection};
+use plantao_message::Phrase;
 
 /// What a person has decided.
 pub struct Resolution {
@@ -110,7 +111,7 @@ impl Requests {
     ) -> Result<Vec<Draft>, Error> {
         let refused = |rejection| Error::Rejected(rejection, self.consensus().progress().index);
         if item.topic != Topic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some()) {
-            return Err(Error::Invalid { field: "slot", why: "is given, and this item is not a booking" });
+            return Err(Error::Invalid { field: "slot", why: Phrase("request-given-and-item-not-booking") });
         }
         if let (Object::Patient(id), Some(content)) = (item.object, self.wanted_patient(steps)?) {
             return Ok(vec![Draft::AmendPatient { id, seen_version: 0, content, reason: String::new() }]);

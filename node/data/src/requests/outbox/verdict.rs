@@ -43,7 +43,7 @@ impl Requests {
     }
 
     /// Seals the request with its patient's key where the network may use one, so that it ends with that key.
-    pub(crate) fn hold(&self, entry: &Entry, code: u16, joins: Option<RequestId>) -> Result<Verdict, Error> {
+    pub(crate) fn hold(&self, entry: &Entry, code: u32, joins: Option<RequestId>) -> Result<Verdict, Error> {
         let Some(topic) = entry.action().and_then(Action::topic) else { return Ok(Verdict::Refused(code)) };
         let view = &**self.state();
         let owner = match entry.patient {

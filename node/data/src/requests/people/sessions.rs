@@ -8,6 +8,7 @@ use plantao_domain::door::rows::has_used_inside;
 use plantao_domain::people::{Authenticate, Factor, Step, is_staff};
 use plantao_domain::rows::{self, PersonRow, Ticket};
 use plantao_domain::{ActorId, Command, Outcome, Rejection, digest};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::random;
 use plantao_node_store::crypto::factors::{Secrets, is_guessable};
 use std::collections::BTreeMap;
@@ -119,10 +120,8 @@ impl Requests {
         let (salt, is_without) = (random(&*self.0.parts.entropy), authenticator.is_empty() && is_staff(row.role));
         let secrets = self.run_password_hash(move || Secrets::new(&password, salt, authenticator)).await?;
         let step = secrets.step_of(&code, self.consensus().clock_time().millis()).or(is_without.then_some(0));
-        let step = step.ok_or(Error::Invalid {
-            field: "code",
-            why: "is not the one that the authenticator shows now; check the phone's clock, or scan the picture again",
-        })?;
+        let step =
+            step.ok_or(Error::Invalid { field: "code", why: Phrase("request-not-one-authenticator-shows-now") })?;
         let recovery_codes = recovery_codes
             .iter()
             .filter(|_| !is_without)
@@ -255,7 +254,7 @@ impl Requests {
     fn check_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
         let profile = self.profile(row)?;
         if is_guessable(password, &format!("{} {}", profile.login, profile.name)) {
-            return Err(Error::Invalid { field: "password", why: "is too easy to guess" });
+            return Err(Error::Invalid { field: "password", why: Phrase("request-too-easy-to-guess") });
         }
         Ok(())
     }

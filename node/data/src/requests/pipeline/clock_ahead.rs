@@ -149,7 +149,7 @@ impl DecidedRequests {
 
 /// Whether an entry with this code means that the rules decided, so that the answer was kept: the others are refused at the
 /// door, and may come again.
-pub(in crate::requests) fn is_decision(refusal: u16) -> bool {
+pub(in crate::requests) fn is_decision(refusal: u32) -> bool {
     let at_the_door =
         [Rejection::Expired, Rejection::RequestIdReused, Rejection::LifetimeTooLong, Rejection::TimeOutOfRange];
     !at_the_door.iter().any(|rejection| rejection.code() == refusal)

@@ -16,6 +16,7 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
+use plantao_message::Phrase;
 use plantao_node_store::crypto::Kind;
 use plantao_node_store::journal::Read;
 
@@ -89,7 +90,7 @@ pub struct OpenRecord {
 pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
 const fn lags(_: plantao_node_raft::consensus::NotApplied) -> Error {
-    Error::Unavailable { why: "this node lags behind the leader" }
+    Error::Unavailable { why: Phrase("request-node-lags-behind-leader") }
 }
 
 impl Requests {
@@ -105,7 +106,7 @@ impl Requests {
             .forwarder
             .read_index(deadline)
             .await
-            .map_err(|_| Error::Unavailable { why: "no leader answers, so a linearizable read is not possible" })?;
+            .map_err(|_| Error::Unavailable { why: Phrase("request-no-leader-answers") })?;
         if planted(Bug::ReadWithoutWaiting) {
             return Ok(index);
         }

@@ -12,6 +12,7 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{
     Actor, ClusterTime, Command, ImportId, NodeId, Outcome, Rejection, RequestId, Role, codec, upgrade,
 };
+use plantao_message::Phrase;
 use plantao_node_base::entropy::random;
 use plantao_node_raft::consensus::ForwardError;
 use plantao_node_store::crypto::Keyring;
@@ -148,18 +149,18 @@ impl Requests {
             if bytes.len() > codec::ENTRY_BYTES_MAX {
                 return Err(match envelope.command {
                     Command::Batch(_) => {
-                        Error::Invalid { field: "writes", why: "are too large for one log entry: send two batches" }
+                        Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") }
                     }
-                    _ => Error::Invalid { field: "document", why: "too large for one log entry" },
+                    _ => Error::Invalid { field: "document", why: Phrase("request-too-large-for-one-log") },
                 });
             }
             let deadline = deadline::bounded(REQUEST_TIME_MAX);
             let applied =
                 self.0.parts.forwarder.propose(Bytes::from(bytes), deadline).await.map_err(|error| match error {
-                    ForwardError::NoLeader => Error::Unavailable { why: "no leader accepts writes at the moment" },
+                    ForwardError::NoLeader => Error::Unavailable { why: Phrase("request-no-leader-accepts-writes") },
                     ForwardError::Busy => Error::Busy,
                     ForwardError::Malformed(_) => {
-                        Error::Invalid { field: "request", why: "too large for one log entry" }
+                        Error::Invalid { field: "request", why: Phrase("request-too-large-for-one-log") }
                     }
                     ForwardError::Unknown => Error::Unknown,
                 })?;

@@ -20,6 +20,7 @@ use plantao_domain::outcome::What;
 use plantao_domain::privacy::{self, HoldRow, LISTED_MAX, Listed, LoadList, Retention, SetHold};
 use plantao_domain::rows::{self, KeyOwner, ListSignature};
 use plantao_domain::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault};
+use plantao_message::Phrase;
 use plantao_node_base::work::blocking;
 use plantao_node_store::crypto::archive_seal::ArchiveKeys;
 use plantao_node_store::crypto::{DataKey, Kind};
@@ -192,9 +193,9 @@ impl Requests {
         let mut lines = Vec::new();
         if !file.is_empty() {
             let invalid = |why| Error::Invalid { field: "list", why };
-            let list = ErasureList::parse(file).ok_or(invalid("this file is not a complete erasure list"))?;
+            let list = ErasureList::parse(file).ok_or(invalid(Phrase("request-file-not-complete-erasure-list")))?;
             if list.network_id.as_bytes() != self.keyring().cluster().as_bytes() {
-                return Err(invalid("this is the erasure list of another cluster"));
+                return Err(invalid(Phrase("request-read-foreign-erasure-list")));
             }
             (loaded.is_verified, loaded.until_ms) =
                 (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);

@@ -15,6 +15,7 @@ use plantao_domain::rows::{
 };
 use plantao_domain::view::Order::{self, Ascending};
 use plantao_domain::{AppointmentId, ClusterTime, ImageId, PatientId, RecordId, UnitId, View, ViewFault};
+use plantao_message::Phrase;
 use std::collections::BTreeSet;
 
 /// Rows that one step of a long list reads.
@@ -65,7 +66,7 @@ pub(super) fn bookings(requests: &Requests, asked: &Bookings, after: Option<Curs
     let mut all = next_bookings(requests, asked, after.filter(|_| asked.order == Ascending))?;
     while asked.order != Ascending && !all.is_last {
         if all.candidates.len() > REVERSED_MAX {
-            return Err(Error::Invalid { field: "_sort", why: "reverses at most 10,000 bookings: narrow the dates" });
+            return Err(Error::Invalid { field: "_sort", why: Phrase("request-reverses-at-most-10-000") });
         }
         let last = all.candidates.iter().map(|(place, _)| *place).max();
         let Step { candidates, is_last } = next_bookings(requests, asked, last)?;

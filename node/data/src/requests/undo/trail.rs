@@ -13,6 +13,7 @@ use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, AgendaShow, PAGE_ROWS_MAX, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::{Actor, ActorId, ClusterTime, Interval, PatientId, View, ViewFault};
+use plantao_message::Phrase;
 use std::collections::BTreeSet;
 
 /// Objects that one plan looks at. A network of many units changes less in a day.
@@ -80,7 +81,7 @@ fn check(objects: &BTreeSet<Object>) -> Result<(), Error> {
 }
 
 fn too_many() -> Error {
-    Error::Invalid { field: "scope", why: "has too many changes after it: choose one patient or a later time" }
+    Error::Invalid { field: "scope", why: Phrase("request-too-many-changes-after-choose-one") }
 }
 
 fn module_of(object: Object) -> Option<Module> {

@@ -2,6 +2,7 @@
 //! may send anything, so no input causes a panic. `inbound` checks that the node numbers in a message belong to its
 //! sender.
 
+use plantao_message::text;
 use std::io;
 use std::time::Duration;
 
@@ -31,7 +32,7 @@ const ENTRIES_MAX: usize = 4 * PAYLOAD_ENTRIES as usize;
 #[derive(Debug, thiserror::Error)]
 pub enum ConvertError {
     /// A field that every message has is not there.
-    #[error("the field {field} is missing")]
+    #[error("{}", text!("raft-convert-missing", field))]
     Missing { field: &'static str },
     /// More than [`PAYLOAD_ENTRIES`] allows for.
     #[error("{count} entries are more than one message may carry")]

@@ -2,6 +2,7 @@
 //! the caller speaks only for itself, that it is not an old copy, and that its entries do not conflict with those
 //! committed here.
 
+use plantao_message::Phrase;
 use std::sync::Arc;
 
 use openraft::async_runtime::WatchReceiver;
@@ -60,13 +61,13 @@ pub enum InboundError {
     #[error("the snapshot cannot be used")]
     Snapshot(#[source] ApplyError),
     /// There is no room for the entries. They can be sent again.
-    #[error("the disk of this node is nearly full: it accepts no log entries")]
+    #[error("{}", Phrase("raft-inbound-disk-full"))]
     DiskFull,
     /// This node verifies its rows after a start: it neither leads nor replaces them yet.
     #[error("this node is still verifying its data after a start")]
     Verifying,
     /// Raft has stopped.
-    #[error("replication has stopped")]
+    #[error("{}", Phrase("raft-inbound-stopped"))]
     Stopped,
 }
 

@@ -2,6 +2,7 @@
 //! attempt it: a transfer to a dead node costs a whole failover, and a change on a node that was just removed trips an
 //! assertion. `leader_tasks`, the join service or an operator decides when one is due.
 
+use plantao_message::{Phrase, text};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 use std::time::Duration;
@@ -34,42 +35,42 @@ pub struct LeaderPreference {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
     /// Only a leader can hand over.
-    #[error("this node does not lead")]
+    #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
         /// Who does, as far as it is known.
         leader: Option<u64>,
     },
     /// It would never be elected.
-    #[error("node {node} is not a voter")]
+    #[error("{}", text!("raft-transfer-not-voter", node))]
     NotVoter { node: u64 },
     /// It has not answered heartbeats; writes would stop for a whole election.
-    #[error("node {node} does not answer")]
+    #[error("{}", text!("request-peer-unreachable", node))]
     Unreachable { node: u64 },
     /// It lacks too many entries.
-    #[error("node {node} is {lag} entries behind")]
+    #[error("{}", text!("raft-change-behind", node, lag))]
     Behind {
         node: u64,
         /// How many entries it lacks.
         lag: u64,
     },
     /// It has not verified its rows yet.
-    #[error("node {node} is still verifying its data after a start")]
+    #[error("{}", text!("raft-transfer-verifying", node))]
     Verifying { node: u64 },
     /// Its clock is not the network's: it would have to hand over again at once.
-    #[error("the clock of node {node} is off by {offset_ms} ms")]
+    #[error("{}", text!("raft-transfer-clock-off", node, offset_ms))]
     ClockOff {
         node: u64,
         /// Its clock minus that of the majority.
         offset_ms: i64,
     },
     /// There is no voter to hand over to.
-    #[error("no other voter is reachable and caught up")]
+    #[error("{}", Phrase("raft-transfer-no-candidate"))]
     NoCandidate,
     /// It did not take over before the deadline; an election may be under way.
-    #[error("node {node} did not take over in time")]
+    #[error("{}", text!("raft-transfer-timed-out", node))]
     TimedOut { node: u64 },
     /// Raft has stopped.
-    #[error("replication has stopped")]
+    #[error("{}", Phrase("raft-inbound-stopped"))]
     Stopped,
 }
 
@@ -77,7 +78,7 @@ pub enum TransferError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// Only a leader that votes can change it.
-    #[error("this node does not lead")]
+    #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
         /// Who does, as far as it is known.
         leader: Option<u64>,
@@ -92,7 +93,7 @@ pub enum ChangeError {
     #[error("node {node} is a member already, with another name")]
     Taken { node: u64 },
     /// A learner that lags would delay every commit.
-    #[error("node {node} is {lag} entries behind")]
+    #[error("{}", text!("raft-change-behind", node, lag))]
     Behind {
         node: u64,
         /// How many entries it lacks.

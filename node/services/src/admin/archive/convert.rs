@@ -9,6 +9,7 @@ use plantao_domain::archive::{
     Scenario, Trial, Verdict, records_checks,
 };
 use plantao_domain::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
+use plantao_message::Phrase;
 use plantao_node_data::archive::{ArchiveSender, State, chunks_of_upload};
 use plantao_node_data::drill::{DRILLS_READ_MAX, Record, module_name};
 use plantao_node_data::images::keeping::{ImagesReport, MissingChunks, MissingFrom};
@@ -146,7 +147,10 @@ pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::List
 pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_domain::archive::EndImageWait);
 
 pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
-    bytes.try_into().map(ChunkId::from_bytes).map_err(|_| Error::Invalid { field: "id", why: "must be 32 bytes" })
+    bytes
+        .try_into()
+        .map(ChunkId::from_bytes)
+        .map_err(|_| Error::Invalid { field: "id", why: Phrase("service-must-32-bytes") })
 }
 
 /// `None` if a node gives each of them.
@@ -155,7 +159,7 @@ pub(super) async fn give_up(
     request: &v1::GiveUpChunksRequest,
 ) -> Result<Option<Command>, Error> {
     if request.ids.len() > GIVEN_UP_MAX {
-        return Err(Error::Invalid { field: "ids", why: "must be at most 256" });
+        return Err(Error::Invalid { field: "ids", why: Phrase("service-must-at-most-256") });
     }
     let mut lost = Vec::new();
     for id in &request.ids {
@@ -174,7 +178,7 @@ pub(super) fn missing_from(token: &[u8]) -> Result<MissingFrom, Error> {
         [] => Ok(MissingFrom::Booked),
         [b'i', rest @ ..] => after(rest).map(MissingFrom::Images),
         [b'b', rest @ ..] => after(rest).map(MissingFrom::Backups),
-        _ => Err(Error::Invalid { field: "page_token", why: "is not from this list" }),
+        _ => Err(Error::Invalid { field: "page_token", why: Phrase("service-not-from-list") }),
     }
 }
 
@@ -235,9 +239,9 @@ pub(super) fn note_copy_event(
     let (oldest_read_age_ms, has_repaired) = (request.oldest_read_age_ms, request.repaired);
     let checked = |trial| vec![CopyEvent::Checked(Check { oldest_read_age_ms, trial, has_repaired })];
     let events = match request.event() {
-        v1::CopyEvent::Unspecified => return Err(Error::Invalid { field: "event", why: "is missing" }),
+        v1::CopyEvent::Unspecified => return Err(Error::Invalid { field: "event", why: Phrase("request-missing") }),
         v1::CopyEvent::Failed if request.failure_code == 0 => {
-            return Err(Error::Invalid { field: "failure_code", why: "is missing" });
+            return Err(Error::Invalid { field: "failure_code", why: Phrase("request-missing") });
         }
         v1::CopyEvent::Failed => vec![CopyEvent::Failed(request.failure_code)],
         v1::CopyEvent::PluggedIn if is_unattended => vec![CopyEvent::PluggedIn],
@@ -255,7 +259,7 @@ pub(super) fn note_copy_event(
 }
 
 fn id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {
-    bytes.try_into().map_err(|_| Error::Invalid { field, why: "must be 16 bytes, not all zero" })
+    bytes.try_into().map_err(|_| Error::Invalid { field, why: Phrase("service-must-16-bytes") })
 }
 
 const fn scenario(scenario: Scenario) -> v1::DrillScenario {
@@ -270,7 +274,7 @@ const fn scenario(scenario: Scenario) -> v1::DrillScenario {
 
 pub(super) fn scenario_of(wire: v1::DrillScenario) -> Result<Scenario, Error> {
     let found = Scenario::ALL.into_iter().find(|one| scenario(*one) == wire);
-    found.ok_or(Error::Invalid { field: "scenario", why: "is missing" })
+    found.ok_or(Error::Invalid { field: "scenario", why: Phrase("request-missing") })
 }
 
 pub(super) fn drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {

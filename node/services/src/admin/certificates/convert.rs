@@ -4,6 +4,7 @@ use crate::api::convert::time;
 use crate::leases::lease_of;
 use plantao_domain::certificates::{Admit, Certificate, Lease, Revoke};
 use plantao_domain::{ClusterTime, Command, View, rows};
+use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
 use plantao_proto::admin::v1;
 
@@ -17,7 +18,7 @@ pub(super) fn revoke(request: &v1::RevokeCertificatesRequest) -> Result<Command,
 
 fn certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {
     let identity =
-        wire.identity.parse().map_err(|_| Error::Invalid { field: "identity", why: "is not an identity" })?;
+        wire.identity.parse().map_err(|_| Error::Invalid { field: "identity", why: Phrase("service-not-identity") })?;
     Ok(Certificate {
         serial: wire.serial.clone(),
         identity: wire.identity.clone(),

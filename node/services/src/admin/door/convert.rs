@@ -3,6 +3,7 @@
 use crate::door::{Door, Lack, Readiness, Source, Wish};
 use crate::monitoring::todo::{DOOR_CLOSED, accepted_ids};
 use plantao_domain::door::Ports;
+use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
 use plantao_proto::admin::v1;
 
@@ -12,20 +13,18 @@ const LABEL_BYTES_MAX: usize = 63;
 pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
     let name = request.name.trim_end_matches('.').to_ascii_lowercase();
     if !is_dns_name(&name) {
-        return Err(Error::Invalid {
-            field: "name",
-            why: "needs a DNS name such as acesso.clinica.example, without https:// or a port",
-        });
+        return Err(Error::Invalid { field: "name", why: Phrase("service-needs-dns-name-such") });
     }
     let is_kept = request.certificate_pem.is_empty() && request.acme_directory.is_empty();
     let is_supplied = is_kept || !request.certificate_pem.is_empty();
-    let port = |port: u32| u16::try_from(port).or(Err(Error::Invalid { field: "port", why: "is at most 65535" }));
+    let port =
+        |port: u32| u16::try_from(port).or(Err(Error::Invalid { field: "port", why: Phrase("service-at-most-65535") }));
     let challenge = if is_supplied { 0 } else { port(request.challenge_port)? };
     let ports = Ports { pages: port(request.port)?, challenge, programs: port(request.programs_port)? };
     let others_differ = ports.challenge != ports.programs || ports.programs == 0;
     if [0, ports.challenge, ports.programs].contains(&ports.pages) || !others_differ || (!is_supplied && challenge == 0)
     {
-        return Err(Error::Invalid { field: "port", why: "must differ from 0 and from the gateway's other ports" });
+        return Err(Error::Invalid { field: "port", why: Phrase("service-must-differ-from-0") });
     }
     let source = if is_kept {
         Source::Kept
@@ -38,7 +37,7 @@ pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
             needs_caa: !request.without_caa,
         }
     } else {
-        return Err(Error::Invalid { field: "acme_directory", why: "must begin with https://" });
+        return Err(Error::Invalid { field: "acme_directory", why: Phrase("service-must-begin-with-https") });
     };
     Ok(Wish { name, ports, source })
 }

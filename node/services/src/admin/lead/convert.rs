@@ -9,6 +9,7 @@ use plantao_domain::lead::{HISTORY_MAX, LeadCause, LeadChange, LeadKind, LeadPol
 use plantao_domain::recovery::RecoveryRow;
 use plantao_domain::rows::{self, AuditPlace};
 use plantao_domain::{ClusterTime, NodeId};
+use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::admin::v1;
@@ -16,7 +17,7 @@ use plantao_proto::admin::v1;
 /// What an operator asks for.
 pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
     if request.failback && request.to_node_id != 0 {
-        return Err(Error::Invalid { field: "to_node_id", why: "a failback always goes to the preferred leader" });
+        return Err(Error::Invalid { field: "to_node_id", why: Phrase("service-failback-always-goes-to-preferred") });
     }
     let node = |id: u64| (id != 0).then_some(NodeId(id));
     Ok(Handover {
@@ -121,7 +122,7 @@ fn cause(cause: LeadCause) -> v1::LeadCause {
 /// Checks the reason in advance. It enters the log only once this node leads, and a rejection then would come too late.
 pub(super) fn check_reason(reason: &str) -> Result<(), Error> {
     if reason.len() > REASON_BYTES_MAX || reason.chars().any(char::is_control) {
-        return Err(Error::Invalid { field: "reason", why: "at most 200 bytes, no control characters" });
+        return Err(Error::Invalid { field: "reason", why: Phrase("service-at-most-200-bytes") });
     }
     Ok(())
 }
@@ -151,7 +152,7 @@ pub(super) fn change_of(
 }
 
 fn missing(field: &'static str) -> Error {
-    Error::Invalid { field, why: "is missing, or out of range" }
+    Error::Invalid { field, why: Phrase("service-missing-or-out-of-range") }
 }
 
 /// The policy in force at `now`, without the parts that have expired.

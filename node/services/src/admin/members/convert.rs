@@ -6,11 +6,12 @@ use crate::members::{Forecast, Haste, Members, Order, Pending, Refusal, Wait, pe
 use plantao_domain::layout::{self, MemberChange, Standing};
 use plantao_domain::outcome::What;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, View, rows};
+use plantao_message::Phrase;
 use plantao_node_base::entropy::Entropy;
 use plantao_node_data::requests::{Error, Written};
 use plantao_node_raft::consensus::Status as Seen;
-use plantao_node_raft::refusal::error_status;
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::error_status;
 use std::time::Duration;
 use tonic::{Code, Status};
 
@@ -54,12 +55,14 @@ pub(super) fn order(of: v1::ChangeMembersRequest) -> Result<Order, Error> {
             v1::Standing::Voter => Standing::Voter,
             v1::Standing::Learner => Standing::Learner,
             v1::Standing::Removed | v1::Standing::Leaving => Standing::Removed,
-            v1::Standing::Unspecified => return Err(Error::Invalid { field: "changes.to", why: "is missing" }),
+            v1::Standing::Unspecified => {
+                return Err(Error::Invalid { field: "changes.to", why: Phrase("request-missing") });
+            }
         };
         Ok(MemberChange { node: NodeId(change.node_id), to })
     };
     if of.changes.is_empty() {
-        return Err(Error::Invalid { field: "changes", why: "is missing" });
+        return Err(Error::Invalid { field: "changes", why: Phrase("request-missing") });
     }
     let haste = match (of.accept_loss, of.at_once) {
         (true, _) => Haste::AcceptingLoss,
@@ -106,7 +109,7 @@ pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
-        other => error_status(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
+        other => error_status(Code::FailedPrecondition, other, other.code(), other.help(), true),
     }
 }
 

@@ -5,20 +5,19 @@ mod convert;
 use super::convert::order;
 use crate::api::convert::status;
 use crate::monitoring::notices::{Notices, monitor_origin, smtp};
-use plantao_node_raft::refusal::error_status;
+use plantao_message::{Phrase, code};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
-
-const NOT_SENT: u16 = 2681;
-const NO_STOPPED_PAGE: u16 = 2346;
 
 impl rpc::admin::NoticeService for Notices {
     async fn set_mail(&self, request: Request<v1::SetMailRequest>) -> Result<Response<v1::SetMailResponse>, Status> {
         let wanted = request.get_ref();
         if wanted.monitor.as_ref().is_some_and(|url| !url.is_empty() && monitor_origin(url).is_none()) {
-            return Err(Status::invalid_argument("the monitor needs a URL that begins with https:// or http://"));
+            return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-monitor-needs-url-begins")));
         }
         // The request keeps some of the settings.
         self.requests.up_to_date().await.map_err(|error| status(&error))?;
@@ -26,10 +25,10 @@ impl rpc::admin::NoticeService for Notices {
         if !mail.server.is_empty() {
             smtp::check(&mail).map_err(|error| Status::invalid_argument(error.to_string()))?;
         } else if wanted.keep_server && (wanted.new_login || !wanted.keep_from || !wanted.keep_to) {
-            return Err(Status::invalid_argument("no mail server is set; give it with --smtp"));
+            return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-no-mail-server-set")));
         }
         if wanted.new_login && mail.user.is_empty() {
-            return Err(Status::invalid_argument("the mail server has no login; give it with --user"));
+            return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-mail-server-no-login")));
         }
         order(&self.requests, &request, |_| Ok(convert::set(mail))).await?;
         // The caller sends a test message next.
@@ -47,7 +46,7 @@ impl rpc::admin::NoticeService for Notices {
             error_status(
                 Code::FailedPrecondition,
                 error.to_string(),
-                NOT_SENT,
+                code::MAIL_NOT_SENT,
                 "check the settings: plantao notice show",
                 true,
             )
@@ -64,8 +63,8 @@ impl rpc::admin::NoticeService for Notices {
         let addresses = self.pages.retire().await.map_err(|error| Status::internal(format!("{error:#}")))?;
         if addresses.is_empty() {
             let help = "stop the web app first: systemctl disable --now plantao-web";
-            let text = "this node has no stopped web app".to_owned();
-            return Err(error_status(Code::FailedPrecondition, text, NO_STOPPED_PAGE, help, true));
+            let text = Phrase("service-node-no-stopped-web-app").to_string();
+            return Err(error_status(Code::FailedPrecondition, text, code::NO_STOPPED_WEB_APP, help, true));
         }
         Ok(Response::new(v1::RetirePagesResponse { addresses }))
     }

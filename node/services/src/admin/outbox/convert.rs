@@ -71,7 +71,7 @@ fn pending(view: &dyn View, item: &PendingRow) -> Result<v1::PendingSummary, Err
         id: item.id.as_bytes().to_vec().into(),
         unit: units::slug(view, item.unit)?,
         topic: item.topic.name().to_owned(),
-        code: item.code.into(),
+        code: item.code,
         made_ms: item.made_at.millis(),
         last_made_ms: item.last_made_at.millis(),
         opened_ms: item.opened_at.millis(),

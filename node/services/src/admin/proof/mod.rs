@@ -7,11 +7,13 @@ use crate::about::About;
 use crate::api::convert::status as status_of;
 use convert::Question;
 use futures_util::stream;
+use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SharedEntropy, random};
 use plantao_node_base::work;
 use plantao_node_data::proof::{Options, Progress, ProveError, Prover};
 use plantao_node_data::requests::{Consistency, Requests};
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::worded_status;
 use plantao_proto::rpc;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -118,9 +120,9 @@ impl rpc::admin::ProofService for ProofServices {
             0 => CHECK_AGE,
             asked => Duration::from_millis(asked),
         };
-        let permit = Arc::clone(&self.proofs).try_acquire_owned().map_err(|_| {
-            Status::resource_exhausted("another proof is being made on this node; wait for it, or ask another node")
-        })?;
+        let permit = Arc::clone(&self.proofs)
+            .try_acquire_owned()
+            .map_err(|_| worded_status(tonic::Code::ResourceExhausted, Phrase("service-another-proof-being-made")))?;
         let (sender, receiver) = mpsc::channel(TOLD_MAX);
         let options = Options { challenge_chunks, check_age_max };
         work::spawn(self.clone().prove(options, sender, permit));
@@ -136,14 +138,15 @@ impl rpc::admin::ProofService for ProofServices {
         request: Request<v1::ListCopiesRequest>,
     ) -> Result<Response<v1::ListCopiesResponse>, Status> {
         let Question { of } = convert::question(request.get_ref())?;
-        let _permit = self.lists.try_acquire().map_err(|_| {
-            Status::resource_exhausted("too many lists of copies are being made on this node; ask again in a moment")
-        })?;
+        let _permit = self
+            .lists
+            .try_acquire()
+            .map_err(|_| worded_status(tonic::Code::ResourceExhausted, Phrase("service-too-many-lists-of-copies")))?;
         let page = self.prover.copies(of).await.map_err(refused)?;
         if let plantao_node_data::proof::CopiesOf::Image(id) = of
             && page.objects.is_empty()
         {
-            return Err(Status::not_found(format!("there is no image {id}, or its upload has not finished")));
+            return Err(Status::not_found(text!("service-there-no-image", id).to_string()));
         }
         Ok(Response::new(convert::copies(&page)))
     }

@@ -2,15 +2,15 @@
 
 use crate::api::convert::status;
 use crate::upgrade::{NodeProgram, Refusal, UpgradeStatus};
-use plantao_node_raft::refusal::error_status;
 use plantao_proto::admin::v1;
+use plantao_proto::refusal::error_status;
 use tonic::{Code, Status};
 
 /// A refusal with its number and what to do.
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
-        other => error_status(Code::FailedPrecondition, other.to_string(), other.code(), other.help(), true),
+        other => error_status(Code::FailedPrecondition, other, other.code(), other.help(), true),
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::api::convert;
 use crate::api::imports::put_draft;
 use plantao_domain::command::{Batch, Grouping};
+use plantao_message::Phrase;
 use plantao_node_data::requests::{BatchDraft, Error};
 use plantao_proto::limits;
 use plantao_proto::public::v1::batch_write::Write;
@@ -14,40 +15,40 @@ const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_domain::codec::ENTRY_BY
 /// Also checks the size of the batch, as far as it shows before sealing.
 pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<Grouping, Error> {
     if !(1..=Batch::PARTS_MAX).contains(&request.writes.len()) {
-        return Err(Error::Invalid { field: "writes", why: "must be 1 to 256" });
+        return Err(Error::Invalid { field: "writes", why: Phrase("service-must-1-to-256") });
     }
     if prost::Message::encoded_len(request) > limits::BATCH_BYTES_MAX {
-        return Err(Error::Invalid { field: "writes", why: "are too large for one log entry: send two batches" });
+        return Err(Error::Invalid { field: "writes", why: Phrase("request-too-large-for-one-log-entry") });
     }
     match request.mode() {
         BatchMode::Each => Ok(Grouping::Each),
         BatchMode::AllOrNothing => Ok(Grouping::AllOrNothing),
-        BatchMode::Unspecified => Err(Error::Invalid { field: "mode", why: "is missing" }),
+        BatchMode::Unspecified => Err(Error::Invalid { field: "mode", why: Phrase("request-missing") }),
     }
 }
 
 pub(super) fn draft(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
-    let (header, draft) = match write.write.as_ref().ok_or(Error::Invalid { field: "write", why: "is missing" })? {
-        Write::RegisterPatient(request) => (&request.header, convert::patient_draft(request)?),
-        Write::AmendPatient(request) => (&request.header, convert::amend_patient_draft(request)?),
-        Write::Book(request) => (&request.header, convert::book_draft(request)?),
-        Write::MoveAppointment(request) => (&request.header, convert::move_draft(request)?),
-        Write::ChangeAppointmentState(request) => (&request.header, convert::state_draft(request)?),
-        Write::AmendAppointment(request) => (&request.header, convert::amendment_draft(request)?),
-        Write::AddRecord(request) => (&request.header, convert::record_draft(request)?),
-        Write::AmendRecord(request) => (&request.header, convert::amend_record_draft(request)?),
-        Write::WithdrawRecord(request) => (&request.header, convert::withdraw_record_draft(request)?),
-        Write::GrantConsent(request) => (&request.header, convert::consent_draft(request)?),
-        Write::RevokeConsent(request) => (&request.header, convert::revoke_consent_draft(request)?),
-        Write::PutAppointment(request) => {
-            return without_header(request.header.as_ref(), BatchDraft::Import(put_draft(request)?));
-        }
-    };
+    let (header, draft) =
+        match write.write.as_ref().ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })? {
+            Write::RegisterPatient(request) => (&request.header, convert::patient_draft(request)?),
+            Write::AmendPatient(request) => (&request.header, convert::amend_patient_draft(request)?),
+            Write::Book(request) => (&request.header, convert::book_draft(request)?),
+            Write::MoveAppointment(request) => (&request.header, convert::move_draft(request)?),
+            Write::ChangeAppointmentState(request) => (&request.header, convert::state_draft(request)?),
+            Write::AmendAppointment(request) => (&request.header, convert::amendment_draft(request)?),
+            Write::AddRecord(request) => (&request.header, convert::record_draft(request)?),
+            Write::AmendRecord(request) => (&request.header, convert::amend_record_draft(request)?),
+            Write::WithdrawRecord(request) => (&request.header, convert::withdraw_record_draft(request)?),
+            Write::GrantConsent(request) => (&request.header, convert::consent_draft(request)?),
+            Write::RevokeConsent(request) => (&request.header, convert::revoke_consent_draft(request)?),
+            Write::PutAppointment(request) => {
+                return without_header(request.header.as_ref(), BatchDraft::Import(put_draft(request)?));
+            }
+        };
     without_header(header.as_ref(), BatchDraft::Write(draft))
 }
 
 /// A program that gives a write an id of its own would rely on it for a retry.
 fn without_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
-    header
-        .map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: "belongs to the batch, not to its writes" }))
+    header.map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: Phrase("service-belongs-to-batch") }))
 }

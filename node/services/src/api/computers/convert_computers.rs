@@ -8,6 +8,7 @@ use plantao_domain::computers::{
 };
 use plantao_domain::outcome::What;
 use plantao_domain::{ClusterTime, Command, NodeId, Outcome, rows};
+use plantao_message::Phrase;
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::clinic::computers::NewComputer;
 use plantao_node_data::requests::{Asked, Draft, Error, Requests, Written};
@@ -21,7 +22,7 @@ fn name(text: &str) -> Checked<String> {
     if (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-') {
         Ok(text.to_owned())
     } else {
-        Err(Error::Invalid { field: "name", why: "must be 1 to 32 lowercase letters, digits and hyphens" })
+        Err(Error::Invalid { field: "name", why: Phrase("service-must-1-to-32-lowercase") })
     }
 }
 

@@ -3,6 +3,7 @@
 use super::*;
 use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, Slot};
 use plantao_domain::outcome::Resource;
+use plantao_message::Phrase;
 use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
 use plantao_node_data::requests::clinic::days::Days;
 use plantao_node_data::requests::clinic::vacancies::{FreeRoom, Wish};
@@ -16,7 +17,7 @@ pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Byte
 }
 
 pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<Slot> {
-    let Some(slot) = slot else { return invalid("slot", "is missing") };
+    let Some(slot) = slot else { return invalid("slot", Phrase("request-missing")) };
     Ok(Slot {
         unit: unit_id("slot.unit_id", &slot.unit_id)?,
         practitioner: practitioner_id("slot.practitioner_id", &slot.practitioner_id)?,
@@ -59,7 +60,7 @@ pub(crate) fn state(state: i32) -> Checked<command::AppointmentState> {
         Ok(Wire::Closed) => command::AppointmentState::Closed,
         Ok(Wire::Cancelled) => command::AppointmentState::Cancelled,
         Ok(Wire::NoShow) => command::AppointmentState::NoShow,
-        Ok(Wire::Unspecified) | Err(_) => return invalid("state", "is not a state that this version knows"),
+        Ok(Wire::Unspecified) | Err(_) => return invalid("state", Phrase("service-not-state-version-knows")),
     })
 }
 
@@ -77,7 +78,7 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<
     use v1::amend_appointment_request::Amendment as Wire;
     let (id, seen_version) = (appointment_id("appointment_id", &request.appointment_id)?, request.seen_version);
     match &request.amendment {
-        None => invalid("amendment", "is missing"),
+        None => invalid("amendment", Phrase("request-missing")),
         Some(Wire::Service(text)) => {
             Ok(Draft::Service { id, seen_version, service: line("service", text, 0, SERVICE_CHARS_MAX)? })
         }
@@ -137,7 +138,7 @@ pub(crate) fn appointment(
 pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOf> {
     use v1::list_appointments_request::Of;
     match of {
-        None => invalid("of", "is missing: say whose agenda to read"),
+        None => invalid("of", Phrase("service-missing-say-whose-agenda")),
         Some(Of::UnitId(id)) => Ok(AgendaOf::Unit(unit_id("unit_id", id)?)),
         Some(Of::PractitionerId(id)) => Ok(AgendaOf::Practitioner(practitioner_id("practitioner_id", id)?)),
         Some(Of::RoomId(id)) => Ok(AgendaOf::Room(room_id("room_id", id)?)),
@@ -176,7 +177,7 @@ pub(crate) fn block_parts(block: Option<&v1::Block>) -> Checked<(Resource, Inter
     let resource = match resource.kind() {
         v1::ResourceKind::Practitioner => Resource::Practitioner(practitioner_id("block.resource", &resource.id)?),
         v1::ResourceKind::Room => Resource::Room(room_id("block.resource", &resource.id)?),
-        _ => return invalid("block.resource", "is missing"),
+        _ => return invalid("block.resource", Phrase("request-missing")),
     };
     let during =
         Interval { start: super::time("block.start_ms", start_ms)?, end: super::time("block.end_ms", end_ms)? };

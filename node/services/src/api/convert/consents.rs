@@ -2,10 +2,11 @@
 
 use super::*;
 use plantao_domain::rows::Purpose;
+use plantao_message::Phrase;
 
 pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft> {
     if request.purposes.len() > 8 {
-        return invalid("purposes", "are more than 8");
+        return invalid("purposes", Phrase("service-more-than-8"));
     }
     let purposes = request.purposes.iter().map(|purpose| match v1::Purpose::try_from(*purpose) {
         Ok(v1::Purpose::Treatment) => Ok(Purpose::Treatment),
@@ -15,7 +16,7 @@ pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft>
         Ok(v1::Purpose::Marketing) => Ok(Purpose::Marketing),
         Ok(v1::Purpose::Publication) => Ok(Purpose::Publication),
         Ok(v1::Purpose::Privacy) => Ok(Purpose::Privacy),
-        Ok(v1::Purpose::Unspecified) | Err(_) => invalid("purposes", "has one that this version does not know"),
+        Ok(v1::Purpose::Unspecified) | Err(_) => invalid("purposes", Phrase("service-one-version-not-know")),
     });
     Ok(Draft::Consent {
         id: consent_id("consent_id", &request.consent_id)?,

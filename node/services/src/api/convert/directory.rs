@@ -3,6 +3,7 @@
 use super::*;
 use plantao_domain::directory::EntryId;
 use plantao_domain::retirement::Retire;
+use plantao_message::Phrase;
 use plantao_node_data::requests::clinic::former_names::FormerNames;
 
 fn directory_content(name: &str, label: &str, document_bytes: &[u8]) -> Checked<DirectoryContent> {
@@ -15,7 +16,7 @@ fn directory_content(name: &str, label: &str, document_bytes: &[u8]) -> Checked<
 }
 
 pub(crate) fn unit_draft(request: &v1::RegisterUnitRequest) -> Checked<Draft> {
-    let Some(unit) = &request.unit else { return invalid("unit", "is missing") };
+    let Some(unit) = &request.unit else { return invalid("unit", Phrase("request-missing")) };
     Ok(Draft::Unit {
         id: unit_id("unit.id", &unit.id)?,
         slug: line("unit.slug", &unit.slug, 1, 32)?,
@@ -24,7 +25,7 @@ pub(crate) fn unit_draft(request: &v1::RegisterUnitRequest) -> Checked<Draft> {
 }
 
 pub(crate) fn practitioner_draft(request: &v1::RegisterPractitionerRequest) -> Checked<Draft> {
-    let Some(p) = &request.practitioner else { return invalid("practitioner", "is missing") };
+    let Some(p) = &request.practitioner else { return invalid("practitioner", Phrase("request-missing")) };
     Ok(Draft::Practitioner {
         id: practitioner_id("practitioner.id", &p.id)?,
         unit: unit_id("practitioner.unit_id", &p.unit_id)?,
@@ -33,7 +34,7 @@ pub(crate) fn practitioner_draft(request: &v1::RegisterPractitionerRequest) -> C
 }
 
 pub(crate) fn room_draft(request: &v1::RegisterRoomRequest) -> Checked<Draft> {
-    let Some(room) = &request.room else { return invalid("room", "is missing") };
+    let Some(room) = &request.room else { return invalid("room", Phrase("request-missing")) };
     Ok(Draft::Room {
         id: room_id("room.id", &room.id)?,
         unit: unit_id("room.unit_id", &room.unit_id)?,
@@ -43,7 +44,7 @@ pub(crate) fn room_draft(request: &v1::RegisterRoomRequest) -> Checked<Draft> {
 
 fn entry_id(kind: v1::EntryKind, id: &[u8]) -> Checked<EntryId> {
     match kind {
-        v1::EntryKind::Unspecified => invalid("kind", "is missing"),
+        v1::EntryKind::Unspecified => invalid("kind", Phrase("request-missing")),
         v1::EntryKind::Unit => unit_id("id", id).map(EntryId::Unit),
         v1::EntryKind::Practitioner => practitioner_id("id", id).map(EntryId::Practitioner),
         v1::EntryKind::Room => room_id("id", id).map(EntryId::Room),
@@ -111,7 +112,7 @@ pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> Checked<Draft> {
     let v1::UnitZone { unit_id: unit, name } = request.zone.clone().unwrap_or_default();
     // The name is replicated, so it must be in the bundled data: another computer may lack what this system has.
     if jiff::tz::TimeZone::get(&name).is_err() {
-        return invalid("zone.name", "is not a valid time zone such as America/Manaus");
+        return invalid("zone.name", Phrase("service-not-valid-time-zone-such"));
     }
     Ok(Draft::Plain(Command::SetUnitZone(plantao_domain::directory::SetUnitZone(
         unit_id("zone.unit_id", &unit)?,

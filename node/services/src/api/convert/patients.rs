@@ -1,12 +1,13 @@
 //! Patients, and how they are looked for.
 
 use super::*;
+use plantao_message::Phrase;
 use plantao_node_data::requests::Search;
 
 pub(crate) fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<DemographicsContent> {
-    let Some(d) = demographics else { return invalid("demographics", "is missing") };
+    let Some(d) = demographics else { return invalid("demographics", Phrase("request-missing")) };
     if d.phones.len() > 8 {
-        return invalid("demographics.phones", "are more than 8");
+        return invalid("demographics.phones", Phrase("service-more-than-8"));
     }
     let social_name =
         d.social_name.as_deref().map(|name| line("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
@@ -76,18 +77,18 @@ const LABEL_BYTES_MAX: usize = 160;
 
 pub(crate) fn labels(labels: &[String]) -> Checked<&[String]> {
     if labels.is_empty() || labels.len() > LABELS_MAX {
-        return invalid("labels", "are not 1 to 500");
+        return invalid("labels", Phrase("service-not-1-to-500"));
     }
     let is_plain =
         |label: &String| (1..=LABEL_BYTES_MAX).contains(&label.len()) && !label.chars().any(char::is_control);
-    if labels.iter().all(is_plain) { Ok(labels) } else { invalid("labels", "are not all 1 to 160 bytes of text") }
+    if labels.iter().all(is_plain) { Ok(labels) } else { invalid("labels", Phrase("service-not-all-1-to-160")) }
 }
 
 pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Search> {
     use v1::find_patients_request::By;
     match by {
-        None => invalid("by", "is missing: give a CPF, a telephone number or a part of a name"),
-        Some(By::Cpf(text)) if text.is_empty() => invalid("by.cpf", "must not be empty"),
+        None => invalid("by", Phrase("service-missing-give-cpf-telephone-number")),
+        Some(By::Cpf(text)) if text.is_empty() => invalid("by.cpf", Phrase("service-must-not-empty")),
         Some(By::Cpf(text)) => Ok(Search::Cpf(cpf("by.cpf", text)?)),
         Some(By::Phone(text)) => last_digits(text).map(Search::Phone),
         Some(By::Name(text)) => name_words(text).map(Search::Name),
@@ -135,7 +136,7 @@ fn typed_date(word: &str) -> Option<String> {
 
 fn name_words(text: &str) -> Checked<String> {
     if text.chars().count() < 3 {
-        return invalid("by.name", "has fewer than 3 characters");
+        return invalid("by.name", Phrase("service-fewer-than-3-characters"));
     }
     line("by.name", text, 3, NAME_CHARS_MAX)
 }
@@ -149,7 +150,7 @@ pub(crate) fn last_digits(text: &str) -> Checked<String> {
     if (4..=DIALLED_DIGITS_MAX).contains(&digits.len()) && !text.contains(char::is_alphabetic) {
         Ok(digits)
     } else {
-        invalid("by.phone", "needs the last 4 to 15 digits")
+        invalid("by.phone", Phrase("service-needs-last-4-to-15"))
     }
 }
 

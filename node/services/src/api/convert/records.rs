@@ -1,6 +1,7 @@
 //! Records.
 
 use super::*;
+use plantao_message::Phrase;
 use plantao_node_data::requests::{Chart, ChartRecord, Denial};
 
 const PINNED_KINDS_MAX: usize = 8;
@@ -45,7 +46,7 @@ pub(crate) fn withdraw_record_draft(request: &v1::WithdrawRecordRequest) -> Chec
 }
 
 pub(crate) fn pinned_kinds(kinds: &[String]) -> Checked<&[String]> {
-    if kinds.len() > PINNED_KINDS_MAX { invalid("pinned_kinds", "are more than 8") } else { Ok(kinds) }
+    if kinds.len() > PINNED_KINDS_MAX { invalid("pinned_kinds", Phrase("service-more-than-8")) } else { Ok(kinds) }
 }
 
 pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {

@@ -1,6 +1,7 @@
 //! Converts audit entries and the changes that a watch streams.
 
 use super::*;
+use plantao_message::Phrase;
 
 const MODULES: [(audit::Module, v1::Module); 15] = [
     (audit::Module::Directory, v1::Module::Directory),
@@ -29,14 +30,14 @@ pub(crate) fn module_filter(value: i32) -> Checked<Option<audit::Module>> {
     match v1::Module::try_from(value) {
         Ok(v1::Module::Unspecified) => Ok(None),
         Ok(wanted) => Ok(MODULES.iter().find(|(_, wire)| *wire == wanted).map(|(ours, _)| *ours)),
-        Err(_) => invalid("module", "is not a module that this version knows"),
+        Err(_) => invalid("module", Phrase("service-not-module-version-knows")),
     }
 }
 
 /// Of a watch; without those that are UNSPECIFIED.
 pub(crate) fn module_filters(values: &[i32]) -> Checked<Vec<audit::Module>> {
     if values.len() > 16 {
-        return invalid("modules", "are more than 16");
+        return invalid("modules", Phrase("service-more-than-16"));
     }
     values.iter().filter_map(|value| module_filter(*value).transpose()).collect()
 }
@@ -135,7 +136,7 @@ pub fn audit_entry(entry: &AuditEntry) -> v1::AuditEntry {
         patient_id: some_wire(entry.patient.as_ref().map(PatientId::as_bytes)),
         unit_id: some_wire(entry.unit.as_ref().map(UnitId::as_bytes)),
         request_id: some_wire(entry.request_id.as_ref().map(RequestId::as_bytes)),
-        refusal: entry.refusal.into(),
+        refusal: entry.refusal,
         program_id: some_wire(entry.actor.through.as_ref().map(|through| through.program.as_bytes())),
         asserted: entry.actor.through.is_some_and(|through| through.is_asserted),
         previous: Bytes::copy_from_slice(&entry.previous),

@@ -5,12 +5,13 @@ use plantao_domain::command::Tag;
 use plantao_domain::door::devices::{ExcuseDevice, NoteDevice, Reach};
 use plantao_domain::door::{Browser, BrowserStanding, JudgeBrowsers};
 use plantao_domain::{ActorId, ClusterTime, Command, NodeId, digest, layout, rows};
+use plantao_message::Phrase;
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1;
 use plantao_text::Lang;
 
 pub(super) fn id(bytes: &[u8]) -> Result<Tag, Error> {
-    bytes.try_into().map(Tag).or(Err(Error::Invalid { field: "browser", why: "needs 32 bytes" }))
+    bytes.try_into().map(Tag).or(Err(Error::Invalid { field: "browser", why: Phrase("service-needs-32-bytes") }))
 }
 
 pub(super) fn for_page(door: &Door, known_revision: u64) -> Result<v1::ReportPageResponse, Error> {

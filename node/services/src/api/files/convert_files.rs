@@ -5,6 +5,7 @@ use crate::api::convert::{self, Checked};
 use crate::api::images::convert::{cursor, whole_image};
 use plantao_domain::images::{Reinstate, Withdraw};
 use plantao_domain::{ClusterTime, Command};
+use plantao_message::Phrase;
 use plantao_node_data::requests::clinic::files::{FilesOf, FilesQuery, ListedFile};
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1;
@@ -30,7 +31,7 @@ pub(super) fn query(request: &v1::ListFilesRequest) -> Checked<FilesQuery> {
         Some(Of::ImagesOfPatientId(id)) => FilesOf::Images(convert::patient_id("images_of_patient_id", id)?),
         Some(Of::DocumentsOfPatientId(id)) => FilesOf::Documents(convert::patient_id("documents_of_patient_id", id)?),
         Some(Of::DocumentsOfUnitId(id)) => FilesOf::Unit(convert::unit_id("documents_of_unit_id", id)?),
-        None => return convert::invalid("of", "is missing"),
+        None => return convert::invalid("of", Phrase("request-missing")),
     };
     let (limit, token) = convert::page(request.page.as_ref())?;
     let order = convert::order(request.newest_first);
@@ -48,7 +49,7 @@ pub(super) fn wire_file(file: ListedFile, requests: &Requests) -> Checked<v1::Fi
     Ok(v1::File {
         stored: Some(v1::Image { document: Default::default(), ..whole_image(id, &row, content.as_ref(), requests)? }),
         sender_name: sender,
-        closed_code: closed.map_or(0, |rejection| rejection.code().into()),
+        closed_code: closed.map_or(0, |rejection| rejection.code()),
         withdrawal,
     })
 }

@@ -4,6 +4,7 @@ use crate::api::check::{REASON_CHARS_MAX, line};
 use crate::api::convert::{self as common, Checked, invalid, optional, wire};
 use plantao_domain::audit::Module;
 use plantao_domain::{ClusterTime, RestoreId};
+use plantao_message::Phrase;
 use plantao_node_data::requests::clinic::unit_changes::UnitChanges;
 use plantao_node_data::requests::undo::{
     Authors, BookingHistory, Description, Item, Names, Obstacle, Place, Plan, Restore, Restored, Scope, Step, Subject,
@@ -22,13 +23,10 @@ pub(super) struct Named {
 
 /// What to restore, and to which time.
 pub(super) fn asked(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(Scope, ClusterTime)> {
-    let Some(asked) = scope else { return invalid("scope", "is missing") };
+    let Some(asked) = scope else { return invalid("scope", Phrase("request-missing")) };
     let scope = self::scope(asked)?;
     if scope == (Scope { cancel_new: scope.cancel_new, ..Scope::default() }) {
-        return invalid(
-            "scope",
-            "is empty: name a booking, a record, a patient, a day, a unit, a module or an identity",
-        );
+        return invalid("scope", Phrase("service-empty-name-booking-record-patient"));
     }
     Ok((scope, common::modern_time("at_ms", at_ms)?))
 }
@@ -54,7 +52,7 @@ fn scope(asked: &v1::RestoreScope) -> Checked<Scope> {
     };
     let module = common::module_filter(asked.module)?;
     if !matches!(module, None | Some(Module::Agenda | Module::Patients | Module::Records)) {
-        return invalid("scope.module", "is not AGENDA, PATIENTS or RECORDS");
+        return invalid("scope.module", Phrase("service-not-agenda"));
     }
     Ok(Scope {
         appointment: optional(&asked.appointment_id, |id| common::appointment_id("scope.appointment_id", id))?,
@@ -73,7 +71,7 @@ pub(super) fn restore(request: &v1::ApplyRestoreRequest) -> Checked<Restore> {
     let seen = match <[u8; 32]>::try_from(request.plan_digest.as_ref()) {
         Ok(digest) => Some(digest),
         Err(_) if request.plan_digest.is_empty() => None,
-        Err(_) => return invalid("plan_digest", "must be 32 bytes, or empty"),
+        Err(_) => return invalid("plan_digest", Phrase("service-must-32-bytes-or-empty")),
     };
     Ok(Restore {
         id: RestoreId::from_bytes(common::bytes16("restore_id", &request.restore_id)?),

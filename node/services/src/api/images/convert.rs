@@ -11,12 +11,13 @@ use plantao_domain::images::{CHUNK_BYTES, Copies, Holders, ImageStatus, MediaTyp
 use plantao_domain::rows::{ImageCursor, ImageRow, UploadState};
 pub(super) use plantao_domain::{Actor, NodeId, UploadId};
 use plantao_domain::{AppointmentId, ImageId, ImportId, View};
+use plantao_message::Phrase;
 use plantao_node_data::images::{Begin, Class, CopyReport, Error, Finished, Reader, UploadView, Variant};
 use plantao_node_data::requests::{self, ImageContent, Reading};
-use plantao_node_raft::refusal::error_status;
 use plantao_node_store::chunks::content_type::ContentType;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
+use plantao_proto::refusal::error_status;
 use tonic::{Code, Status};
 
 /// Longest remarks; what does not fit into one frame is refused by its bytes.
@@ -35,7 +36,7 @@ pub(crate) fn status(error: &Error) -> Status {
         (_, Some(Class::Denied)) => Code::PermissionDenied,
         (_, Some(Class::NotFound)) => Code::NotFound,
     };
-    error_status(grpc, error.to_string(), error.code(), error.help(), true)
+    error_status(grpc, error, error.code(), error.help(), true)
 }
 
 const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [
@@ -53,7 +54,7 @@ fn media_type(value: i32) -> Checked<MediaType> {
     let wanted = v1::MediaType::try_from(value).ok();
     match MEDIA_TYPES.iter().find(|(_, wire)| Some(*wire) == wanted) {
         Some((ours, _)) => Ok(*ours),
-        None => invalid("media_type", "is not a supported image type"),
+        None => invalid("media_type", Phrase("service-not-supported-image-type")),
     }
 }
 
@@ -78,13 +79,13 @@ fn wire_content_type(kind: ContentType) -> i32 {
 pub(super) fn sha256(field: &'static str, bytes: &[u8]) -> Checked<[u8; 32]> {
     match bytes.try_into() {
         Ok(digest) => Ok(digest),
-        Err(_) => invalid(field, "must be 32 bytes"),
+        Err(_) => invalid(field, Phrase("service-must-32-bytes")),
     }
 }
 
 pub(in crate::api) fn begin(request: &v1::BeginUploadRequest, import: Option<ImportId>) -> Checked<Begin> {
     if request.bytes == 0 {
-        return invalid("bytes", "must not be zero: an image has at least one byte");
+        return invalid("bytes", Phrase("service-must-not-zero"));
     }
     let digest = optional(&request.sha256, |bytes| sha256("sha256", bytes))?;
     let visit = optional(&request.visit_id, |bytes| crate::api::convert::appointment_id("visit_id", bytes))?;
@@ -96,7 +97,7 @@ pub(in crate::api) fn begin(request: &v1::BeginUploadRequest, import: Option<Imp
             .map(Into::into),
     };
     if content.name.len() + content.remarks.len() > CONTENT_BYTES_MAX {
-        return invalid("remarks", "are too long together with the name");
+        return invalid("remarks", Phrase("service-too-long-together-with-name"));
     }
     // An image needs both ids, and is refused by the name of the field if one is empty.
     let is_given = |id: &Bytes| !id.is_empty() || request.media_type() != v1::MediaType::Document;
@@ -134,7 +135,7 @@ pub(super) fn variant(value: i32) -> Checked<Variant> {
     match v1::ImageVariant::try_from(value) {
         Ok(v1::ImageVariant::Unspecified | v1::ImageVariant::Original) => Ok(Variant::Original),
         Ok(v1::ImageVariant::Thumbnail) => Ok(Variant::Thumbnail),
-        Err(_) => invalid("variant", "is not a variant that this version knows"),
+        Err(_) => invalid("variant", Phrase("service-not-variant-version-knows")),
     }
 }
 

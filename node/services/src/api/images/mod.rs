@@ -5,6 +5,7 @@ pub(super) mod convert;
 use super::{PublicServices, any_caller};
 use crate::api::convert as common;
 use futures_util::{Stream, StreamExt};
+use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_data::images::{Error, Images, Taking, UploadView};
 use plantao_node_data::requests;
@@ -62,7 +63,7 @@ async fn next<M>(stream: &mut Streaming<M>, taking: &mut Taking) -> Result<Optio
 }
 
 fn other_upload() -> Status {
-    refuse_request(requests::Error::Invalid { field: "upload_id", why: "is not that of the first message" })
+    refuse_request(requests::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
 }
 
 impl rpc::public::ImageService for ImageServices {
@@ -89,7 +90,10 @@ impl rpc::public::ImageService for ImageServices {
         let actor = self.actor(&request).await?;
         let mut stream = request.into_inner();
         let Some(first) = stream.message().await? else {
-            return Err(refuse_request(requests::Error::Invalid { field: "upload_id", why: "is missing" }));
+            return Err(refuse_request(requests::Error::Invalid {
+                field: "upload_id",
+                why: Phrase("request-missing"),
+            }));
         };
         let upload = convert::upload(&first.upload_id).map_err(refuse_request)?;
         let mut taking = self.images.take(&actor, upload).await.map_err(refuse)?;
@@ -296,10 +300,7 @@ async fn pass_over(stream: &mut Streaming<v1::PutImageRequest>, view: UploadView
 }
 
 fn out_of_order() -> Status {
-    refuse_request(requests::Error::Invalid {
-        field: "part",
-        why: "is out of order: the order is begin, chunk, finish",
-    })
+    refuse_request(requests::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
 }
 
 impl ImageServices {

@@ -5,13 +5,14 @@ use crate::api::check::{DOCUMENT_BYTES_MAX, document, line};
 use crate::api::convert::{self, Checked, HELD_REASONS, invalid};
 use plantao_domain::imports::{HeldVerdict, NoteSource};
 use plantao_domain::rows::{HeldKey, HeldShelf, OPEN_TITLES_MAX, Shortfall, TITLE_BYTES_MAX};
+use plantao_message::Phrase;
 use plantao_node_data::requests::imports::{HeldDraft, OpenSource, PlainRecord, SourceOf};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
 
 fn bounded<T>(items: &[v1::HeldItem], convert: impl Fn(&v1::HeldItem) -> Checked<T>) -> Checked<Vec<T>> {
     if items.len() > COMPARED_MAX {
-        return invalid("items", "are more than 500");
+        return invalid("items", Phrase("service-more-than-500-2"));
     }
     items.iter().map(convert).collect()
 }
@@ -24,7 +25,7 @@ fn key(item: &v1::HeldItem) -> Checked<HeldKey> {
 pub(super) fn drafts(request: &v1::HoldItemsRequest) -> Checked<Vec<HeldDraft>> {
     bounded(&request.items, |item| {
         let Some((reason, _)) = HELD_REASONS.into_iter().find(|(_, wire)| *wire == item.reason()) else {
-            return invalid("items.reason", "is not a reason that this version knows");
+            return invalid("items.reason", Phrase("service-not-reason-version-knows"));
         };
         let record = item.record.as_ref().map(|record| {
             Checked::Ok(PlainRecord {
@@ -47,7 +48,7 @@ pub(super) fn settlement(request: &v1::SettleHeldRequest) -> Checked<(HeldVerdic
         v1::HeldVerdict::Cleared => HeldVerdict::Cleared,
         v1::HeldVerdict::Dismissed => HeldVerdict::Dismissed,
         v1::HeldVerdict::Approved => HeldVerdict::Approved,
-        v1::HeldVerdict::Unspecified => return invalid("verdict", "is not a verdict that this version knows"),
+        v1::HeldVerdict::Unspecified => return invalid("verdict", Phrase("service-not-verdict-version-knows")),
     };
     Ok((verdict, bounded(&request.items, key)?))
 }
@@ -69,7 +70,7 @@ pub(super) fn wire_source(open: OpenSource, as_of: Option<v1::AsOf>) -> v1::GetS
 pub(super) fn source_note(request: &v1::NoteSourceRequest) -> Checked<(NoteSource, Option<Vec<u8>>)> {
     let titles = |field, titles: &[String]| {
         if titles.len() > OPEN_TITLES_MAX || titles.iter().any(|title| title.len() > TITLE_BYTES_MAX) {
-            return invalid(field, "are more than 200, or one has more than 200 bytes");
+            return invalid(field, Phrase("service-more-than-200"));
         }
         titles.iter().map(|title| line(field, title, 1, TITLE_BYTES_MAX)).collect()
     };

@@ -7,6 +7,7 @@ use plantao_domain::consents::NoteObjection;
 use plantao_domain::imports::{EVERY_MS_MAX, Left, NoteImport, NoteLabel, is_source_name};
 use plantao_domain::rows::ItemCursor;
 use plantao_domain::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
+use plantao_message::Phrase;
 use plantao_node_data::requests::Draft;
 use plantao_node_data::requests::clinic::booking_service::SERVICE_CHARS_MAX;
 use plantao_node_data::requests::imports::{
@@ -20,19 +21,17 @@ use plantao_proto::public::v1;
 const _: () = assert!(ENCAIXE_REASON.eq_ignore_ascii_case(plantao_proto::imports::ENCAIXE_REASON));
 
 pub(super) fn source(field: &'static str, name: &str) -> Checked<String> {
-    if is_source_name(name) {
-        Ok(name.to_owned())
-    } else {
-        invalid(field, "is up to 32 letters, digits, hyphens and dots")
-    }
+    if is_source_name(name) { Ok(name.to_owned()) } else { invalid(field, Phrase("service-up-to-32-letters")) }
 }
 
 pub(super) fn note_draft(request: &v1::NoteImportRequest) -> Checked<Draft> {
-    let Some(import) = &request.import else { return invalid("import", "is missing") };
+    let Some(import) = &request.import else { return invalid("import", Phrase("request-missing")) };
     match import.every_ms {
-        Some(1..) if import.source.is_empty() => return invalid("import.every_ms", "needs the name of a source"),
+        Some(1..) if import.source.is_empty() => {
+            return invalid("import.every_ms", Phrase("service-needs-name-of-source"));
+        }
         None | Some(0..=EVERY_MS_MAX) => {}
-        Some(_) => return invalid("import.every_ms", "is negative, or more than 366 days"),
+        Some(_) => return invalid("import.every_ms", Phrase("service-negative-or-more-than-366")),
     }
     Ok(Draft::Plain(Command::NoteImport(NoteImport {
         import: convert::import_id("import.id", &import.id)?,
@@ -62,7 +61,7 @@ pub(super) fn label_draft(request: &v1::NoteLabelRequest) -> Checked<Draft> {
 }
 
 fn booking(booking: Option<&v1::Booking>) -> Checked<Booking> {
-    let Some(booking) = booking else { return invalid("booking", "is missing") };
+    let Some(booking) = booking else { return invalid("booking", Phrase("request-missing")) };
     Ok(Booking {
         patient: convert::patient_id("booking.patient_id", &booking.patient_id)?,
         slot: convert::slot(booking.slot.as_ref())?,
@@ -93,14 +92,14 @@ pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> Checked<Impo
             ImportDraft::RetractConsent { id: convert::consent_id("id", &request.id)?, seen_version, reason }
         }
         v1::ItemKind::Block => ImportDraft::RetractBlock(convert::appointment_id("id", &request.id)?),
-        _ => return invalid("kind", "is not a record, consent or block"),
+        _ => return invalid("kind", Phrase("service-not-record")),
     })
 }
 
 /// With the name of their source.
 pub(super) fn queries(request: &v1::CompareItemsRequest) -> Checked<(String, Vec<Query>)> {
     if request.items.len() > COMPARED_MAX {
-        return invalid("items", "are more than 500");
+        return invalid("items", Phrase("service-more-than-500-2"));
     }
     Ok((source("source", &request.source)?, request.items.iter().map(query).collect::<Checked<_>>()?))
 }
@@ -128,11 +127,11 @@ fn query(item: &v1::ItemQuery) -> Checked<Query> {
         v1::ItemKind::Image => Wanted::File(Kind::Image),
         v1::ItemKind::Document => Wanted::File(Kind::Document),
         v1::ItemKind::Objection => Wanted::Objection,
-        v1::ItemKind::Unspecified => return invalid("items.kind", "is not a kind that this version knows"),
+        v1::ItemKind::Unspecified => return invalid("items.kind", Phrase("service-not-kind-version-knows")),
     };
     let sha256 = if matches!(wanted, Wanted::Booking(_)) { &item.details_sha256 } else { &item.sha256 };
     if !matches!(sha256.len(), 0 | 32) {
-        return invalid("items.sha256", "must be 32 bytes");
+        return invalid("items.sha256", Phrase("service-must-32-bytes"));
     }
     Ok(Query {
         id: bytes16("items.id", &item.id)?,
@@ -251,7 +250,7 @@ pub(super) fn item_cursor(token: &[u8]) -> Checked<ItemCursor> {
     let parts = token.split_first().and_then(|(stage, number)| Some((*stage, number.try_into().ok()?)));
     match parts {
         Some((stage, number)) => Ok(ItemCursor { stage, number: u64::from_be_bytes(number) }),
-        None => invalid("token", "is not a value that the cluster returned"),
+        None => invalid("token", Phrase("service-not-value-cluster-returned")),
     }
 }
 

@@ -4,6 +4,7 @@ use crate::api::convert::{Checked, invalid};
 use plantao_domain::command::Tag;
 use plantao_domain::imports::Subject;
 use plantao_domain::{AppointmentId, ConsentId, ImageId, PatientId, RecordId};
+use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
 use plantao_node_data::requests::imports::{ErasedElsewhere, OriginDraft};
 use plantao_proto::imports::COMPARED_MAX;
@@ -13,8 +14,9 @@ use plantao_proto::public::v1::{self, ItemKind};
 const LABEL_BYTES_MAX: usize = 256;
 
 pub(super) fn erased(request: &v1::NoteOriginsRequest) -> Checked<ErasedElsewhere<'_>> {
-    let tag =
-        |bytes: &bytes::Bytes| bytes[..].try_into().map(Tag).or_else(|_| invalid("erasure_tokens", "must be 32 bytes"));
+    let tag = |bytes: &bytes::Bytes| {
+        bytes[..].try_into().map(Tag).or_else(|_| invalid("erasure_tokens", Phrase("service-must-32-bytes")))
+    };
     Ok(ErasedElsewhere {
         labels: &request.erased_labels,
         keys: request.erasure_keys.iter().map(tag).collect::<Checked<_>>()?,
@@ -24,7 +26,7 @@ pub(super) fn erased(request: &v1::NoteOriginsRequest) -> Checked<ErasedElsewher
 
 pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraft>> {
     if request.origins.len() + request.erased_labels.len() > COMPARED_MAX {
-        return invalid("origins", "must be at most 500");
+        return invalid("origins", Phrase("service-must-at-most-500"));
     }
     if request
         .origins
@@ -33,7 +35,7 @@ pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraf
         .chain(&request.erased_labels)
         .any(|label| label.len() > LABEL_BYTES_MAX)
     {
-        return invalid("origins.label", "is too long");
+        return invalid("origins.label", Phrase("service-too-long"));
     }
     request.origins.iter().map(draft).collect()
 }
@@ -41,7 +43,7 @@ pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraf
 fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
     let id = (*origin.id)
         .try_into()
-        .map_err(|_| Error::Invalid { field: "origins.id", why: "must be 16 bytes, not all zero" })?;
+        .map_err(|_| Error::Invalid { field: "origins.id", why: Phrase("service-must-16-bytes") })?;
     let subject = match origin.kind() {
         ItemKind::Patient => Subject::Patient(PatientId::from_bytes(id)),
         ItemKind::Record => Subject::Record(RecordId::from_bytes(id)),
@@ -49,10 +51,12 @@ fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
         ItemKind::Appointment => Subject::Booking(AppointmentId::from_bytes(id)),
         ItemKind::Image | ItemKind::Document => Subject::File(ImageId::from_bytes(id)),
         ItemKind::Block => Subject::Block(AppointmentId::from_bytes(id)),
-        ItemKind::Objection | ItemKind::Unspecified => return invalid("origins.kind", "is missing"),
+        ItemKind::Objection | ItemKind::Unspecified => return invalid("origins.kind", Phrase("request-missing")),
     };
     let digest = |digest: &bytes::Bytes| {
-        (**digest).try_into().map_err(|_| Error::Invalid { field: "origins.brought", why: "must be 32 bytes" })
+        (**digest)
+            .try_into()
+            .map_err(|_| Error::Invalid { field: "origins.brought", why: Phrase("service-must-32-bytes") })
     };
     Ok(OriginDraft {
         subject,

@@ -9,6 +9,7 @@ use plantao_domain::audit::{Module, Object};
 use plantao_domain::provisional::{Resolve, Topic};
 use plantao_domain::rows::{self, Fate};
 use plantao_domain::{Actor, ClusterTime, ImageId, Outcome, RequestId, Sealed};
+use plantao_message::Phrase;
 use plantao_node_data::images::FileChunk;
 use plantao_node_data::requests::outbox::{
     Action, Entry, Holder, Pending, PendingContent, PendingQuery, RequestState, Resolution, State, Wanted, Work,
@@ -68,7 +69,7 @@ pub(super) async fn silent_units(requests: &Requests, actor: &Actor, slot: &Slot
 
 pub(super) fn request_ids(ids: &[Bytes]) -> Checked<Vec<RequestId>> {
     if !(1..=RESULTS_MAX).contains(&ids.len()) {
-        return invalid("request_ids", "are not 1 to 500");
+        return invalid("request_ids", Phrase("service-not-1-to-500"));
     }
     ids.iter().map(|id| request_id("request_ids", id)).collect()
 }
@@ -89,11 +90,11 @@ pub(super) fn result(id: RequestId, state: RequestState) -> v1::RequestResult {
                     ResultState::Confirmed
                 }
                 Fate::Held { pending, code } => {
-                    (result.pending_id, result.code) = (wire(pending.as_bytes()), code.into());
+                    (result.pending_id, result.code) = (wire(pending.as_bytes()), code);
                     ResultState::Pending
                 }
                 Fate::Refused { code } => {
-                    result.code = code.into();
+                    result.code = code;
                     ResultState::Refused
                 }
                 Fate::Resolved => ResultState::Resolved,
@@ -106,8 +107,8 @@ pub(super) fn result(id: RequestId, state: RequestState) -> v1::RequestResult {
 
 pub(super) fn file_chunk(request: v1::KeepFileRequest) -> Checked<FileChunk> {
     let v1::KeepFileRequest { file, sequence, data } = request;
-    let Some(mut file) = file else { return invalid("file", "is missing") };
-    let Some(header) = &file.header else { return invalid("file.header", "is missing") };
+    let Some(mut file) = file else { return invalid("file", Phrase("request-missing")) };
+    let Some(header) = &file.header else { return invalid("file.header", Phrase("request-missing")) };
     let request = request_id("file.header.request_id", &header.request_id)?;
     // The delivery makes an upload of its own.
     file.upload_id = file.image_id.clone();
@@ -139,7 +140,7 @@ pub(super) fn query(request: &v1::ListPendingRequest) -> Checked<PendingQuery> {
 
 pub(super) fn resolution(request: &v1::ResolvePendingRequest) -> Checked<Resolution> {
     if request.discard && (request.slot.is_some() || !request.encaixe_reason.is_empty()) {
-        return invalid("discard", "contradicts slot and encaixe_reason");
+        return invalid("discard", Phrase("service-contradicts-slot-and-encaixe-reason"));
     }
     let id = request_id("pending_id", &request.pending_id)?;
     Ok(Resolution {
@@ -165,7 +166,7 @@ pub(super) fn pending(requests: &Requests, item: Pending) -> Checked<v1::Pending
         id: wire(row.id.as_bytes()),
         unit_id: wire(row.unit.as_bytes()),
         topic: topic.into(),
-        code: row.code.into(),
+        code: row.code,
         made_ms: row.made_at.millis(),
         last_made_ms: row.last_made_at.millis(),
         opened_ms: row.opened_at.millis(),

@@ -13,6 +13,7 @@ use plantao_domain::{Actor, Command, Role, rows};
 use plantao_node_data::requests::privacy::oversight::Known;
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1;
+use plantao_text::say;
 use serde_json::{Value, json};
 
 const REVIEWS_LISTED: usize = 100;
@@ -115,7 +116,7 @@ pub(super) async fn review(
     let report = json!({
         "number": review.number, "reviewed_at": moment(review.signed_ms), "reviewed_by": review.signed_by,
         "remarks": review.remarks, "actors": actors_json(&actors), "partial": partial,
-        "limit": plantao_text::desk::unused_certificates(plantao_text::Lang::PtBr),
+        "limit": say!(plantao_text::Lang::PtBr, "privacy-unused-certificates"),
     });
     let report = desk.sign("signed_access_review", report)?;
     Ok(v1::GetAccessReviewResponse { as_of: None, review: Some(review), actors, report, reviews, partial })

@@ -13,6 +13,7 @@ use plantao_domain::directory::EntryId;
 use plantao_domain::images::Shelf;
 use plantao_domain::oversight::{self as rules, CopyRow};
 use plantao_domain::{Actor, ClusterTime, Command, Role, rows};
+use plantao_message::Phrase;
 use plantao_node_data::requests::privacy::patient_copy::{CopyCursor, CopyItem, Earlier};
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1::{self, copy_item::Item};
@@ -32,7 +33,7 @@ pub(super) async fn open_draft(desk: &Desk, actor: &Actor, request: &v1::OpenCop
         one.id == request.clinician_id && one.roles.iter().any(|own| own == role(Role::Clinician))
     };
     if !with_access(desk)?.iter().any(is_named) {
-        return invalid("clinician_id", "is not an active clinician");
+        return invalid("clinician_id", Phrase("service-not-active-clinician"));
     }
     Ok(Draft::Plain(Command::OpenCopy(open)))
 }
@@ -90,7 +91,7 @@ pub(super) async fn page_of_copy(
     request: &v1::ReadCopyRequest,
 ) -> Checked<v1::ReadCopyResponse> {
     let Some(from) = CopyCursor::parse(&request.page_token) else {
-        return invalid("page_token", "is not a valid token of this list");
+        return invalid("page_token", Phrase("service-not-valid-token-of-list"));
     };
     let requests = desk.requests();
     let ((found, next), mut names) = (requests.read_copy(actor, request.number, from).await?, BTreeMap::new());

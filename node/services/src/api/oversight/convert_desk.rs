@@ -11,6 +11,7 @@ use plantao_domain::audit::Action;
 use plantao_domain::oversight::{self as rules, AlertKind, AlertRow, Holiday, Matter, Settings};
 use plantao_domain::privacy::Holder;
 use plantao_domain::{Actor, ActorId, ClusterTime, Command, NodeId, Sealed, View, rows};
+use plantao_message::Phrase;
 use plantao_node_data::requests::{Draft, Requests};
 use plantao_proto::public::v1;
 
@@ -33,7 +34,9 @@ pub(super) fn time_or_now(desk: &Desk, field: &'static str, ms: i64) -> Checked<
     const AHEAD_MS_MAX: i64 = 13 * 3_600_000;
     match ms {
         0 => Ok(ClusterTime::MAX),
-        _ if ms > desk.requests().consensus().time().millis() + AHEAD_MS_MAX => invalid(field, "lies in the future"),
+        _ if ms > desk.requests().consensus().time().millis() + AHEAD_MS_MAX => {
+            invalid(field, Phrase("service-lies-in-future"))
+        }
         _ => recent_time(field, ms),
     }
 }
@@ -42,13 +45,13 @@ pub(super) fn time_or_now(desk: &Desk, field: &'static str, ms: i64) -> Checked<
 pub(super) fn recent_time(field: &'static str, ms: i64) -> Checked<ClusterTime> {
     const YEAR_2018_MS: i64 = 1_514_764_800_000;
     let time = convert::modern_time(field, ms)?;
-    if ms < YEAR_2018_MS { invalid(field, "is before the LGPD: check the year") } else { Ok(time) }
+    if ms < YEAR_2018_MS { invalid(field, Phrase("service-before-lgpd")) } else { Ok(time) }
 }
 
 /// The rules refuse all but two capital letters, and know no list.
 pub(in crate::api) fn known_country(code: &str) -> Checked<String> {
     if code.len() == 2 && code.bytes().all(|letter| letter.is_ascii_uppercase()) && !places::is_country(code) {
-        return invalid("country", "is not a valid country code of ISO 3166, such as BR, US or GB");
+        return invalid("country", Phrase("service-not-valid-country-code"));
     }
     line("country", code, 0, 2)
 }
@@ -61,7 +64,7 @@ pub(super) fn page_of<T: Matter>(
 ) -> Checked<(Vec<T>, Bytes)> {
     let (size, token) = convert::page(asked)?;
     let number = |token: &[u8]| {
-        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is not a valid token of this list"))
+        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
     };
     let (mut before, mut found) = (optional(&token, number)?, Vec::new());
     while found.len() < size {
@@ -117,18 +120,18 @@ fn duty(duty: &Duty) -> v1::Duty {
 }
 
 pub(super) async fn settings_draft(_: &Desk, _: &Actor, request: &v1::SetDeskSettingsRequest) -> Checked<Draft> {
-    let Some(set) = &request.settings else { return invalid("settings", "is missing") };
+    let Some(set) = &request.settings else { return invalid("settings", Phrase("request-missing")) };
     let hour = |field, hour| {
-        u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, "is not an hour from 0 to 23"), Ok)
+        u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, Phrase("service-not-hour-from-0")), Ok)
     };
     let limit = |field, limit| {
-        if (5..=10_000).contains(&limit) { Ok(limit) } else { invalid(field, "must be from 5 to 10,000") }
+        if (5..=10_000).contains(&limit) { Ok(limit) } else { invalid(field, Phrase("service-must-from-5-to-10")) }
     };
     let holiday = |text: &String| {
-        calendar::holiday(text).map_or(invalid("holidays", "has a day that is neither MM-DD nor YYYY-MM-DD"), Ok)
+        calendar::holiday(text).map_or(invalid("holidays", Phrase("service-day-neither-mm-dd-nor")), Ok)
     };
     if set.holidays.len() > 50 {
-        return invalid("holidays", "are more than 50");
+        return invalid("holidays", Phrase("service-more-than-50"));
     }
     Ok(Draft::Plain(Command::SetDeskSettings(rules::SetSettings(Settings {
         charts_per_hour: limit("charts_per_hour", set.charts_per_hour)?,
@@ -218,7 +221,9 @@ pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
 }
 
 pub(super) async fn basis_draft(_: &Desk, _: &Actor, request: &v1::SetTransferBasisRequest) -> Checked<Draft> {
-    let Some(v1::TransferBasis { country, basis }) = &request.basis else { return invalid("basis", "is missing") };
+    let Some(v1::TransferBasis { country, basis }) = &request.basis else {
+        return invalid("basis", Phrase("request-missing"));
+    };
     let basis = line("basis", basis, 0, plantao_domain::bounds::REASON_BYTES_MAX)?;
     // The basis of any code can be removed.
     let country = if basis.is_empty() { line("country", country, 0, 2) } else { known_country(country) }?;
@@ -230,7 +235,7 @@ pub(super) async fn country_draft(_: &Desk, _: &Actor, request: &v1::DeclareCoun
     let holder = match &request.place {
         Some(Place::NodeId(node)) => Holder::Node(NodeId(*node)),
         Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
-        None => return invalid("place", "name a node or a copy"),
+        None => return invalid("place", Phrase("service-name-node-or-copy")),
     };
     Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, known_country(&request.country)?))))
 }

@@ -11,6 +11,7 @@ use plantao_domain::outcome::What;
 use plantao_domain::oversight::{self as rules, Affected, Decision, EntryRow, IncidentRow, Phase, Scope, Step};
 use plantao_domain::rows;
 use plantao_domain::{Actor, ClusterTime, Command};
+use plantao_message::Phrase;
 use plantao_node_data::requests::{Draft, Error};
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry};
 use std::collections::BTreeMap;
@@ -55,7 +56,7 @@ fn from_wire<T: Copy, W: Copy + Into<i32>>(pairs: &[(T, W)], value: i32) -> Chec
     pairs
         .iter()
         .find(|(_, wire)| (*wire).into() == value)
-        .map_or(invalid("entry.step", "is missing"), |(one, _)| Ok(*one))
+        .map_or(invalid("entry.step", Phrase("request-missing")), |(one, _)| Ok(*one))
 }
 
 pub(super) async fn open_draft(desk: &Desk, _: &Actor, request: &v1::OpenIncidentRequest) -> Checked<Draft> {
@@ -74,19 +75,19 @@ pub(super) async fn entry_draft(desk: &Desk, actor: &Actor, request: &v1::AddInc
     let (id, Some(v1::IncidentEntry { step: Some(step), text, done_ms, .. })) =
         (matter_id("id", &request.id)?, &request.entry)
     else {
-        return invalid("entry.step", "is missing");
+        return invalid("entry.step", Phrase("request-missing"));
     };
     let text = text.trim().replace("\r\n", "\n");
     line("text", &text.replace(['\n', '\t'], " "), 0, TEXT_CHARS_MAX)?;
     if text.len() > rules::TEXT_BYTES_MAX {
-        return invalid("text", "is too long");
+        return invalid("text", Phrase("service-too-long"));
     }
     let step = match step {
         incident_entry::Step::Phase(phase) => Step::Note(from_wire(&PHASES, *phase)?),
         incident_entry::Step::Decision(decision) if *done_ms != 0 => {
             let (at, known_at) = (time_or_now(desk, "done_ms", *done_ms)?, row_of(desk, request.number)?.known_at);
             if desk.zone.local(at).date() < desk.zone.local(known_at).date() {
-                return invalid("done_ms", "is before the clinic learnt of the incident");
+                return invalid("done_ms", Phrase("service-before-clinic-learnt-of-incident"));
             }
             Step::Decided(from_wire(&DECISIONS, *decision)?, at.max(known_at))
         }
@@ -116,7 +117,7 @@ fn scope(asked: &v1::IncidentScope) -> Checked<Scope> {
             until: recent_time("to_ms", asked.to_ms)?,
             keys_lost: asked.keys_lost,
         },
-        _ => return invalid("scope", "must name 1 to 20 people or programs, or else one lost device"),
+        _ => return invalid("scope", Phrase("service-must-name-1-to-20")),
     };
     Ok(scope)
 }
@@ -265,7 +266,7 @@ pub(super) async fn affected(
 ) -> Checked<v1::ListAffectedResponse> {
     let actor = desk.requests().may_in_privacy(actor, Action::Amend).await?;
     let Some((scope, _)) = row_of(desk, request.number)?.scope else {
-        return invalid("number", "this incident has no scope yet");
+        return invalid("number", Phrase("service-incident-no-scope"));
     };
     let after = optional(&request.page_token, |token| patient_id("page_token", token))?;
     let _one = desk.scans.acquire().await;

@@ -13,11 +13,13 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::images::is_limited_to_terms;
 use plantao_domain::oversight::{self as rules, SetStatement};
 use plantao_domain::{Actor, Command, computers, rows};
+use plantao_message::Phrase;
 use plantao_node_data::requests::privacy::oversight::Counted;
 use plantao_node_data::requests::{Draft, Error, Requests, role_of};
 use plantao_node_store::storage::scan::Counts;
 use plantao_proto::public::v1::{self, DataClass, statistics_cell};
 use plantao_text::oversight as say;
+use plantao_text::say;
 use prost::Message as _;
 use serde_json::{Value, json};
 
@@ -72,7 +74,9 @@ fn read_statement(requests: &Requests) -> Checked<v1::Statement> {
 }
 
 pub(super) async fn statement_draft(desk: &Desk, _: &Actor, request: &v1::SetStatementRequest) -> Checked<Draft> {
-    let Some(statement) = request.statement.clone().map(whole) else { return invalid("statement", "is missing") };
+    let Some(statement) = request.statement.clone().map(whole) else {
+        return invalid("statement", Phrase("request-missing"));
+    };
     fields(&statement).try_for_each(|text| line("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
     let content = desk.requests().seal_for_desk(STATEMENT, &statement.encode_to_vec())?;
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: missing(&statement) })))
@@ -111,7 +115,7 @@ pub(super) async fn inventory(
     let report = json!({
         "controller": given(&statement.controller), "officer": given(&statement.officer),
         "processors": given(&statement.processors), "missing": missing, "partial": partial,
-        "limit": plantao_text::desk::unused_certificates(plantao_text::Lang::PtBr),
+        "limit": say!(plantao_text::Lang::PtBr, "privacy-unused-certificates"),
         "classes": classes.iter().zip(&statement.classes).map(class).collect::<Value>(),
         "actors": actors_json(&actors), "places": places.iter().map(place).collect::<Value>(),
         "computers": computers.iter().map(computer).collect::<Value>(),
@@ -180,7 +184,7 @@ pub(super) async fn statistics(
 ) -> Checked<v1::GetStatisticsResponse> {
     desk.requests().may_in_privacy(actor, Action::Review).await?;
     let Some(year) = i16::try_from(request.year).ok().filter(|year| (1971..=2200).contains(year)) else {
-        return invalid("year", "must be from 1971 to 2200");
+        return invalid("year", Phrase("service-must-from-1971-to-2200"));
     };
     let found = desk.scan(move |desk| of_year(desk.requests(), &desk.zone, year)).await?;
     let cells = found.into_iter().map(|(cell, (count, patients))| {

@@ -15,6 +15,7 @@ use plantao_domain::people::{
 };
 use plantao_domain::rows::{self, PersonRow};
 use plantao_domain::{ActorId, Command, Outcome, Role, Sealed, View, waits};
+use plantao_message::Phrase;
 use plantao_node_data::requests::people::caller::Named;
 use plantao_node_data::requests::people::sessions::{Attempt, Claim, Enrolment, PasswordChange, Token};
 use plantao_node_data::requests::people::{OpenEmergency, Profile};
@@ -45,12 +46,12 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
             kind: kind.parse().map_err(|_| Error::Denied)?,
             name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
         }),
-        _ => return invalid(USER_ID_KEY, "comes with plantao-user-role and plantao-user-name-bin"),
+        _ => return invalid(USER_ID_KEY, Phrase("service-comes-with-plantao-user-role")),
     };
     let import = match text(plantao_proto::imports::KEY).map(str::parse::<plantao_domain::ImportId>) {
         None => None,
         Some(Ok(import)) => Some(import),
-        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, "is not a valid UUID"),
+        Some(Err(_)) => return invalid(plantao_proto::imports::KEY, Phrase("service-not-valid-uuid")),
     };
     Ok(Caller {
         import,
@@ -60,7 +61,7 @@ pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Res
         accepts_provisional: match text(provisional::KEY) {
             None => false,
             Some(provisional::OPT_IN) => import.is_none(),
-            Some(_) => return invalid(provisional::KEY, "must be 1, or be left out"),
+            Some(_) => return invalid(provisional::KEY, Phrase("service-must-1")),
         },
     })
 }
@@ -71,7 +72,7 @@ pub(in crate::api) fn may_see_protection(role: Role) -> bool {
 
 pub(in crate::api) fn digest(secret: &str) -> Result<Tag, Error> {
     if !(32..=64).contains(&secret.len()) {
-        return invalid("secret", "needs 32 to 64 random characters");
+        return invalid("secret", Phrase("service-needs-32-to-64-random"));
     }
     Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
 }
@@ -93,7 +94,7 @@ pub(super) fn invite_draft(request: &v1::InvitePersonRequest) -> Result<Draft, E
     if !(3..=64).contains(&login.len())
         || !login.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_@".contains(&byte))
     {
-        return invalid("login", "needs 3 to 64 letters without accents, digits or dots");
+        return invalid("login", Phrase("service-needs-3-to-64-letters"));
     }
     let roles = std::iter::once(&request.role).chain(&request.other_roles).cloned().collect();
     let Duties { role, other_roles, units } = duties(&v1::Duties { roles, unit_ids: request.unit_ids.clone() })?;
@@ -113,13 +114,13 @@ fn duties(asked: &v1::Duties) -> Result<Duties, Error> {
     let units = asked.unit_ids.iter().map(|id| unit_id("unit_ids", id)).collect::<Result<_, _>>()?;
     let roles: Option<Vec<Role>> = asked.roles.iter().map(|role| role.parse().ok().and_then(role_of)).collect();
     let Some(duties) = roles.and_then(|roles| Duties::new(&roles, units)) else {
-        return invalid("role", "is not a role of a person");
+        return invalid("role", Phrase("service-not-role-of-person"));
     };
     if duties.mixes_operator() {
-        return invalid("role", "an operator cannot have another role");
+        return invalid("role", Phrase("service-operator-cannot-another-role"));
     }
     if is_staff(duties.role) && duties.units.is_empty() {
-        return invalid("unit_ids", "this role needs a unit");
+        return invalid("unit_ids", Phrase("service-role-needs-unit"));
     }
     Ok(duties)
 }
@@ -136,7 +137,7 @@ pub(super) fn amend_draft(request: &v1::AmendPersonRequest) -> Result<Draft, Err
         (true, false) => None,
         (true, true) => Some(Column::None),
         (false, false) => Some(Column::Of(practitioner_id("practitioner_id", &request.practitioner_id)?)),
-        (false, true) => return invalid("without_practitioner", "contradicts practitioner_id"),
+        (false, true) => return invalid("without_practitioner", Phrase("service-contradicts-practitioner-id")),
     };
     let amend = Amend {
         id: actor_id("person_id", &request.person_id)?,
@@ -150,14 +151,14 @@ pub(super) fn amend_draft(request: &v1::AmendPersonRequest) -> Result<Draft, Err
 }
 
 pub(super) fn settle_draft(request: &v1::SettleDutiesRequest) -> Result<Draft, Error> {
-    let Some(seen) = &request.duties else { return invalid("duties", "is missing") };
+    let Some(seen) = &request.duties else { return invalid("duties", Phrase("request-missing")) };
     let id = actor_id("person_id", &request.person_id)?;
     Ok(Draft::Plain(Command::SettleDuties(Settle { id, duties: duties(seen)?, decline: request.decline })))
 }
 
 pub(super) fn manage_draft(request: &v1::ManagePersonRequest) -> Result<Draft, Error> {
     let change = match request.change() {
-        PersonChange::Unspecified => return invalid("change", "is missing"),
+        PersonChange::Unspecified => return invalid("change", Phrase("request-missing")),
         PersonChange::Confirm => Change::Confirm,
         PersonChange::Reset => Change::Reset(digest(&request.secret)?),
         PersonChange::Keep => Change::Keep,
@@ -182,7 +183,7 @@ pub(super) fn review_draft(request: &v1::ReviewEmergencyRequest) -> Result<Draft
 
 fn check_length(password: &str) -> Result<(), Error> {
     if !PASSWORD_CHARS.contains(&compose(password).chars().count()) {
-        return invalid("password", "needs 8 to 256 characters");
+        return invalid("password", Phrase("service-needs-8-to-256-characters"));
     }
     Ok(())
 }
@@ -199,7 +200,7 @@ pub(super) fn password_change(request: &v1::ChangePasswordRequest) -> Result<Pas
 pub(super) fn enrolment(request: &v1::EnrolRequest) -> Result<Enrolment, Error> {
     check_length(&request.password)?;
     if ![0, 20].contains(&request.authenticator_key.len()) {
-        return invalid("authenticator_key", "is not 20 bytes");
+        return invalid("authenticator_key", Phrase("service-not-20-bytes"));
     }
     Ok(Enrolment {
         token: token(&request.token)?,

@@ -9,6 +9,7 @@ use plantao_domain::audit::Action;
 use plantao_domain::outcome::What;
 use plantao_domain::privacy::{self, Basis, ErasureRow, Holder, Interruption, Retention, Stage};
 use plantao_domain::{Actor, Command, NodeId, PatientId, View, rows, waits};
+use plantao_message::Phrase;
 use plantao_node_data::requests::privacy::OpenHold;
 use plantao_node_data::requests::{Asked, Draft, Error, Requests};
 use plantao_proto::public::v1;
@@ -38,10 +39,10 @@ pub(super) fn request_draft(request: &v1::RequestErasureRequest) -> Checked<Draf
     let basis = match request.basis() {
         v1::ErasureBasis::Expired => Basis::Expired,
         v1::ErasureBasis::Request => Basis::Request,
-        _ => return invalid("basis", "must be EXPIRED or REQUEST"),
+        _ => return invalid("basis", Phrase("service-must-expired-or-request")),
     };
     if !(1..=privacy::PATIENTS_MAX).contains(&request.patient_ids.len()) {
-        return invalid("patient_ids", "must name 1 to 100 patients");
+        return invalid("patient_ids", Phrase("service-must-name-1-to-100"));
     }
     let patients = request.patient_ids.iter().map(|id| patient_id("patient_ids", id)).collect::<Checked<_>>()?;
     Ok(Draft::Plain(Command::RequestErasure(privacy::Request { patients, basis })))
@@ -64,7 +65,7 @@ pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<
     let holder = match &request.place {
         Some(Place::NodeId(node)) => Holder::Node(NodeId(*node)),
         Some(Place::CopyId(copy)) => Holder::Copy(copy_id("copy_id", copy)?),
-        None => return invalid("place", "name a node or a copy"),
+        None => return invalid("place", Phrase("service-name-node-or-copy")),
     };
     Ok(Draft::Plain(match request.stolen {
         true => Command::DeclareStolen(privacy::DeclareStolen(holder)),
@@ -93,7 +94,7 @@ pub(super) async fn erasures(
     requests.may_in_privacy(&actor, Action::Read).await?;
     let (size, token) = page(request.page.as_ref())?;
     let number = |token: &[u8]| {
-        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", "is not a valid token of this list"))
+        token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
     };
     let size = size.min(ERASURES_PER_PAGE_MAX);
     let found = rows::erasures(&**requests.state(), optional(&token, number)?, size)?;
@@ -112,7 +113,9 @@ pub(super) async fn report(
     requests.may_in_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let row = rows::erasure(view, number)?.ok_or(Error::NotFound(What::Erasure))?;
-    let Some(report) = Report::of(view, row)? else { return invalid("number", "this erasure was not carried out") };
+    let Some(report) = Report::of(view, row)? else {
+        return invalid("number", Phrase("service-erasure-not-carried-out"));
+    };
     let (json, signature, key) = report.sign(requests)?;
     Ok(v1::GetErasureReportResponse {
         as_of: as_of(&reading, requests.node()),
@@ -131,7 +134,7 @@ pub(super) async fn erasure_list(requests: &Requests, (actor, reading): Asked) -
     requests.may_in_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     if is_list_unchecked(view)? {
-        return invalid("list", "after a restore, first load the newest erasure list, or confirm that none is newer");
+        return invalid("list", Phrase("service-after-restore"));
     }
     let list = requests.sign_erasure_list(list_reach(view, requests.consensus().progress().time)?)?;
     Ok(v1::GetErasureListResponse { as_of: as_of(&reading, requests.node()), list: list.text() })

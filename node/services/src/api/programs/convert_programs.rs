@@ -8,6 +8,7 @@ use crate::api::oversight::known_country;
 use crate::api::people::convert::digest;
 use plantao_domain::Command;
 use plantao_domain::people::programs::{Grant, ManageProgram, ProgramStep};
+use plantao_message::Phrase;
 use plantao_node_data::requests::programs::OpenProgram;
 use plantao_node_data::requests::{Draft, Requests, role_of};
 use plantao_proto::public::v1;
@@ -26,14 +27,14 @@ pub(super) fn draft(requests: &Requests, request: &v1::ManageProgramRequest) -> 
         Some(Step::ConfirmVersion(version)) => ProgramStep::Confirm(*version),
         Some(Step::Decline(true)) => ProgramStep::Decline,
         Some(Step::End(true)) => ProgramStep::End,
-        _ => return invalid("step", "is missing"),
+        _ => return invalid("step", Phrase("request-missing")),
     };
     Ok(Draft::Plain(Command::ManageProgram(ManageProgram(id, step))))
 }
 
 fn grant(asked: &v1::ProgramGrant) -> Checked<Grant> {
     let Some(role) = asked.role.parse().ok().and_then(role_of) else {
-        return invalid("role", "must be integration or reception");
+        return invalid("role", Phrase("service-must-integration-or-reception"));
     };
     Ok(Grant {
         role,

@@ -4,6 +4,7 @@ use crate::api::check::{NAME_CHARS_MAX, line};
 use crate::api::convert::{self, Checked, bytes16, invalid, optional, patient_id, wire};
 use crate::api::images::convert::whole_image;
 use plantao_domain::{AppointmentId, ClusterTime, ConsentId, ImageId, Interval, UnitId};
+use plantao_message::Phrase;
 use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::programs::{
     Bookings, Chart, Content, Cursor, Extent, Page, Patients, SearchToken, Selected, Selection, Type,
@@ -15,7 +16,7 @@ const TOKENS_MAX: usize = 100;
 
 pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Extent)> {
     let selection = match &request.selection {
-        None => return invalid("selection", "is missing"),
+        None => return invalid("selection", Phrase("request-missing")),
         Some(Asked::One(one)) => Selection::One(named(&one.r#type)?, bytes16("id", &one.id)?),
         Some(Asked::Patients(asked)) => Selection::Patients(Patients {
             cpf: line("cpf", &asked.cpf, 0, 11)?,
@@ -59,12 +60,12 @@ pub(super) fn selection(request: &v1::SelectRequest) -> Checked<(Selection, Exte
 }
 
 fn named(name: &str) -> Checked<Type> {
-    Type::named(name).map_or_else(|| invalid("type", "is not supported by this node"), Ok)
+    Type::named(name).map_or_else(|| invalid("type", Phrase("service-not-supported-by-node")), Ok)
 }
 
 fn range(range: v1::TimeRange) -> Checked<Interval> {
     let [start, end] = [range.from_ms, range.to_ms].map(ClusterTime::saturating_from_millis);
-    if start < end { Ok(Interval { start, end }) } else { invalid("date", "ends before it begins") }
+    if start < end { Ok(Interval { start, end }) } else { invalid("date", Phrase("service-ends-before-begins")) }
 }
 
 fn unit_range(one: &v1::UnitTimeRange) -> Checked<(UnitId, Interval)> {
@@ -78,14 +79,18 @@ fn tokens(asked: &[v1::SearchToken]) -> Checked<Vec<SearchToken>> {
             value: line("code or identifier", &one.value, 1, NAME_CHARS_MAX)?,
         })
     };
-    if asked.len() > TOKENS_MAX { invalid("codes", "are more than 100") } else { asked.iter().map(token).collect() }
+    if asked.len() > TOKENS_MAX {
+        invalid("codes", Phrase("service-more-than-100"))
+    } else {
+        asked.iter().map(token).collect()
+    }
 }
 
 fn cursor(token: &[u8]) -> Checked<Cursor> {
     let parts = token
         .split_first_chunk()
         .and_then(|(rank, id)| Some(Cursor { rank: i64::from_be_bytes(*rank), id: id.try_into().ok()? }));
-    parts.map_or_else(|| invalid("page.token", "is not a value that the cluster returned"), Ok)
+    parts.map_or_else(|| invalid("page.token", Phrase("service-not-value-cluster-returned")), Ok)
 }
 
 pub(super) fn page(requests: &Requests, page: Page) -> Checked<v1::SelectResponse> {

@@ -3,10 +3,11 @@
 use crate::api::convert::Checked;
 use plantao_domain::computers::{FileKind, FileName, ServerRow};
 use plantao_domain::{ClusterTime, Rejection};
+use plantao_message::Phrase;
 use plantao_node_data::images::repositories::{Access, RepositoryError};
 use plantao_node_data::requests::Error;
-use plantao_node_raft::refusal::error_status;
 use plantao_proto::public::v1;
+use plantao_proto::refusal::error_status;
 use tonic::{Code, Status};
 
 /// Longer than any name, and short enough for a row's key.
@@ -24,7 +25,7 @@ pub(super) fn access(access: Option<v1::RepositoryAccess>) -> Access {
 
 pub(super) fn start_of_id(snapshot: &[u8]) -> Checked<&[u8]> {
     let is_id = (4..=32).contains(&snapshot.len());
-    is_id.then_some(snapshot).ok_or(Error::Invalid { field: "snapshot", why: "must be 4 to 32 bytes" })
+    is_id.then_some(snapshot).ok_or(Error::Invalid { field: "snapshot", why: Phrase("service-must-4-to-32-bytes") })
 }
 
 pub(super) fn server(v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest) -> ServerRow {
@@ -39,7 +40,9 @@ pub(super) fn kind(kind: v1::RepositoryFileKind) -> Checked<FileKind> {
         v1::RepositoryFileKind::Snapshot => FileKind::Snapshot,
         v1::RepositoryFileKind::Index => FileKind::Index,
         v1::RepositoryFileKind::Pack => FileKind::Pack,
-        v1::RepositoryFileKind::Unspecified => return Err(Error::Invalid { field: "kind", why: "is missing" }),
+        v1::RepositoryFileKind::Unspecified => {
+            return Err(Error::Invalid { field: "kind", why: Phrase("request-missing") });
+        }
     })
 }
 
@@ -48,7 +51,7 @@ pub(super) fn file(file: Option<v1::RepositoryFile>) -> Checked<FileName> {
     match (kind(file.kind())?, <[u8; 32]>::try_from(&*file.name)) {
         (kind @ FileKind::Config, _) if file.name.is_empty() => Ok(FileName { kind, sha256: [0; 32] }),
         (kind, Ok(sha256)) if kind != FileKind::Config => Ok(FileName { kind, sha256 }),
-        _ => Err(Error::Invalid { field: "file.name", why: "must be 32 bytes, and empty for the config" }),
+        _ => Err(Error::Invalid { field: "file.name", why: Phrase("service-must-32-bytes-and-empty") }),
     }
 }
 
@@ -69,5 +72,5 @@ pub(super) fn status(error: RepositoryError) -> Status {
         | RepositoryError::Refused(_)
         | RepositoryError::NoRoom => Code::PermissionDenied,
     };
-    error_status(grpc, error.to_string(), error.code(), error.help(), true)
+    error_status(grpc, &error, error.code(), error.help(), true)
 }

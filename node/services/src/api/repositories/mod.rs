@@ -5,6 +5,7 @@ mod convert_repositories;
 use super::{caller, refuse};
 use bytes::Bytes;
 use convert_repositories::{access, file, kind, server, start_of_id, status};
+use plantao_message::Phrase;
 use plantao_node_data::images::repositories::Repositories;
 use plantao_node_data::requests::Error;
 use plantao_proto::public::v1;
@@ -34,13 +35,12 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ListRepositoryRequest>,
     ) -> Result<Response<v1::ListRepositoryResponse>, Status> {
         let message = from_page(request)?;
-        let after =
-            match &*message.page_token {
-                [] => None,
-                token => Some(token.try_into().map_err(|_| {
-                    refuse(Error::Invalid { field: "page_token", why: "was not issued by this cluster" })
-                })?),
-            };
+        let after = match &*message.page_token {
+            [] => None,
+            token => Some(token.try_into().map_err(|_| {
+                refuse(Error::Invalid { field: "page_token", why: Phrase("service-not-issued-by-cluster") })
+            })?),
+        };
         let kind = kind(message.kind()).map_err(refuse)?;
         let page = self.0.list(&access(message.access), kind, after).await.map_err(status)?;
         let listed = |(name, bytes): &([u8; 32], u64)| v1::ListedRepositoryFile {

@@ -41,7 +41,8 @@ pub(super) fn event(stored: &Stored) -> v1::Event {
         term: event.term,
         role: role.into(),
         code: event.code,
-        message: event.message.clone(),
+        message: event.message.english(),
+        text: Some((&event.message).into()),
         count: event.count,
     }
 }

@@ -4,6 +4,7 @@
 use super::Timeline;
 use super::observation::{Event, Kind, Observation, ObservedMember, changes};
 use crate::about::About;
+use plantao_message::{code, text};
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::Link;
@@ -18,8 +19,6 @@ use tracing::{info, warn};
 pub(crate) const EVENTS_MAX: usize = 1_000;
 /// The interval between two observations.
 const PAUSE: Duration = Duration::from_secs(1);
-/// An event, but no warning in `status`: the network is in order.
-const EMERGENCY: u32 = 1804;
 /// A node that has not answered for so long is silent; one lost answer is nothing to tell.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
 
@@ -152,11 +151,9 @@ fn picture(
     let seen = |member: &plantao_node_raft::consensus::MemberStatus| {
         (member.id, ObservedMember { name: member.member.name.clone(), voter: member.voter })
     };
-    let emergencies = requests
-        .unreviewed_emergencies()
-        .unwrap_or_default()
-        .into_iter()
-        .map(|at| ((EMERGENCY, at.millis().to_string()), "an emergency access waits for its review".to_owned()));
+    let emergencies = requests.unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
+        ((code::EMERGENCY_ACCESS, at.millis().to_string()), text!("service-emergency-access-waits-for-review"))
+    });
     Observation {
         us: status.node,
         term: status.term,
@@ -170,7 +167,10 @@ fn picture(
         bad: keeper.own_directory().map_or(0, |directory| directory.bad),
         warnings: warnings
             .iter()
-            .map(|warning| (Observation::warning_key(warning.code, &warning.message), warning.message.clone()))
+            .map(|v1::Warning { code, message, help, case, values }| {
+                let what = |lang| plantao_text::warnings::lines(lang, *code, (case, values), [message, help]).0;
+                (Observation::warning_key(*code, message), plantao_text::cases::in_both_languages(what))
+            })
             .chain(emergencies)
             .collect(),
         sensitive: super::sensitive::recent(requests),

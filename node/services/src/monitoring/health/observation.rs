@@ -1,6 +1,7 @@
 //! Derives events from the difference between two observations of the network. The functions are pure; `events` makes
 //! the observations.
 
+use plantao_message::{Phrase, Text};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The kind of an event.
@@ -41,7 +42,7 @@ pub(super) struct Event {
     /// Of a warning.
     pub(super) code: u32,
     /// Of a warning.
-    pub(super) message: String,
+    pub(super) message: Text,
     /// Copies that were found bad.
     pub(super) count: u64,
 }
@@ -74,9 +75,9 @@ pub(super) struct Observation {
     /// Bad copies found since the start.
     pub(super) bad: u64,
     /// By number and sentence without its figures, which move from second to second.
-    pub(super) warnings: BTreeMap<(u32, String), String>,
+    pub(super) warnings: BTreeMap<(u32, String), Text>,
     /// Code and sentence of the recent sensitive changes, by their number. Each is one event, and none has an end.
-    pub(super) sensitive: BTreeMap<u64, (u32, &'static str)>,
+    pub(super) sensitive: BTreeMap<u64, (u32, Phrase)>,
 }
 
 impl Observation {
@@ -135,7 +136,7 @@ pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
         events.push(Event { count: now.bad - before.bad, ..about(Kind::CopiesBad, now.named(now.us)) });
     }
     let warning =
-        |kind, code: u32, message: &str| Event { code, message: message.to_owned(), ..about(kind, now.named(now.us)) };
+        |kind, code: u32, message: &Text| Event { code, message: message.clone(), ..about(kind, now.named(now.us)) };
     for (key, message) in now.warnings.iter().filter(|(key, _)| !before.warnings.contains_key(key)) {
         events.push(warning(Kind::WarningRaised, key.0, message));
     }
@@ -143,7 +144,7 @@ pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
         events.push(warning(Kind::WarningCleared, key.0, message));
     }
     for (_, (code, message)) in now.sensitive.iter().filter(|(number, _)| !before.sensitive.contains_key(number)) {
-        events.push(warning(Kind::WarningRaised, *code, message));
+        events.push(warning(Kind::WarningRaised, *code, &Text::from(*message)));
     }
     events
 }
@@ -217,7 +218,7 @@ mod tests {
     fn a_warning_whose_figures_move_is_one_warning() {
         let with = |message: &str| {
             let key = Observation::warning_key(2304, message);
-            Observation { warnings: BTreeMap::from([(key, message.to_owned())]), ..picture() }
+            Observation { warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]), ..picture() }
         };
         let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));
         assert_eq!(told(&picture(), &first), one(Kind::WarningRaised, "centro", ""));

@@ -3,59 +3,51 @@
 use crate::monitoring::outages::earlier;
 use plantao_domain::notices::Sensitive;
 use plantao_domain::rows;
+use plantao_message::{Phrase, code};
 use plantao_node_data::requests::Requests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-const MANAGER_ENDED: u32 = 2343;
-const MANAGER_RESET: u32 = 2344;
-const MAIL_CHANGED: u32 = 2345;
-const DUTIES_CHANGED: u32 = 2349;
-const ROTATION: u32 = 2355;
-const ERASURE: u32 = 2356;
-const COMPUTER: u32 = 2365;
-const DOOR: u32 = 2378;
-const WORK_EXTENDED: u32 = 2113;
-const VOTE_MOVED: u32 = 2114;
-const PROGRAM: u32 = 2379;
 /// A node that joins or catches up must not report old changes as news.
 const RECENT: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
 
 /// Code and sentence of each recent change, by its number.
-pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, &'static str)> {
+pub(super) fn recent(requests: &Requests) -> BTreeMap<u64, (u32, Phrase)> {
     let since = earlier(requests.consensus().time(), RECENT);
     let changes = rows::sensitive_changes(&**requests.state(), READ_MAX).unwrap_or_default();
     let told = |kind| match kind {
-        Sensitive::ManagerEnded => (MANAGER_ENDED, "the access of a manager was ended"),
-        Sensitive::ManagerReset => (MANAGER_RESET, "a manager's password and authenticator were reset"),
-        Sensitive::ManagerVouched => (MANAGER_RESET, "the recovery key has confirmed a manager's login"),
-        Sensitive::ManagerWaits => (MANAGER_RESET, "a manager's new link will work after its waiting period"),
-        Sensitive::OwnDutiesChanged => (DUTIES_CHANGED, "a person changed their own roles or units"),
-        Sensitive::ManagerDutiesChanged => (DUTIES_CHANGED, "the roles or units of a manager were changed"),
-        Sensitive::MailChanged => (MAIL_CHANGED, "the mail settings were changed"),
-        Sensitive::MailEnded => (MAIL_CHANGED, "e-mail was turned off"),
-        Sensitive::RotationProposed => (ROTATION, "an operator proposed a key rotation"),
-        Sensitive::RotationWaits => (ROTATION, "a key rotation was confirmed, and its waiting period has begun"),
-        Sensitive::RotationCancelled => (ROTATION, "a key rotation was cancelled"),
-        Sensitive::KeysRotated => (ROTATION, "the keys were rotated"),
-        Sensitive::ErasureRequested => (ERASURE, "an erasure was requested"),
-        Sensitive::ErasureWaits => (ERASURE, "an erasure was confirmed, and its waiting period has begun"),
-        Sensitive::ErasureCancelled => (ERASURE, "an erasure was cancelled"),
-        Sensitive::ErasuresListed => (ERASURE, "the erasure list has changed"),
-        Sensitive::HandoverAsked => (COMPUTER, "an operator asked for the passwords of a computer"),
-        Sensitive::HandedOver => (COMPUTER, "the passwords of a computer were handed over"),
-        Sensitive::ComputerRemoved => (COMPUTER, "a computer was removed"),
-        Sensitive::PruningAllowed => (COMPUTER, "an operator let a computer delete its backups"),
-        Sensitive::PruningUndone => (COMPUTER, "a computer tried to delete its last complete backup"),
-        Sensitive::WorkExtended => (WORK_EXTENDED, "a manager extended a unit's provisional work"),
-        Sensitive::VoteMoved => (VOTE_MOVED, "the leader moved a vote to another node"),
-        Sensitive::DoorOpened => (DOOR, "an operator opened the gateway"),
-        Sensitive::DoorClosed => (DOOR, "an operator closed the gateway"),
-        Sensitive::DoorUsed => (DOOR, "the staff of a unit continued working through the gateway"),
-        Sensitive::ProgramProposed => (PROGRAM, "a manager asked for the access of a program"),
-        Sensitive::ProgramConfirmed => (PROGRAM, "the access of a program was confirmed"),
-        Sensitive::ProgramEnded => (PROGRAM, "the access of a program was ended"),
+        Sensitive::ManagerEnded => (code::MANAGER_ENDED, Phrase("service-access-of-manager-ended")),
+        Sensitive::ManagerReset => (code::MANAGER_RESET, Phrase("service-manager-password-and-authenticator-reset")),
+        Sensitive::ManagerVouched => (code::MANAGER_RESET, Phrase("service-recovery-key-confirmed-manager-login")),
+        Sensitive::ManagerWaits => (code::MANAGER_RESET, Phrase("service-manager-new-link-will-work")),
+        Sensitive::OwnDutiesChanged => (code::MANAGER_DUTIES_CHANGED, Phrase("service-person-changed-their-own-roles")),
+        Sensitive::ManagerDutiesChanged => (code::MANAGER_DUTIES_CHANGED, Phrase("service-roles-or-units-of-manager")),
+        Sensitive::MailChanged => (code::MAIL_CHANGED, Phrase("service-mail-settings-changed")),
+        Sensitive::MailEnded => (code::MAIL_CHANGED, Phrase("service-e-mail-turned-off")),
+        Sensitive::RotationProposed => (code::ROTATION_EVENT, Phrase("service-operator-proposed-key-rotation")),
+        Sensitive::RotationWaits => (code::ROTATION_EVENT, Phrase("service-key-rotation-confirmed")),
+        Sensitive::RotationCancelled => (code::ROTATION_EVENT, Phrase("service-key-rotation-cancelled")),
+        Sensitive::KeysRotated => (code::ROTATION_EVENT, Phrase("service-keys-rotated")),
+        Sensitive::ErasureRequested => (code::ERASURE_EVENT, Phrase("service-erasure-requested")),
+        Sensitive::ErasureWaits => (code::ERASURE_EVENT, Phrase("service-erasure-confirmed")),
+        Sensitive::ErasureCancelled => (code::ERASURE_EVENT, Phrase("service-erasure-cancelled")),
+        Sensitive::ErasuresListed => (code::ERASURE_EVENT, Phrase("service-erasure-list-changed")),
+        Sensitive::HandoverAsked => (code::COMPUTER_EVENT, Phrase("service-operator-asked-for-passwords")),
+        Sensitive::HandedOver => (code::COMPUTER_EVENT, Phrase("service-passwords-of-computer-handed-over")),
+        Sensitive::ComputerRemoved => (code::COMPUTER_EVENT, Phrase("service-computer-removed")),
+        Sensitive::PruningAllowed => (code::COMPUTER_EVENT, Phrase("service-operator-let-computer-delete-backups")),
+        Sensitive::PruningUndone => (code::COMPUTER_EVENT, Phrase("service-computer-tried-to-delete-last")),
+        Sensitive::WorkExtended => {
+            (code::PROVISIONAL_WORK_EXTENDED, Phrase("service-manager-extended-unit-provisional-work"))
+        }
+        Sensitive::VoteMoved => (code::VOTE_MOVED, Phrase("service-leader-moved-vote-to-another")),
+        Sensitive::DoorOpened => (code::GATEWAY_EVENT, Phrase("service-operator-opened-gateway")),
+        Sensitive::DoorClosed => (code::GATEWAY_EVENT, Phrase("service-operator-closed-gateway")),
+        Sensitive::DoorUsed => (code::GATEWAY_EVENT, Phrase("service-staff-of-unit-continued-working")),
+        Sensitive::ProgramProposed => (code::PROGRAM_EVENT, Phrase("service-manager-asked-for-access")),
+        Sensitive::ProgramConfirmed => (code::PROGRAM_EVENT, Phrase("service-access-of-program-confirmed")),
+        Sensitive::ProgramEnded => (code::PROGRAM_EVENT, Phrase("service-access-of-program-ended")),
     };
     changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
 }

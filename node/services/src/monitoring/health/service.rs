@@ -13,6 +13,7 @@ use crate::telemetry::RequestCounts;
 use crate::upgrade::unserved;
 use futures_util::future::join_all;
 use plantao_client_core::transport::names::{self, Lookup};
+use plantao_message::Phrase;
 use plantao_node_base::work;
 use plantao_node_data::images::keeping::Keeper;
 use plantao_node_data::requests::{Error, Requests};
@@ -88,14 +89,14 @@ impl HealthServices {
         if status.leader.is_none() {
             fault(
                 table::NO_LEADER.code,
-                "no leader is known",
+                Phrase("service-no-leader-known").local(),
                 "check whether a majority of the voters runs: plantao status",
             );
         }
         if self.parts.about.node.keyed && self.parts.requests.keyring().is_sealed() {
             fault(
                 table::SEALED.code,
-                "this node lacks the root key",
+                Phrase("store-key-sealed").local(),
                 "restore the key file of slots.root and restart the node",
             );
         }
@@ -108,7 +109,11 @@ impl HealthServices {
             );
         }
         if self.parts.about.certificate.borrow().not_after < self.now_ms() / 1_000 {
-            fault(table::CERTIFICATE_EXPIRED.code, "this node's certificate has expired", "plantao pki renew");
+            fault(
+                table::CERTIFICATE_EXPIRED.code,
+                Phrase("service-node-certificate-expired").local(),
+                "plantao pki renew",
+            );
         }
         faults
     }

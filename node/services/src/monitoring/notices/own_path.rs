@@ -10,6 +10,7 @@ use plantao_client_core::transport::{Network, provider};
 use plantao_domain::Interval;
 use plantao_domain::archive::{active_mail, is_mail_held};
 use plantao_domain::notices::Notice;
+use plantao_message::Phrase;
 use plantao_node_base::config::address::is_loopback;
 use plantao_text::claims::causes;
 use plantao_text::notices as say;
@@ -41,11 +42,8 @@ impl Notices {
             false => say::test(&links::name(&status, status.node)),
         };
         let mail = active_mail(self.requests.view())?;
-        ensure!(
-            !is_mail_held(self.requests.view())?,
-            "a restored cluster sends no e-mail; if this is the real one: plantao todo done real-cluster"
-        );
-        ensure!(!mail.server.is_empty(), "no mail server is set: plantao notice set --help");
+        ensure!(!is_mail_held(self.requests.view())?, Phrase("service-restored-cluster-sends-no-e"));
+        ensure!(!mail.server.is_empty(), Phrase("service-no-mail-server-set-plantao-notice"));
         let id = format!("test-{}.{}", status.node, now.millis());
         let (notice, network) = (Notice { id, at: now, subject, body, ..Notice::default() }, self.identity.cluster());
         let mut attempts = Vec::new();
@@ -63,7 +61,7 @@ impl Notices {
         };
         self.claims.mail().note_test(&mail, outcome, self.now().millis());
         let mut faults = Vec::new();
-        for (to, result) in mail.to.iter().zip(results.map_err(|_| anyhow!("no answer in time"))?) {
+        for (to, result) in mail.to.iter().zip(results.map_err(|_| anyhow!(Phrase("service-no-answer-in-time")))?) {
             match result {
                 Ok(()) => {}
                 Err(unsent) if unsent.refusal.is_of_server => return Err(unsent.error),

@@ -13,6 +13,7 @@ use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParam
 use lettre::transport::smtp::commands;
 use lettre::transport::smtp::extension::ClientId;
 use plantao_domain::notices::{Mail, Notice, Security};
+use plantao_message::{Phrase, text};
 use plantao_text::notices::{ERASURE_LIST_FILE, whom_to_call};
 use std::time::Duration;
 use tokio::time::timeout;
@@ -62,7 +63,7 @@ fn is_permanent(error: &anyhow::Error) -> bool {
 
 /// Refuses settings with which no message can ever be sent.
 pub(crate) fn check(mail: &Mail) -> anyhow::Result<()> {
-    ensure!(!mail.from.is_empty() && !mail.to.is_empty(), "a mail server needs --from and --to");
+    ensure!(!mail.from.is_empty() && !mail.to.is_empty(), Phrase("service-mail-server-needs"));
     message(mail, "", &Notice::default(), None)?;
     Server::of(mail).map(drop)
 }
@@ -104,7 +105,7 @@ pub(super) async fn probe(mail: &Mail, network: &str) -> Result<(), Unsent> {
 }
 
 async fn within<T>(limit: Duration, step: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
-    timeout(limit, step).await.unwrap_or_else(|_| Err(anyhow!("no answer in time")))
+    timeout(limit, step).await.unwrap_or_else(|_| Err(anyhow!(Phrase("service-no-answer-in-time"))))
 }
 
 async fn log_in(mail: &Mail, greeting: &ClientId) -> anyhow::Result<AsyncSmtpConnection> {
@@ -129,7 +130,7 @@ fn greeting(sender_domain: &str, network: &str) -> String {
 }
 
 fn mailbox(text: &str) -> anyhow::Result<Mailbox> {
-    text.parse().ok().with_context(|| format!("this e-mail address is not valid: {text:?}"))
+    text.parse().ok().with_context(|| text!("service-e-mail-address-not-valid", text = format!("{text:?}")))
 }
 
 fn message(mail: &Mail, network: &str, notice: &Notice, list: Option<String>) -> anyhow::Result<Message> {
@@ -158,10 +159,10 @@ impl<'a> Server<'a> {
     fn of(mail: &'a Mail) -> anyhow::Result<Self> {
         let parts = mail.server.rsplit_once(':');
         let parts = parts.and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse().ok()?)));
-        let (host, port) = parts.context("the address is not host:port")?;
+        let (host, port) = parts.context(Phrase("service-address-not-host-port"))?;
         ensure!(
             mail.security != Security::Plain || plantao_node_base::config::address::is_loopback(&mail.server),
-            "only a mail server on the node itself works without TLS"
+            Phrase("service-only-mail-server-on-node")
         );
         let mut tls = TlsParameters::builder(host.to_owned());
         if !mail.roots.is_empty() {

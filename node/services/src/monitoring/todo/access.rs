@@ -11,8 +11,8 @@ use plantao_domain::people::{trusts_router, waiting_managers};
 use plantao_domain::rows::{CertificateRow, Validity};
 use plantao_domain::{View, ViewFault, layout, lock, rows};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::claims::somebody;
-use plantao_text::todo::{ROUTER_USERS, items as say};
+use plantao_text::say;
+use plantao_text::todo::ROUTER_USERS;
 
 pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
     let (view, lang, now) = (requests.view(), list.lang, requests.time_of_day()?);
@@ -20,25 +20,25 @@ pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
     add_orphaned_keys(list, view)?;
     let count = programs(view)?.iter().filter(|row| row.needs_new_secret(now)).count();
     if count > 0 {
-        list.add("program-secrets", Today, &say::program_secrets(lang, count));
+        list.add("program-secrets", Today, &say!(lang, "todo-program-secrets", count));
     }
     if !waiting_managers(view)?.is_empty() {
-        list.add("manager-waits", Today, &say::manager_waits(lang));
+        list.add("manager-waits", Today, &say!(lang, "todo-manager-waits"));
     }
     if is_mail_held(view)? {
-        list.add(REAL_CLUSTER, Today, &say::real_cluster(lang)).may_tick = true;
+        list.add(REAL_CLUSTER, Today, &say!(lang, "todo-real-cluster")).may_tick = true;
     }
     let people = rows::people(view)?;
     let count = people.iter().filter(|row| row.awaits_readmission()).count();
     if count > 0 {
-        list.add("readmission", Today, &say::readmission(lang, count));
+        list.add("readmission", Today, &say!(lang, "todo-readmission", count));
     }
     let asks_nobody = !trusts_router(view)?;
     for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
         let Some((address, at)) = Fact::RouterUser(row.id).read(view)? else { continue };
         if !is_done_since(view, ROUTER_USERS, at)? {
-            let name = requests.profile(row).map_or_else(|_| somebody(lang), |profile| profile.name);
-            list.add(ROUTER_USERS, Soon, &say::router_user(lang, name, address)).may_tick = true;
+            let name = requests.profile(row).map_or_else(|_| say!(lang, "claim-somebody"), |profile| profile.name);
+            list.add(ROUTER_USERS, Soon, &say!(lang, "todo-router-user", name, address)).may_tick = true;
         }
     }
     Ok(())
@@ -49,7 +49,7 @@ fn add_unlocked_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault>
     for (node, row) in rows::every_node(view)? {
         let (id, is_unit) = (format!("unlocked-{node}"), row.description.keyed && staying.contains_key(&node));
         if is_unit && lock::rows::lock(view, node)?.is_none() && !is_done_since(view, &id, row.joined_at)? {
-            list.add(id, Today, &say::unlocked(list.lang, &row.description.name)).may_tick = true;
+            list.add(id, Today, &say!(list.lang, "todo-unlocked", name = row.description.name)).may_tick = true;
         }
     }
     Ok(())
@@ -73,7 +73,13 @@ fn add_orphaned_keys(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
         // Nodes, web apps and operators make their own keys.
         let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, Kind::Web | Kind::Operator));
         for key in valid.iter().filter(|row| row.admitted_by == Some(actor) && is_portable(row)) {
-            let text = say::orphaned_key(list.lang, short(key), short(maker), &key.certificate.serial);
+            let text = say!(
+                list.lang,
+                "todo-orphaned-key",
+                key = short(key),
+                maker = short(maker),
+                serial = key.certificate.serial
+            );
             list.add(format!("key-{:.8}", key.certificate.serial), Today, &text);
         }
     }

@@ -9,7 +9,7 @@ use plantao_client_core::identity::{Identity, Kind};
 use plantao_domain::people::programs::programs;
 use plantao_domain::{NodeId, computers, door, lock, rows};
 use plantao_node_data::requests::{Error, Requests};
-use plantao_text::changes as say;
+use plantao_text::say;
 use plantao_text::todo::RUNBOOKS;
 use std::collections::BTreeSet;
 
@@ -23,36 +23,46 @@ pub(super) fn add(list: &mut List, requests: &Requests) -> Result<(), Error> {
     for (unit, row) in &retired {
         let (slug, count) = (&row.slug, people.iter().filter(|person| person.units.contains(unit)).count());
         if count > 0 {
-            list.add(format!("retired-people-{slug}"), Today, &say::retired_people(lang, slug, count));
+            list.add(format!("retired-people-{slug}"), Today, &say!(lang, "change-retired-people", unit = slug, count));
         }
         if !is_done_since(view, &format!("retired-{slug}"), row.retired_at.unwrap_or_default())? {
-            list.add(format!("retired-{slug}"), Soon, &say::retired_things(lang, slug)).may_tick = true;
+            list.add(format!("retired-{slug}"), Soon, &say!(lang, "change-retired-things", unit = slug)).may_tick =
+                true;
         }
     }
     for one in requests.consensus().status().members {
         let (node, name) = (NodeId(one.id), &one.member.name);
         let home = rows::home_unit(view, node)?;
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
-            list.add(format!("retired-computer-{node}"), Soon, &say::retired_computer(lang, &unit.slug, name))
-                .may_accept = true;
+            list.add(
+                format!("retired-computer-{node}"),
+                Soon,
+                &say!(lang, "change-retired-computer", unit = unit.slug, name),
+            )
+            .may_accept = true;
         }
         let (addresses, at) = Fact::Page(node).read(view)?.unwrap_or_default();
         let Some((new, old)) = addresses.split_once(' ') else { continue };
         if !is_done_since(view, &format!("moved-{node}"), at)? {
-            list.add(format!("moved-{node}"), Today, &say::moved_browsers(lang, name, old, new)).may_tick = true;
+            list.add(format!("moved-{node}"), Today, &say!(lang, "change-moved-browsers", name, old, new)).may_tick =
+                true;
         }
         for row in
             computers::rows::computers(view)?.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none())
         {
             if row.added_at < at && computers::snapshots(view, row, None)?.iter().all(|one| one.stored_at < at) {
-                list.add(format!("moved-backup-{}", row.name), Today, &say::moved_computer(lang, &row.name));
+                list.add(
+                    format!("moved-backup-{}", row.name),
+                    Today,
+                    &say!(lang, "change-moved-computer", name = row.name),
+                );
             }
         }
     }
     if let Some((printed, _)) = Fact::Printed.read(view)?
         && printed != checksum(requests)?
     {
-        list.add(RUNBOOKS, Soon, &say::reprint(lang));
+        list.add(RUNBOOKS, Soon, &say!(lang, "change-reprint"));
     }
     Ok(())
 }

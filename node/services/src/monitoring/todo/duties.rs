@@ -13,10 +13,12 @@ use plantao_domain::privacy::{FORMER_COMPUTER, Holder, Interruption, Stage as Er
 use plantao_domain::todo::done_at;
 use plantao_domain::upgrade::{LEVEL_6, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, lock, rows};
+use plantao_message::Phrase;
 use plantao_node_data::drill::DRILLS_READ_MAX;
 use plantao_node_data::requests::Error;
 use plantao_text::protection::{ComputerFault, Facts};
-use plantao_text::todo::{STICK, items as say};
+use plantao_text::say;
+use plantao_text::todo::STICK;
 use std::collections::BTreeSet;
 
 pub(crate) const DOOR_CLOSED: &str = "door-closed";
@@ -31,7 +33,7 @@ const ERASURES_READ_MAX: usize = 100;
 pub(super) fn add_proof(list: &mut List, facts: &Facts) {
     if facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered)) {
         let is_by_design = list.has("voters") || list.has("d16-shared");
-        list.add("copies", if is_by_design { Risk } else { Today }, &say::copies(list.lang));
+        list.add("copies", if is_by_design { Risk } else { Today }, &say!(list.lang, "todo-copies"));
     }
 }
 
@@ -44,10 +46,10 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     add_protection(list, facts);
     add_computers(list, facts);
     if rows::units(view, None, 1)?.is_empty() {
-        list.add("units", Soon, &say::no_directory(list.lang));
+        list.add("units", Soon, &say!(list.lang, "todo-no-directory"));
     }
     if rows::mail(view)?.server.is_empty() {
-        list.add("mail", Risk, &say::no_mail(list.lang));
+        list.add("mail", Risk, &say!(list.lang, "todo-no-mail"));
     }
     if let Some(since) = reached_at(view, LEVEL_6)? {
         add_unseen_steps(list, view, since)?;
@@ -58,7 +60,7 @@ pub(super) fn add(list: &mut List, view: &dyn View, now: ClusterTime, facts: &Fa
     add_questions(list, view, now)?;
     add_rotation(list, view, &copies)?;
     for number in rows::privacy_head(view)?.hiding {
-        list.add(format!("hidden-{number}"), Today, &say::hidden_patients(list.lang, number));
+        list.add(format!("hidden-{number}"), Today, &say!(list.lang, "todo-hidden-patients", number));
     }
     Ok(add_erasures(list, view, now, &copies)?)
 }
@@ -88,14 +90,18 @@ pub(super) fn add_door(list: &mut List, door: &Door) -> Result<(), Error> {
             .filter(|(device, is_ready)| !is_ready && !device.is_excused && unit.lack != Some(Lack::SecondUnit))
         {
             let [a, b, c, ..] = device.last.id.0;
-            let text =
-                plantao_text::claims::unready_device(list.lang, &device.last.kind, door.last_user(device, list.lang));
+            let text = say!(
+                list.lang,
+                "claim-unready-device",
+                kind = device.last.kind,
+                person = door.last_user(device, list.lang)
+            );
             list.add(format!("{OF_BROWSER}{a:02x}{b:02x}{c:02x}"), Soon, &text).nodes.push(unit.name.clone());
         }
         let Some(lack @ (Lack::Door | Lack::Browser)) = unit.lack else { continue };
         let (what, remedy) = plantao_text::door::lack(list.lang, lack.case());
-        let what = say::staff_would_stop(list.lang, what);
-        let item = list.add_parts(format!("door-{}", lack.case()), Risk, &what, remedy);
+        let what = say!(list.lang, "todo-staff-would-stop", lack = what);
+        let item = list.add_parts(format!("door-{}", lack.case()), Risk, &what, &remedy);
         item.nodes.extend((lack == Lack::Browser).then(|| unit.name.clone()));
     }
     Ok(())
@@ -105,11 +111,11 @@ pub(super) fn add_door(list: &mut List, door: &Door) -> Result<(), Error> {
 fn add_questions(list: &mut List, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
     let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergies()).count();
     if count > 0 {
-        list.add("program-allergies", Soon, &say::program_allergies(list.lang, count));
+        list.add("program-allergies", Soon, &say!(list.lang, "todo-program-allergies", count));
     }
     for (source, memory) in rows::source_memories(view)? {
         if memory.open_titles.iter().any(|title| title == OPEN_QUESTIONS) {
-            list.add(format!("questions-{source}"), Soon, &say::import_questions(list.lang, source));
+            list.add(format!("questions-{source}"), Soon, &say!(list.lang, "todo-import-questions", source));
         }
     }
     Ok(())
@@ -119,8 +125,9 @@ fn add_backup(list: &mut List, copies: &[Backup], restored_at: Option<ClusterTim
     // A bucket with a fault has a warning, and so has a disk that stays in a unit's server.
     let is_watched = |copy: &Backup| copy.kind() == Some(CopyKind::Bucket) || copy.plugged_into().is_some();
     if !copies.iter().any(|copy| copy.is_offline() || is_watched(copy)) {
-        let text = if restored_at.is_some() { say::no_backup_since_restore } else { say::no_backup };
-        list.add("backup", Today, &text(list.lang));
+        let text =
+            if restored_at.is_some() { Phrase("todo-no-backup-since-restore") } else { Phrase("todo-no-backup") };
+        list.add("backup", Today, list.lang.word(text));
     }
 }
 
@@ -129,13 +136,21 @@ fn add_checks(list: &mut List, copies: &[Backup]) {
     let counts = |copy: &&Backup| matches!(copy.kind(), Some(CopyKind::Disk | CopyKind::Bucket));
     for copy in copies.iter().filter(counts).filter(|copy| copy.row.failure.is_none() && !copy.is_overdue()) {
         if copy.recent_trial_age_ms().is_none() {
-            let text = if copy.kind() == Some(CopyKind::Bucket) { say::untried_bucket } else { say::untried_disk };
-            let text = text(list.lang, copy.called(copies), quoted(copy.place()));
+            let (name, place) = (copy.called(copies), quoted(copy.place()));
+            let text = if copy.kind() == Some(CopyKind::Bucket) {
+                say!(list.lang, "todo-untried-bucket", name, place)
+            } else {
+                say!(list.lang, "todo-untried-disk", name, place)
+            };
             list.add(format!("trial-{:.8}", copy.id.to_string()), Soon, &text);
         }
         if let Some(repairs) = copy.row.checks.map(|checks| checks.repairs).filter(|repairs| *repairs > 1) {
             let id = format!("{:.8}", copy.id.to_string());
-            list.add(format!("worn-{id}"), Risk, &say::worn_disk(list.lang, copy.called(copies), repairs, id));
+            list.add(
+                format!("worn-{id}"),
+                Risk,
+                &say!(list.lang, "todo-worn-disk", name = copy.called(copies), count = repairs, id),
+            );
         }
     }
 }
@@ -143,18 +158,18 @@ fn add_checks(list: &mut List, copies: &[Backup]) {
 fn add_protection(list: &mut List, facts: &Facts) {
     let lang = list.lang;
     if facts.drill.is_none_or(|drill| drill.has_restored && !drill.is_recent_proof()) {
-        list.add("drill", Soon, &say::no_drill(lang));
+        list.add("drill", Soon, &say!(lang, "todo-no-drill"));
     } else if facts.drill.is_some_and(|drill| drill.has_restored && drill.rto_ms.0 > drill.rto_ms.1) {
-        list.add("drill", Soon, &say::slow_drill(lang));
+        list.add("drill", Soon, &say!(lang, "todo-slow-drill"));
     }
     if facts.certificates.ending > 0 {
-        list.add("certificates", Soon, &say::certificates(lang, facts.certificates.ending));
+        list.add("certificates", Soon, &say!(lang, "todo-certificates", count = facts.certificates.ending));
     }
     if let Some(people) = facts.people.filter(|people| people.emergencies > 0) {
-        list.add("emergencies", Today, &say::emergencies(lang, people.emergencies));
+        list.add("emergencies", Today, &say!(lang, "todo-emergencies", count = people.emergencies));
     }
     if let Some(people) = facts.people.filter(|people| people.reviews_due > 0) {
-        list.add("reviews", Soon, &say::reviews(lang, people.reviews_due));
+        list.add("reviews", Soon, &say!(lang, "todo-reviews", count = people.reviews_due));
     }
 }
 
@@ -163,8 +178,8 @@ fn add_computers(list: &mut List, facts: &Facts) {
     for computer in &facts.computers {
         let (id, name) = (format!("computer-{}", computer.name), &computer.name);
         match (computer.fault, computer.protected_ms_ago) {
-            (Some(ComputerFault::OldScript), _) => list.add(id, Today, &say::old_script(list.lang, name)),
-            (None, None) => list.add(id, Soon, &say::never_protected(list.lang, name)),
+            (Some(ComputerFault::OldScript), _) => list.add(id, Today, &say!(list.lang, "todo-old-script", name)),
+            (None, None) => list.add(id, Soon, &say!(list.lang, "todo-never-protected", name)),
             _ => continue,
         };
     }
@@ -181,12 +196,15 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
         let is_settled = (!is_stolen && rows::destroyed_at(view, holder)?.is_some())
             || (was_locked && is_done_since(view, &id, left_at)?);
         if !is_settled {
-            let mut text =
-                if is_stolen { say::stolen_unit(lang, name, node) } else { say::removed_unit(lang, name, node) };
+            let mut text = if is_stolen {
+                say!(lang, "todo-stolen-unit", name, node)
+            } else {
+                say!(lang, "todo-removed-unit", name, node)
+            };
             // The keepers' notes of its openings are in no backup.
             let has_verdict = was_locked && restored_at(view)? < Some(left_at);
-            text.extend(has_verdict.then(|| say::unless_unopened(lang)));
-            text.extend(crate::lock::closed_at(view, node)?.is_none().then(|| say::may_be_open(lang)));
+            text.extend(has_verdict.then(|| say!(lang, "todo-unless-unopened")));
+            text.extend(crate::lock::closed_at(view, node)?.is_none().then(|| say!(lang, "todo-may-be-open")));
             list.add(id, Today, &text).may_tick = has_verdict;
         }
     }
@@ -199,7 +217,7 @@ fn add_removed_units(list: &mut List, view: &dyn View) -> Result<(), ViewFault> 
             list.add(
                 format!("removed-{:.8}", copy.to_string()),
                 Today,
-                &say::computer_before_restore(lang, name, copy),
+                &say!(lang, "todo-computer-before-restore", name, copy),
             );
         }
     }
@@ -213,13 +231,13 @@ fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime) -> Res
         && at >= since
         && !is_done_since(view, STICK, at)?
     {
-        list.add(STICK, Today, &say::stick(lang)).may_tick = true;
+        list.add(STICK, Today, &say!(lang, "todo-stick")).may_tick = true;
     }
     if let Some(at) = exposure_ended_at(view)?
         && at >= since
         && !is_done_since(view, OTHER_SECRETS, at)?
     {
-        list.add(OTHER_SECRETS, Today, &say::other_secrets(lang)).may_tick = true;
+        list.add(OTHER_SECRETS, Today, &say!(lang, "todo-other-secrets")).may_tick = true;
     }
     Ok(())
 }
@@ -228,10 +246,10 @@ fn add_unseen_steps(list: &mut List, view: &dyn View, since: ClusterTime) -> Res
 fn add_restore(list: &mut List, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
     if let Some(at) = restored_at(view)?.filter(|at| *at >= since) {
         if !is_done_since(view, NEW_CERTIFICATES, at)? {
-            list.add(NEW_CERTIFICATES, Today, &say::new_certificates(list.lang)).may_tick = true;
+            list.add(NEW_CERTIFICATES, Today, &say!(list.lang, "todo-new-certificates")).may_tick = true;
         }
         if exposure_ended_at(view)? < Some(at) && !is_done_since(view, FORMER_KEYS, at)? {
-            list.add(FORMER_KEYS, Today, &say::former_keys(list.lang)).may_tick = true;
+            list.add(FORMER_KEYS, Today, &say!(list.lang, "todo-former-keys")).may_tick = true;
         }
     }
     Ok(())
@@ -246,8 +264,12 @@ fn add_cancelled_erasures(list: &mut List, view: &dyn View) -> Result<(), ViewFa
             && patients.clone().any(|patient| !requested_later.contains(&patient))
             && !is_done_since(view, &id, at)?
         {
-            let cause = if cause == Interruption::Restore { say::by_restore } else { say::by_changed_access };
-            list.add(id, Soon, &say::cancelled_erasure(list.lang, cause(list.lang), row.number)).may_tick = true;
+            let cause = if cause == Interruption::Restore {
+                Phrase("todo-by-restore")
+            } else {
+                Phrase("todo-by-changed-access")
+            };
+            list.add(id, Soon, &say!(list.lang, "todo-cancelled-erasure", cause, number = row.number)).may_tick = true;
         }
         requested_later.extend(patients);
     }
@@ -257,12 +279,16 @@ fn add_cancelled_erasures(list: &mut List, view: &dyn View) -> Result<(), ViewFa
 fn add_rotation(list: &mut List, view: &dyn View, copies: &[Backup]) -> Result<(), ViewFault> {
     let Some(at) = rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))? else { return Ok(()) };
     for copy in copies.iter().filter(|copy| copy.row.content.period.end < at) {
-        let text = if copy.predates_restore { say::unknown_paper } else { say::former_paper };
-        let text = text(list.lang, copy.called(copies), quoted(copy.place()));
+        let (name, place) = (copy.called(copies), quoted(copy.place()));
+        let text = if copy.predates_restore {
+            say!(list.lang, "todo-unknown-paper", copy = name, place)
+        } else {
+            say!(list.lang, "todo-former-paper", copy = name, place)
+        };
         list.add(format!("paper-{:.8}", copy.id.to_string()), Soon, &text);
     }
     if !list.has("drill") && !has_drill_since(view, at)? {
-        list.add("drill", Soon, &say::drill_after_rotation(list.lang));
+        list.add("drill", Soon, &say!(list.lang, "todo-drill-after-rotation"));
     }
     Ok(())
 }
@@ -284,11 +310,16 @@ fn add_erasures(list: &mut List, view: &dyn View, now: ClusterTime, copies: &[Ba
         let (id, text) = match place.holder {
             // A member cleans itself, or warns.
             Holder::Node(_) if place.is_in_use => continue,
-            Holder::Node(node) => (node.to_string(), say::erased_on_removed(list.lang, &place.label, node)),
+            Holder::Node(node) => {
+                (node.to_string(), say!(list.lang, "todo-erased-on-removed", name = place.label, node))
+            }
             Holder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
                 Some(copy) if waits(copy) => continue,
-                Some(copy) => (id.to_string(), say::erased_on_copy(list.lang, &place.label, quoted(copy.place()))),
-                None => (id.to_string(), say::erased_on_untracked(list.lang, &place.label, id)),
+                Some(copy) => (
+                    id.to_string(),
+                    say!(list.lang, "todo-erased-on-copy", copy = place.label, place = quoted(copy.place())),
+                ),
+                None => (id.to_string(), say!(list.lang, "todo-erased-on-untracked", name = place.label, id)),
             },
         };
         list.add(format!("erasure-{id:.8}"), Soon, &text);

@@ -1,5 +1,6 @@
 //! The list while it is collected: it joins equal items, notes acceptances, and sorts.
 
+use plantao_message::Phrase;
 pub(super) use plantao_proto::admin::v1::{TodoItem as Item, Urgency};
 pub(super) use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::warnings::{Kind, Mail};
@@ -54,15 +55,15 @@ impl List {
 /// Its urgency, and what is wrong where.
 pub(crate) fn for_owner(item: &Item) -> (String, String) {
     let heading = match item.urgency() {
-        _ if item.accepted_until_ms != 0 => say::accepted,
-        Urgency::Stopped => say::stopped,
-        Urgency::Unconfirmed => say::unconfirmed,
-        Urgency::Today | Urgency::Unspecified => say::today,
-        Urgency::Soon => say::soon,
-        Urgency::Risk => say::risk,
+        _ if item.accepted_until_ms != 0 => Phrase("todo-accepted"),
+        Urgency::Stopped => Phrase("todo-stopped"),
+        Urgency::Unconfirmed => Phrase("todo-unconfirmed"),
+        Urgency::Today | Urgency::Unspecified => Phrase("todo-today"),
+        Urgency::Soon => Phrase("todo-soon"),
+        Urgency::Risk => Phrase("todo-risk"),
     };
     let place = if item.nodes.is_empty() { String::new() } else { item.nodes.join(", ") + ": " };
-    (heading(Lang::PtBr), place + &item.what)
+    (Lang::PtBr.say(heading), place + &item.what)
 }
 
 pub(super) const OF_BROWSER: &str = "browser-";

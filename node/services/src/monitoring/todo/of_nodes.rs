@@ -7,9 +7,9 @@ use plantao_proto::admin::v1::Urgency::{self, Risk, Soon, Stopped, Today, Unconf
 use plantao_proto::admin::v1::{Check, CheckVerdict, Warning};
 use plantao_proto::public::v1::{Claim, claim::Weight};
 use plantao_text::claims::causes;
-use plantao_text::todo::{check_id, items as say};
+use plantao_text::todo::check_id;
 use plantao_text::warnings::{self as table, HUB_LOST, Kind, MEMBER_SILENT, NO_LEADER, SEALED, WRITES_STALL};
-use plantao_text::{Lang, doctor};
+use plantao_text::{Lang, doctor, say};
 
 /// What the node that collects knows by itself.
 pub(super) struct Network {
@@ -33,18 +33,18 @@ pub(super) fn add(list: &mut List, network: &Network, heard: &[Heard]) {
     let lang = list.lang;
     // Only a leader warns about backups, drills and keys.
     if network.has_majority && heard.iter().all(|one| one.found().is_some_and(|found| !found.leads)) {
-        list.add("incomplete", Today, &say::unheard(lang, &network.asker));
+        list.add("incomplete", Today, &say!(lang, "todo-unheard", name = network.asker));
     }
     let voters = heard.iter().filter(|one| one.is_voter).count();
     if let (2 | 4, Some(learner)) = (voters, heard.iter().find(|one| !one.is_voter && one.has_answered())) {
-        list.add("even-voters", Soon, &plantao_text::changes::even_voters(lang, voters, &learner.name)).may_accept =
-            true;
+        list.add("even-voters", Soon, &say!(lang, "change-even-voters", count = voters, name = learner.name))
+            .may_accept = true;
     }
     if voters < 3 {
-        list.add("voters", Today, &say::few_voters(lang)).may_accept = true;
+        list.add("voters", Today, &say!(lang, "todo-few-voters")).may_accept = true;
     }
     if heard.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > network.level)) {
-        list.add("upgrade", Soon, &say::unfinished_upgrade(lang));
+        list.add("upgrade", Soon, &say!(lang, "todo-unfinished-upgrade"));
     }
 }
 
@@ -52,26 +52,29 @@ fn add_stoppage(list: &mut List, network: &Network, heard: &[Heard]) {
     let (lang, is_explained) = (list.lang, heard.iter().any(|one| one.warns(&HUB_LOST) || one.warns(&WRITES_STALL)));
     let urgency = if network.has_majority { Today } else { network.urgency_without_majority() };
     if network.is_paused {
-        list.add("paused", urgency, &say::paused(lang));
+        list.add("paused", urgency, &say!(lang, "todo-paused"));
     } else if !network.has_majority && !is_explained {
-        list.add("no-majority", urgency, &say::no_majority(lang, &network.asker));
+        list.add("no-majority", urgency, &say!(lang, "todo-no-majority", node = network.asker));
     }
     let may_open = |one: &Heard| one.is_unit && !matches!(one.answer, Answer::Silent) && !one.warns(&SEALED);
     if network.has_majority && !heard.iter().any(may_open) {
-        list.add("no-unit", Stopped, &say::no_unit(lang));
+        list.add("no-unit", Stopped, &say!(lang, "todo-no-unit"));
     }
 }
 
 fn add_member(list: &mut List, network: &Network, member: &Heard) {
     let (lang, name) = (list.lang, &member.name);
     if matches!(member.answer, Answer::Silent) {
-        let text =
-            if network.has_majority { say::silent(lang, name) } else { say::silent_without_majority(lang, name) };
+        let text = if network.has_majority {
+            say!(lang, "todo-silent", name)
+        } else {
+            say!(lang, "todo-silent-without-majority", name)
+        };
         list.add(format!("silent-{}", member.node), Today, &text);
     } else if matches!(member.answer, Answer::Awaited) {
-        list.add("incomplete", Today, &say::awaited(lang, name));
+        list.add("incomplete", Today, &say!(lang, "todo-awaited", name));
     } else if member.found().is_none_or(|found| found.unchecked) {
-        list.add("incomplete", Today, &say::unheard(lang, name));
+        list.add("incomplete", Today, &say!(lang, "todo-unheard", name));
     }
     let Some(found) = member.found() else { return };
     found.warnings.iter().for_each(|warning| add_warning(list, network, member, warning));
@@ -84,10 +87,10 @@ fn add_member(list: &mut List, network: &Network, member: &Heard) {
     }
     if found.checks.iter().any(has_several_roots) {
         // A clinic with an authority of its own may trust two for good.
-        list.add("roots", Soon, &say::two_roots(lang)).may_accept = true;
+        list.add("roots", Soon, &say!(lang, "todo-two-roots")).may_accept = true;
     }
     if found.outdated {
-        list.add("restart", Soon, &say::outdated(lang)).nodes.push(name.clone());
+        list.add("restart", Soon, &say!(lang, "todo-outdated")).nodes.push(name.clone());
     }
 }
 

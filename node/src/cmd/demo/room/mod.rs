@@ -16,6 +16,7 @@ use super::teller::Teller;
 use anyhow::{Context as _, ensure};
 use board::{Board, Event, Fault, Order, Proof};
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_message::Phrase;
 use plantao_node_local::local_network::checks::look_for;
 use plantao_node_local::local_network::load::{Load, LoadOptions, Work};
 use plantao_node_local::local_network::{LocalNetwork, Node};
@@ -43,7 +44,8 @@ pub(super) struct Room {
 impl Room {
     pub(super) async fn open(network: &LocalNetwork, lang: Lang, guide: Guide) -> anyhow::Result<Self> {
         let port = super::pages::free_port(USUAL_PORT)?;
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context("the control room has no port")?;
+        let listener =
+            TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context(Phrase("server-control-room-no-port"))?;
         let (board, mut tasks) = (Arc::new(Board::new(network, port, lang, guide)), JoinSet::new());
         for node in Cluster::open(&network.context("operador"), &ConnectOptions::default())?.admin_nodes() {
             tasks.spawn(Arc::clone(&board).watch(node.clone()));

@@ -9,6 +9,7 @@ use plantao_client::Id;
 use plantao_client::identity::Identity;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, prefix};
 use plantao_domain::{ActorId, Sealed};
+use plantao_message::text;
 use plantao_node_services::api::convert::{audit_entry, role};
 use plantao_node_store::storage::scan::scan;
 use serde_json::{Value, json};
@@ -69,7 +70,7 @@ impl Walk<'_> {
                 self.out.line("trail.ndjson", line)?;
             }
             (next, count) = (last.sequence + 1, count + page.len() as u64);
-            progress.show(format_args!("audit trail: {count} entries"));
+            progress.show(text!("server-audit-trail", count));
         }
         Ok(count)
     }

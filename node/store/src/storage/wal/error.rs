@@ -1,5 +1,6 @@
 //! The errors of the log, and what an operator should do about each.
 
+use plantao_message::text;
 use std::fmt;
 use std::io;
 use std::path::PathBuf;
@@ -86,9 +87,7 @@ pub enum OpenWalError {
     NeverCreated { directory: PathBuf },
     /// The log is there, but nothing says how far it had come.
     #[error(
-        "the raft log in {directory} has no valid watermark, so nobody can tell whether its end is missing: the node \
-         must not vote with it; join with an empty data directory under a fresh id"
-    )]
+        "{}", text!("store-open-wal-no-watermark", directory))]
     NoWatermark {
         directory: PathBuf,
         /// What is wrong with it.
@@ -164,7 +163,7 @@ pub enum OpenWalError {
     #[error("cannot use the watermark of the raft log")]
     Watermark(#[source] WatermarkError),
     /// The directory cannot be read, or a thread not be started.
-    #[error("cannot open the raft log in {directory}")]
+    #[error("{}", text!("store-open-wal-io", directory))]
     Io {
         directory: PathBuf,
         #[source]

@@ -1,0 +1,19 @@
+claim-heads =
+    CLAIM
+    ABOUT
+    EVIDENCE
+claim-network = cluster
+claim-many = { $count } in all
+claim-holds = yes, checked { $age } ago
+claim-restored = yes, restored on trial { $age } ago; oldest read { $read } ago
+claim-fails = NO, for { $age }: { $why }
+claim-unknown = unknown, for { $age }: { $why }
+claim-limit = not assured: { $why }
+claim-with-deadline = { $text }; ends in { $left }
+claim-unready-device =
+    the browser of { $person } ({ $kind }) could not keep working if the unit's server stopped
+    in it, install the unit's certificate and open Posso atender?, which says what is missing; a manager can mark it as not needed on the page Proteção
+claim-somebody = a member of staff
+claim-monitor = Outside monitor: { $address }
+claim-test-failed = { $node } did NOT send the test e-mail.
+claim-untested = { $node } does not answer, so its e-mail was not tested → plantao status

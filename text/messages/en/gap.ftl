@@ -1,0 +1,12 @@
+gap-silent-unit = { $unit } has been out of contact since { $since }. What was done there after that does not show here yet.
+gap-undelivered = { $unit } has worked while cut off from the cluster, and has not delivered everything yet. The rest does not show here.
+gap-cut-off = This node has been out of contact with the cluster since { $since }. What other units did after that does not show here yet.
+gap-held-import = An import has held back data that may belong in this chart.
+gap-awaits-clinician = An import has brought clinical data that still waits for a clinician.
+gap-pending = A record that was written without internet still waits in a pending item.
+gap-same-cpf = Another registration has this CPF, and its records do not show here.
+gap-duplicate = A similar registration may be of the same person. Its records do not show here.
+gap-unindexed = This node could not look for other registrations of this person yet.
+gap-own-unit = Your access is limited to { $unit }. What was done in other units does not show here.
+gap-separated = This registration was merged with another person's by mistake. What was saved since { $since } may be in the wrong chart.
+gap-unknown = The cluster says that something may be missing here.

@@ -1,0 +1,11 @@
+image-without-consent = no consent is registered
+image-treatment-only = Images without a registered consent came with an import and are for treatment only: do not publish them or use them for research or teaching.
+image-index-left-out = { $path } is only the index of the CD, and was not stored.
+image-unconfirmed-patient = ▲ { $path }: the DICOM header does not confirm that the exam is this patient's → check it; if it is another's: plantao file withdraw
+image-no-thumbnail = ▲ { $image }: the image has no thumbnail (PLT-1628) → get it without --thumbnail
+image-scan-kept-as-term = { $path } is larger than 48 KiB, and was stored as the signed consent form of this consent. To open it: plantao file get { $document }
+image = image
+image-at-risk = AT RISK
+image-committed = on two sites
+image-protected = protected
+image-replicated = replicated

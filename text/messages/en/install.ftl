@@ -1,0 +1,56 @@
+install-ask-network = Name of the cluster
+install-ask-former-network = Name that the cluster had (plantao backup verify shows it)
+install-ask-name = Name of this server (its unit's short name)
+install-ask-address = Address at which other units reach it
+install-ask-medium = USB drive for the certificate authority
+install-ask-paper = Recovery key:{" "}
+install-paper =
+    Write down the recovery key and keep it away from the servers. It is not shown again:
+    {"    "}{ $phrase }
+install-keys-beside-data = Warning: the keys are in { $directory }, on the same disk as the data. A thief of that disk can read all that the keys open. Encrypt that disk.
+install-keys-on-system-disk = Warning: the keys are in { $directory }, on the system disk. A thief of this server gets the keys and the data. Encrypt its disks.
+install-resuming = The installation of { $name } is unfinished. Continuing where it stopped…
+install-finished = The installation of { $name } is finished → plantao status
+install-service-enabled = Service plantaod enabled.
+install-runs-without-systemd = The node runs as process { $process }, without systemd, and will not return after a reboot. Log: { $log }
+install-network-ready =
+    Cluster { $network } is ready. For each further server: plantao member add NAME
+    When you are done, remove { $medium } and keep it apart from the recovery key.
+install-invite = On the server { $name }, run this as root by { $until }, and keep this command running:
+install-waiting-for-call =
+    Waiting for the cluster to connect to { $address }…
+    If this takes more than a few seconds, check that address and this server's firewall.
+install-calls-out-only =
+    The cluster cannot connect to this server at { $address }, as is usual behind CGNAT. It works all the same, with outgoing connections only.
+    If it should accept connections, press Ctrl+C and correct the address or the firewall.
+install-maybe-behind-nat = { $name } will connect to { $address }, which is an address of a local network. If { $name } is in another network, without a VPN, press Ctrl+C and repeat with the public address of { $name }: --call ADDRESS
+install-show-code = Code { $code }. Waiting for the operator to confirm…
+install-applicant = { $name } answered from { $address } with the code { $code }.
+install-ask-code = Does the new server show the same code? [y/N]
+install-script-sends-code = Without a terminal, neither “y” nor --yes confirms: write the code that the new server shows to standard input.
+install-joined = { $name } has joined the cluster { $network }.
+install-waiting-for-start = Waiting for { $name } to start…
+install-catching-up = { $name } is copying data: { $entries } entries left.
+install-caught-up = { $name } has caught up. Servers: { $machines }; voters: { $voters }.
+install-none-may-fail = With fewer than three voters, no server may fail → plantao member add NAME
+install-port-silent = Nobody answers at { $address }: check the address, and open the ports 7400 to 7402 in that server's firewall. Still trying…
+install-only-relay = Only the port for nodes answers at { $host }, and no unit has answered through it. If plantaod relay runs there, check each unit's search_addresses; a computer that never used context setup does not know the units, so do the replacement on a unit's server. If a node runs there, open the ports 7400 and 7401. Still trying…
+install-access-ready = Access to { $network } is ready → plantao status
+install-access-named = This computer's certificate is named operator/{ $name }. If the computer is lost: plantao pki revoke operator/{ $name }
+install-wrong-paper = type it again and compare each group with what you wrote down; also check that the recovery key and the CA drive belong to the same cluster. After an interrupted key rotation the CA drive still opens with the former recovery key: repeat plantao keys rotate
+install-access-for-a-month = The cluster did not confirm, so this access lasts 30 days. Repeat the command when the cluster accepts writes again.
+install-leased = It needs no renewal: it works as long as it is used at least every 90 days.
+install-how-to-use = To use it with plantao, add to a command: --cert { $files }.crt --key { $files }.key
+install-not-recorded = Warning: the cluster has not recorded this certificate. It works, but to revoke it, add --dir and --push to plantao pki revoke.
+install-without-host = Warning: without --host, Python and Node.js programs refuse this node. That does not matter for plantaod relay.
+install-lease-valid = valid
+install-lease-left = valid; lapses if unused for { $days } more days
+install-lease-lapsed = lapsed for lack of use
+install-lease-expired = expired
+install-lease-provisional = { $state } (temporary; a lasting one exists)
+install-lease-revoked = revoked
+install-page-at = The unit's web app, to bookmark: https://{ $secure } · status page: http://{ $plain }
+install-page-inside-ipv6 = Browsers in this server's IPv6 network (/64) count as inside the clinic. To change that: PLANTAO_WEB_INSIDE, in { $file }.
+install-page-not-local = That address is not in a local network. The web app opens only for the networks that you name in PLANTAO_WEB_INSIDE, in { $file }.
+install-page-process = The web app runs with PID { $process } and logs to { $log }.
+install-page-missing = No web app: plantao-web is missing beside this program.

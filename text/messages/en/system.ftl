@@ -1,0 +1,17 @@
+system-not-found = no such file or directory
+system-permission-denied = permission denied
+system-is-a-directory = it is a directory
+system-not-a-directory = it is not a directory
+system-already-exists = it exists already
+system-storage-full = the disk is full
+system-read-only = the file system is read-only
+system-unexpected-end = it ends too early
+system-connection-refused = connection refused
+system-connection-reset = the other side reset the connection
+system-broken-pipe = the other side closed the connection
+system-timed-out = timed out
+system-host-unreachable = no route to the host
+system-network-unreachable = the network is unreachable
+system-address-not-available = this computer does not have that address
+system-cannot-read = cannot read { $path }
+system-cannot-write = cannot write { $path }

@@ -1,0 +1,12 @@
+gap-silent-unit = { $unit } está sem contato desde { $since }. O que foi feito lá depois disso ainda não aparece aqui.
+gap-undelivered = { $unit } trabalhou sem a rede e ainda não entregou tudo. O que falta não aparece aqui.
+gap-cut-off = Esta unidade está sem contato com a rede desde { $since }. O que as outras fizeram depois disso ainda não aparece aqui.
+gap-held-import = Uma importação reteve dados que podem ser deste prontuário.
+gap-awaits-clinician = Uma importação trouxe dados clínicos que ainda esperam um profissional de saúde.
+gap-pending = Um registro feito sem internet ainda espera em Pendências.
+gap-same-cpf = Há outro cadastro com este CPF, e os registros dele não aparecem aqui.
+gap-duplicate = Há um cadastro parecido, que pode ser da mesma pessoa. Os registros dele não aparecem aqui.
+gap-unindexed = Este computador ainda não conseguiu procurar outros cadastros desta pessoa.
+gap-own-unit = Seu acesso vale só para { $unit }. O que foi feito nas outras unidades não aparece aqui.
+gap-separated = Este cadastro esteve juntado por engano ao de outra pessoa. O que foi gravado desde { $since } pode estar no prontuário errado.
+gap-unknown = A rede informa que pode faltar algo aqui.

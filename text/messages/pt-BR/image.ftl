@@ -1,0 +1,11 @@
+image-without-consent = sem consentimento registrado
+image-treatment-only = Imagens sem consentimento registrado vieram de uma importação e servem só para o tratamento: não as publique nem as use em pesquisa ou ensino.
+image-index-left-out = { $path } é só o índice do CD e não foi guardado.
+image-unconfirmed-patient = ▲ { $path }: o cabeçalho DICOM não confirma que o exame é deste paciente → confira; se for de outro: plantao file withdraw
+image-no-thumbnail = ▲ { $image }: a imagem não tem miniatura (PLT-1628) → baixe-a sem --thumbnail
+image-scan-kept-as-term = { $path } tem mais de 48 KiB e foi guardado como o termo assinado deste consentimento. Para abri-lo: plantao file get { $document }
+image = imagem
+image-at-risk = EM RISCO
+image-committed = em dois locais
+image-protected = protegida
+image-replicated = copiada

@@ -1,0 +1,17 @@
+system-not-found = o arquivo não existe
+system-permission-denied = sem permissão
+system-is-a-directory = é um diretório
+system-not-a-directory = não é um diretório
+system-already-exists = o arquivo já existe
+system-storage-full = o disco está cheio
+system-read-only = o disco só permite leitura
+system-unexpected-end = o arquivo termina antes do esperado
+system-connection-refused = conexão recusada
+system-connection-reset = o outro lado fechou a conexão
+system-broken-pipe = a conexão foi fechada
+system-timed-out = sem resposta a tempo
+system-host-unreachable = não há rota até esse endereço
+system-network-unreachable = este computador está sem rede
+system-address-not-available = endereço inválido
+system-cannot-read = não é possível ler { $path }
+system-cannot-write = não é possível gravar { $path }

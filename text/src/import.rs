@@ -1,0 +1,206 @@
+//! The sentence about a line, a value or a file: where it is, what is wrong, and what to do.
+
+use crate::{Lang, codes, say};
+use plantao_message::{Text, code};
+
+/// Where a remedy is read. The page has no options and no commands, and speaks only Portuguese.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Medium {
+    /// The tool `plantao`.
+    Terminal(Lang),
+    /// The page.
+    Page,
+}
+
+impl Medium {
+    const fn lang(self) -> Lang {
+        match self {
+            Self::Terminal(lang) => lang,
+            Self::Page => Lang::PtBr,
+        }
+    }
+}
+
+/// Codes whose English has a position or a size in it, which the text of the code lacks.
+const WITH_VALUES: [u32; 6] = [
+    code::LINE_TOO_LONG,
+    code::NOT_UTF8,
+    code::NOT_JSON,
+    code::BAD_SHAPE,
+    code::ID_SEEN_BEFORE,
+    code::DOCUMENT_TOO_LARGE,
+];
+
+/// What to do about a code that an import met; `None` if this version does not know the code.
+pub fn remedy(medium: Medium, code: u32) -> Option<&'static str> {
+    let (code, lang) = (codes::find(code)?, medium.lang());
+    // The usual remedy may be meant for another command, or need a terminal.
+    let on_page = || code.part(lang, ".page-fix").filter(|_| medium == Medium::Page);
+    Some(code.part(lang, ".import-fix").or_else(on_page).unwrap_or_else(|| code.fix(lang)))
+}
+
+/// An issue of an import's report. What is not known stays at its default. Nothing here escapes the names of files and columns.
+#[derive(Clone, Debug, Default)]
+pub struct Problem<'a> {
+    /// The name of the file.
+    pub file: &'a str,
+    /// From 1; 0 for the whole file.
+    pub line: u64,
+    /// The title of the column.
+    pub column: Option<&'a str>,
+    /// The number in `PLT-nnnn`.
+    pub code: Option<u32>,
+    /// What differs, is missing or is wrong.
+    pub fields: &'a [&'a str],
+    /// The other line or object.
+    pub other: Option<&'a str>,
+    /// The importer's own sentence, for a problem without a code or with a position.
+    pub why: Text,
+    /// The remedy for a problem without a code.
+    pub help: Text,
+}
+
+impl Problem<'_> {
+    /// All of it: `a.csv:7, coluna “Data”: a data ou a hora não é válida (PLT-9212) → escreva como …`.
+    pub fn sentence(&self, medium: Medium) -> String {
+        format!("{}: {} → {}", self.place(medium), self.numbered(self.what(medium.lang())), self.remedy(medium))
+    }
+
+    /// The sentence without the file and the line, for the column of reasons in a file of refused rows.
+    pub fn reason(&self, medium: Medium) -> String {
+        let reason = format!("{}. {}.", self.numbered(self.what(medium.lang())), capitalised(&self.remedy(medium)));
+        match self.column_named(medium.lang()) {
+            Some(column) => capitalised(&format!("{column}: {reason}")),
+            None => capitalised(&reason),
+        }
+    }
+
+    /// File, line and column.
+    pub fn place(&self, medium: Medium) -> String {
+        let Self { file, line, .. } = *self;
+        let place = match medium {
+            _ if line == 0 => file.to_owned(),
+            Medium::Terminal(_) => format!("{file}:{line}"),
+            Medium::Page => format!("{file}, linha {line}"),
+        };
+        match self.column_named(medium.lang()) {
+            Some(column) => format!("{place}, {column}"),
+            None => place,
+        }
+    }
+
+    /// What is wrong, with its code, in words that fit every problem of this code.
+    pub fn cause(&self, lang: Lang) -> String {
+        self.numbered(self.general(lang))
+    }
+
+    /// What sets this problem apart from others of its cause: a position, the fields, the other line.
+    pub fn detail(&self, lang: Lang) -> Option<String> {
+        self.with_values(lang).or_else(|| self.particulars(lang))
+    }
+
+    /// What is wrong here, without the code.
+    pub fn what(&self, lang: Lang) -> String {
+        self.with_values(lang).unwrap_or_else(|| match self.particulars(lang) {
+            Some(particulars) => format!("{}: {particulars}", self.general(lang)),
+            None => self.general(lang),
+        })
+    }
+
+    /// What to do.
+    pub fn remedy(&self, medium: Medium) -> String {
+        match self.code.and_then(|code| remedy(medium, code)) {
+            Some(remedy) => remedy.to_owned(),
+            None => medium.lang().say(&self.help),
+        }
+    }
+
+    fn general(&self, lang: Lang) -> String {
+        match self.code.and_then(codes::find) {
+            Some(code) => code.what(lang).to_owned(),
+            None => lang.say(&self.why),
+        }
+    }
+
+    fn with_values(&self, lang: Lang) -> Option<String> {
+        let is_worded = lang == Lang::En || !matches!(self.why, Text::Literal(_));
+        let has_values = is_worded && self.other.is_none() && WITH_VALUES.contains(&self.code?);
+        has_values.then(|| lang.say(&self.why)).filter(|why| !why.is_empty())
+    }
+
+    fn particulars(&self, lang: Lang) -> Option<String> {
+        let fields: Vec<String> = self.fields.iter().map(|key| say!(lang, "import-field", key)).collect();
+        // A column says the same in the file's own words.
+        let fields = (!fields.is_empty() && self.column.is_none()).then(|| fields.join(", "));
+        let other = self.other.map(|other| say!(lang, "import-see-other", other));
+        [fields, other].into_iter().flatten().reduce(|fields, other| format!("{fields}; {other}"))
+    }
+
+    fn column_named(&self, lang: Lang) -> Option<String> {
+        self.column.map(|title| say!(lang, "import-column", title))
+    }
+
+    fn numbered(&self, text: String) -> String {
+        match self.code.map(|code| format!(" (PLT-{code:04})")) {
+            // The sentence of a newer node brings its number with it.
+            Some(number) if !text.contains(&number) => text + &number,
+            _ => text,
+        }
+    }
+}
+
+fn capitalised(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use plantao_message::text;
+
+    const TERMINAL: Medium = Medium::Terminal(Lang::PtBr);
+
+    #[test]
+    fn a_refusal_has_file_line_column_cause_and_remedy() {
+        let place = Problem { file: "agenda.csv", line: 7, column: Some("Hora"), ..Problem::default() };
+        let problem = Problem { code: Some(9208), fields: &["start"], ..place };
+        let rest = "coluna “Hora”: falta um dado obrigatório (PLT-9208) → preencha e importe de novo";
+        assert_eq!(problem.sentence(TERMINAL), format!("agenda.csv:7, {rest}"));
+        assert_eq!(problem.sentence(Medium::Page), format!("agenda.csv, linha 7, {rest}"));
+        let reason = "Coluna “Hora”: falta um dado obrigatório (PLT-9208). Preencha e importe de novo.";
+        assert_eq!(problem.reason(TERMINAL), reason);
+        assert_eq!(Problem { column: None, ..problem }.what(Lang::PtBr), "falta um dado obrigatório: início");
+    }
+
+    #[test]
+    fn a_position_stays_in_the_sentence() {
+        let problem =
+            Problem { code: Some(9210), why: text!("code-ID_SEEN_BEFORE.detail", first = 12), ..Problem::default() };
+        assert_eq!(problem.what(Lang::PtBr), "este id já apareceu na linha 12");
+        assert_eq!(problem.cause(Lang::PtBr), "este código já apareceu antes (PLT-9210)");
+    }
+
+    #[test]
+    fn a_refusal_of_the_network_is_told_without_its_english() {
+        let problem = Problem {
+            code: Some(1211),
+            why: Text::Literal("exists".into()),
+            help: Text::Literal("use the patient".into()),
+            ..Problem::default()
+        };
+        let sentence = problem.sentence(TERMINAL);
+        assert!(!sentence.contains("exists") && !sentence.contains("patient"), "{sentence}");
+    }
+
+    #[test]
+    fn the_page_never_advises_an_option_or_a_command() {
+        // The later ones are about options that only the tool has.
+        let of_imports =
+            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9304 | 9320..=9337));
+        for code in of_imports {
+            let remedy = remedy(Medium::Page, code.number).unwrap_or("--");
+            assert!(!remedy.contains("--") && !remedy.contains("plantao "), "PLT-{}: {remedy}", code.number);
+        }
+    }
+}

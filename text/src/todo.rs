@@ -1,0 +1,20 @@
+//! The ids of the items of `plantao todo` that several programs name.
+
+/// The id of the step that `plantao keys rotate` ticks off.
+pub const STICK: &str = "stick";
+/// The item that `plantao runbook` ends.
+pub const RUNBOOKS: &str = "runbooks";
+/// The item that `plantao upgrade finalize` shows before it asks.
+pub const ROUTER_USERS: &str = "router-users";
+
+/// The id of the step that `plantao computer renew` ticks off.
+#[must_use]
+pub fn renewal_id(computer: &str) -> String {
+    format!("renewed-{computer:.56}")
+}
+
+/// The id of a finding of `plantao doctor`.
+#[must_use]
+pub fn check_id(check: &str, case: &str) -> String {
+    format!("{}-{case}", check.to_lowercase())
+}
