@@ -465,7 +465,7 @@ impl Rules {
             Decided::ConfirmedWithConflict { .. } | Decided::Batch(_) => {
                 Ruled { refusal: 0, version: 1, changed: true }
             }
-            Decided::Rejected(rejection) => Ruled { refusal: rejection.code().into(), version: 0, changed: false },
+            Decided::Rejected(rejection) => Ruled { refusal: rejection.code(), version: 0, changed: false },
         })
     }
 
