@@ -9,7 +9,7 @@ use plantao_client::identity::Identity;
 use plantao_client::transport::{
     ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
 };
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, Text, text};
 use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
 use plantao_node_app::config::{Config, LoadError, address};
 use plantao_node_base::entropy::SystemEntropy;
@@ -21,6 +21,7 @@ use plantao_node_store::crypto::{RecoveryPhrase, Slot, SlotFile, StorageKey, Sto
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_proto::peer::v1::JoinResponse;
+use plantao_proto::refusal::{TEXT_KEY, received, text_in};
 use plantao_proto::rpc;
 use std::io::Write;
 use std::path::PathBuf;
@@ -184,12 +185,18 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     let answer = tokio::time::timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await;
     let joined = match answer {
         Ok(Ok(response)) => response,
-        Ok(Err(status)) => bail!("the cluster refused: {}", status.message()),
+        Ok(Err(status)) => bail!(text!("server-cluster-refused", why = reason(&status))),
         Err(_) => {
             bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
         }
     };
     make_directory(config, joined, phrase, platform)
+}
+
+/// Why a call failed: the last cause in the transport, or else the member's answer.
+pub(super) fn reason(status: &tonic::Status) -> Text {
+    let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
+    cause.map_or_else(|| received(text_in(status, TEXT_KEY).as_ref(), status.message()), plantao_message::cause)
 }
 
 /// Writes the files of a node that has received its number, the identity last.

@@ -369,3 +369,4 @@ server-inspected-node = node { $node } ({ $name }), { $keyed }
 server-last-write-at = , last write at { $at }
 server-would-be-lost = lost      { $loss }
 server-counts-and-more = { $counts }, and { $count } more
+server-cluster-refused = the cluster refused: { $why }

@@ -375,3 +375,4 @@ server-inspected-node = nó { $node } ({ $name }), { $keyed }
 server-last-write-at = , última gravação em { TIME($at) }
 server-would-be-lost = perda     { $loss }
 server-counts-and-more = { $counts }, e mais { $count }
+server-cluster-refused = o cluster recusou: { $why }

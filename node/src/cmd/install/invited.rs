@@ -4,7 +4,7 @@ use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use super::service::check_free;
 use super::{called, locking};
 use crate::cmd::console::Console;
-use crate::cmd::join::make_directory;
+use crate::cmd::join::{make_directory, reason};
 use crate::cmd::unseal::paper;
 use anyhow::{Context as _, anyhow, bail, ensure};
 use plantao_client::config::Ports;
@@ -177,7 +177,7 @@ async fn ask_for_offer(
     loop {
         let cause = match client.apply(ApplyRequest::default()).await {
             Ok(offer) => return Ok(offer.into_inner()),
-            Err(status) => failure(status),
+            Err(status) => anyhow!(reason(&status)),
         };
         if !invitation.is_called {
             return Err(cause.context(text!("server-no-open-invitation", address)));
@@ -221,13 +221,8 @@ async fn wait_for_operator(
             Ok(_) => heard = Instant::now(),
             // A status with a source is one of the transport, not an answer.
             Err(status) if std::error::Error::source(&status).is_some() && heard.elapsed() < SILENCE_MAX => {}
-            Err(status) => return Err(failure(status)),
+            Err(status) => return Err(anyhow!(reason(&status))),
         }
         sleep(ASK_EVERY).await;
     }
-}
-
-fn failure(status: tonic::Status) -> anyhow::Error {
-    let cause = std::iter::successors(std::error::Error::source(&status), |error| error.source()).last();
-    anyhow!(cause.map_or_else(|| status.message().to_owned(), ToString::to_string))
 }
