@@ -227,7 +227,7 @@ impl Machine<'_> {
         ensure!(is_free, text!("server-holds-keys-of-earlier-installation", keys = self.keys.display()));
         let mut secrets =
             self.arguments.locking.card_file.as_deref().into_iter().chain(paper).filter(|_| !self.is_trial());
-        secrets.try_for_each(card::check_is_elsewhere)
+        secrets.try_for_each(|file| card::check_is_elsewhere(file, [&self.file, &self.data]))
     }
 
     fn make_box(&mut self, name: &Slug) -> anyhow::Result<()> {

@@ -19,12 +19,11 @@ const TRIES: usize = 3;
 const FILE_BYTES_MAX: u64 = 4_096;
 const NEEDS_FILE: Phrase = Phrase("server-without-terminal");
 
-/// Refuses a file that a thief of this server would get.
-pub(in crate::cmd) fn check_is_elsewhere(file: &Path) -> anyhow::Result<()> {
-    ensure!(
-        file == "-" || !Volume::of(&std::path::absolute(file)?).is_built_in(),
-        text!("server-on-server-disk", file)
-    );
+/// Refuses a file that a thief of this server would get. The node's `own` paths may lie on a USB disk.
+pub(in crate::cmd) fn check_is_elsewhere(file: &Path, own: [&Path; 2]) -> anyhow::Result<()> {
+    let volume = Volume::of(&std::path::absolute(file)?);
+    let is_beside = own.iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
+    ensure!(file == "-" || !(is_beside || volume.is_built_in()), text!("server-on-server-disk", file));
     Ok(())
 }
 

@@ -28,7 +28,7 @@ impl Unit<'_> {
     pub(super) fn issuer(&self) -> anyhow::Result<Issuer> {
         let (given, question) = (self.arguments.authority.clone(), say!(self.console.lang, "install-ask-medium"));
         let medium: PathBuf = self.console.ask(("--authority", given), &question, removable_medium())?;
-        let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path) };
+        let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path, self.own_paths()) };
         let authority = Authority::open(&medium)?;
         if !authority.is_protected() {
             return check(&medium).map(|()| Issuer(authority));

@@ -144,7 +144,11 @@ impl Unit<'_> {
     fn check_card_file(&self) -> anyhow::Result<()> {
         let file = self.arguments.card_file.as_deref();
         card::check_place(file)?;
-        file.filter(|_| !self.is_trial()).map_or(Ok(()), card::check_is_elsewhere)
+        file.filter(|_| !self.is_trial()).map_or(Ok(()), |file| card::check_is_elsewhere(file, self.own_paths()))
+    }
+
+    fn own_paths(&self) -> [&Path; 2] {
+        [&self.config_file, &self.config.node.data_dir]
     }
 
     /// Whether it is one of several nodes on one computer.

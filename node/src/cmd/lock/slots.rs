@@ -34,7 +34,7 @@ impl Unit<'_> {
     }
 
     pub(super) fn is_on_stick(&self, file: &Path) -> bool {
-        locking::is_on_key_drive(file, [&self.config_file, &self.config.node.data_dir])
+        locking::is_on_key_drive(file, self.own_paths())
     }
 
     /// A file on a stick gets a new place beside the configuration, so that the stick can go.
