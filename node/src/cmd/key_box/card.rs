@@ -85,3 +85,16 @@ impl KeyBox {
         Ok(CardVerdict::Opened)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Like a USB disk, memory is no built-in disk, so only the node's own paths can rule it out.
+    #[test]
+    fn an_unlock_code_is_refused_beside_data_on_a_disk_that_is_not_built_in() {
+        let [code, data, config] = ["/dev/shm/code.txt", "/dev/shm/data", "/etc/plantaod.toml"].map(Path::new);
+        assert!(check_is_elsewhere(code, [config, config]).is_ok());
+        assert!(check_is_elsewhere(code, [config, data]).is_err());
+    }
+}
