@@ -85,7 +85,12 @@ fn state_name(state: StepState) -> &'static str {
 }
 
 fn standing_name(standing: Standing) -> &'static str {
-    Lang::En.word(rank(standing))
+    match standing {
+        Standing::Voter => "voter",
+        Standing::Learner | Standing::Unspecified => "learner",
+        Standing::Leaving => "leaving",
+        Standing::Removed => "removed",
+    }
 }
 
 impl Picture {
