@@ -350,7 +350,7 @@ fn failures_are_told_as_in_their_file() {
     let taken = Failure::Rejected(Box::new(refusal(1204)));
     let invalid = text!("code-INVALID_VALUE.field", field = "by.cpf", why = Phrase("service-not-valid-cpf"));
     let unread =
-        Lang::PtBr.say(format_args!("10.0.0.1:7101: {invalid} (PLT-1401); {}", Phrase("code-INVALID_VALUE.advice-2")));
+        Lang::PtBr.say(format_args!("10.0.0.1:7101: {invalid} (PLT-1401); {}", Phrase("code-INVALID_VALUE.advice")));
     let told = [told(&taken, Lang::PtBr, &subject), told(&taken, Lang::En, &subject)].into_iter();
     let told = told.chain([self::told(&Failure::Invalid { why: unread }, Lang::PtBr, &Subject::default())]);
     check("failures-named.txt", &told.map(|text| crate::escape::lines(&text) + "\n").collect::<String>());

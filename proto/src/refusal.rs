@@ -3,6 +3,7 @@
 
 use crate::public::v1;
 use plantao_message::Text;
+use plantao_message::code::advice;
 use prost::Message as _;
 use std::fmt::Display;
 use tonic::metadata::MetadataValue;
@@ -30,7 +31,13 @@ pub fn worded_status(grpc: Code, text: impl Display) -> Status {
     status
 }
 
-/// The status of a failed call, with its code and advice. `is_not_done` tells the client that the request certainly had no effect.
+/// The status of a failed call, with its code and that code's advice. `is_not_done` tells the client that the request certainly had
+/// no effect.
+pub fn coded_status(grpc: Code, text: impl Display, code: u32, is_not_done: bool) -> Status {
+    error_status(grpc, text, code, advice(code), is_not_done)
+}
+
+/// As [`coded_status`], with advice for this very case.
 pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Display, is_not_done: bool) -> Status {
     let (mut status, help) = (worded_status(grpc, text), Text::of(&help));
     insert_text(&mut status, HELP_TEXT_KEY, &help);

@@ -10,7 +10,7 @@
 //! The walk looks at field numbers, wire types and lengths, never into texts and documents, so its time is that of some
 //! ten comparisons for each field; it allocates nothing. What prost would refuse anyway is left to prost.
 
-use crate::refusal::error_status;
+use crate::refusal::coded_status;
 use bytes::{Buf as _, Bytes};
 use plantao_message::{Phrase, code, text};
 use prost::Message;
@@ -94,19 +94,11 @@ impl Fault {
             Self::Malformed { .. } | Self::Decode(_) => code::MALFORMED_REQUEST,
         }
     }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Malformed { .. } | Self::Decode(_) => Phrase("code-MALFORMED_REQUEST.advice"),
-            _ => code::fix(self.code()),
-        }
-    }
 }
 
 impl From<Fault> for Status {
     fn from(fault: Fault) -> Self {
-        error_status(Code::InvalidArgument, plantao_message::chain(&fault), fault.code(), fault.help(), true)
+        coded_status(Code::InvalidArgument, plantao_message::chain(&fault), fault.code(), true)
     }
 }
 

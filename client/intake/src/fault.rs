@@ -368,17 +368,7 @@ impl Fault {
 
     /// As [`Self::help`], for a reader of any language.
     pub const fn advice(&self) -> Phrase {
-        match self {
-            Self::TooLong => Phrase("code-LINE_TOO_LONG.advice"),
-            Self::NotUtf8 { .. } => Phrase("code-NOT_UTF8.advice"),
-            Self::NotFhir => Phrase("code-NOT_FHIR.advice"),
-            Self::Shape { .. } => Phrase("code-BAD_SHAPE.advice"),
-            Self::Duplicate { .. } => Phrase("code-ID_SEEN_BEFORE.advice"),
-            Self::Control { .. } => Phrase("code-CONTROL_CHARACTER.advice"),
-            Self::DocumentTooLarge { .. } => Phrase("code-DOCUMENT_TOO_LARGE.advice"),
-            Self::ImageFormat => Phrase("code-IMAGE_FORMAT.advice"),
-            _ => code::fix(self.number()),
-        }
+        code::fix(self.number())
     }
 }
 

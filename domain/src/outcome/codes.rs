@@ -1,7 +1,7 @@
-//! The number and the advice of each refusal.
+//! The number of each refusal.
 
 use super::Rejection;
-use plantao_message::{Phrase, code};
+use plantao_message::code;
 
 impl Rejection {
     /// The stable number of this refusal, as printed after `PLT-` and explained in `docs/reference/errors.md`.
@@ -91,28 +91,6 @@ impl Rejection {
             Self::ComputerRemoved => code::COMPUTER_REMOVED,
             Self::TooManyComputers => code::TOO_MANY_COMPUTERS,
             Self::HandoverUnconfirmed => code::HANDOVER_UNCONFIRMED,
-        }
-    }
-
-    /// What the caller can do about it.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::SlotTaken { .. } => Phrase("code-SLOT_TAKEN.advice"),
-            Self::NotAStep { .. } => Phrase("code-WRONG_BOOKING_STATE.advice"),
-            Self::WrongUnit => Phrase("code-WRONG_UNIT.advice"),
-            Self::Invalid { .. } => Phrase("code-INVALID_VALUE.advice"),
-            Self::WrongClusterState => Phrase("code-WRONG_CLUSTER_STATE.advice"),
-            Self::TokenRefused => Phrase("code-TOKEN_REFUSED.advice"),
-            Self::Drained { .. } => Phrase("code-NODE_DRAINED.advice"),
-            Self::AlreadyScheduled => Phrase("code-ALREADY_SCHEDULED.advice"),
-            Self::TooFewVoters { .. } => Phrase("code-TOO_FEW_VOTERS.advice"),
-            Self::NodeRemoved => Phrase("code-NODE_REMOVED.advice"),
-            Self::NothingStaged => Phrase("code-NOTHING_STAGED.advice"),
-            Self::ReplacementUnderWay => Phrase("code-REPLACEMENT_UNDER_WAY.advice"),
-            Self::LevelTooLow { .. } => Phrase("code-LEVEL_TOO_LOW.advice"),
-            Self::MemberTooOld { .. } => Phrase("code-MEMBER_TOO_OLD.advice"),
-            Self::ProgramTooOld { .. } => Phrase("code-PROGRAM_TOO_OLD.advice"),
-            _ => code::fix(self.code()),
         }
     }
 }

@@ -174,7 +174,6 @@ fn every_refusal_is_reached_and_changes_no_object() {
     let mut check = |world: &mut World, before: &World, outcome: Outcome, expected: &Rejection, what: &str| {
         assert_eq!(outcome, rejected(expected.clone()), "{what}");
         assert!(is_listed(expected));
-        assert!(expected.help().0.starts_with("code-"), "{expected}");
         assert_eq!(world.objects(), before.objects(), "{what}");
         reached.insert(expected.code());
     };
@@ -223,7 +222,6 @@ fn every_refusal_is_reached_and_changes_no_object() {
         let outcome = world.send(command);
         assert_eq!(outcome, rejected(expected.clone()), "{what}");
         assert!(is_listed(&expected));
-        assert!(expected.help().0.starts_with("code-"), "{expected}");
         assert_eq!(world.objects(), before.objects(), "{what}");
         expected.code()
     });

@@ -1,5 +1,5 @@
 //! Quorum recovery on a running node. A majority of the voters is permanently lost, and an operator tells this node to
-//! continue alone (docs/decisions/membership.md). This module checks that the majority is really lost. After
+//! continue alone (docs/decisions/replication.md). This module checks that the majority is really lost. After
 //! the node has stopped, the code of `plantaod quorum recover` rewrites the data directory.
 //!
 //! ```text
@@ -113,17 +113,6 @@ impl Refusal {
             Self::Other { .. } => code::OTHER_CLUSTER_CONFIRMED,
             Self::UnderWay => code::ALREADY_RECOVERING,
             Self::Request(error) => error.code(),
-        }
-    }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Majority { .. } => Phrase("code-MAJORITY_MAY_LIVE.advice"),
-            Self::Behind { .. } => Phrase("code-NEWER_SURVIVOR.advice"),
-            Self::Other { .. } => Phrase("code-OTHER_CLUSTER_CONFIRMED.advice"),
-            Self::UnderWay => Phrase("code-ALREADY_RECOVERING.advice"),
-            Self::Request(error) => error.help(),
         }
     }
 }

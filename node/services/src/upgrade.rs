@@ -1,5 +1,5 @@
 //! Finishes an upgrade. It asks which formats each node's program reads and writes, and raises the network's format
-//! level once all of them read the new one (docs/decisions/formats.md).
+//! level once all of them read the new one (docs/decisions/storage.md).
 //!
 //! ```text
 //! rows: who is a member, or is to be one ─► Hello to each ─► every one reads it? ─► RaiseLevel with what was found ─► rules
@@ -15,7 +15,7 @@ use plantao_domain::cluster::NodeRow;
 use plantao_domain::layout::{self, Standing};
 use plantao_domain::upgrade::{self, Capability, LEVEL_SERVED, LevelRow};
 use plantao_domain::{Actor, Command, NodeId, Outcome, Rejection, Role, rows};
-use plantao_message::{Phrase, code, text};
+use plantao_message::{code, text};
 use plantao_node_data::requests::{Consistency, Error, Requests, Written};
 use plantao_node_raft::consensus::{Affiliation, Consensus, Program, ask_programs};
 use plantao_node_raft::transport::PeerChannels;
@@ -92,16 +92,6 @@ impl Refusal {
             Self::Silent { .. } => code::VERSION_UNKNOWN,
             Self::TooOld { .. } => code::NODE_TOO_OLD,
             Self::Request(error) => error.code(),
-        }
-    }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Rules(rejection) => rejection.help(),
-            Self::TooOld { .. } => Phrase("code-NODE_TOO_OLD.advice"),
-            Self::Request(error) => error.help(),
-            _ => code::fix(self.code()),
         }
     }
 }

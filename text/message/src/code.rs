@@ -24,6 +24,17 @@ macro_rules! codes {
     };
 }
 
+/// The remedy that a node sends with a code. It is [`fix`], unless that names a flag of the CLI, which other programs lack.
+pub const fn advice(code: u32) -> Phrase {
+    match code {
+        SLOT_TAKEN => Phrase("code-SLOT_TAKEN.advice"),
+        INVALID_VALUE => Phrase("code-INVALID_VALUE.advice"),
+        MALFORMED_REQUEST => Phrase("code-MALFORMED_REQUEST.advice"),
+        TOO_STALE => Phrase("code-TOO_STALE.advice"),
+        _ => fix(code),
+    }
+}
+
 codes! {
     // The cluster refuses the request.
     DENIED = 1001,

@@ -34,7 +34,6 @@ code-BATCH_BROKEN = this write depends on another write of its batch, which fail
 code-UNKNOWN_OBJECT = the object is not known
     .fix = check the id, or register it first
     .why = the cluster has no unit, professional, room, patient, appointment, record, consent or node with this id.
-    .advice = check the id
     .unknown = { $what } is not known
 
 code-ALREADY_EXISTS = the object already exists, with different content
@@ -73,13 +72,11 @@ code-REASON_MISSING = a reason is needed
 code-WRONG_BOOKING_STATE = the appointment cannot change to this status
     .fix = check the appointment as it is now: plantao agenda get
     .why = an appointment goes from booked to arrived to closed, or from booked to cancelled or no-show.
-    .advice = check the appointment as it is now
     .detail = an appointment that is { $from } cannot become { $to }
 
 code-WRONG_UNIT = the room belongs to another unit
     .fix = choose a room of the same unit: plantao room list
     .why = a booking can use only a room of the unit where it takes place.
-    .advice = choose a room of the same unit
 
 code-DUPLICATE_PATIENT = a patient with this CPF or telephone exists
     .fix = use the registered patient
@@ -89,7 +86,6 @@ code-DUPLICATE_PATIENT = a patient with this CPF or telephone exists
 code-CONTENT_ERASED = this patient was erased or is hidden, so the content cannot be opened
     .fix = ask the data protection officer; if the web app's Privacidade page shows no such erasure, read another copy: plantaod extract --from DIR
     .why = an erasure has destroyed the patient's encryption key, or an erasure list names the patient. If the cluster cannot verify that list, or the patient may have new data, it hides the patient until two people decide.
-    .advice = ask the data protection officer; if nobody erased the patient, read another copy: `plantaod extract --from DIR`
     .detail = this patient was erased or is hidden, or their key is gone, so the content cannot be opened
 
 code-NOT_ONE_PERSON = cannot merge: the CPFs differ, the registrations exceed eight, or the duplicate is already merged
@@ -161,8 +157,7 @@ code-INVALID_VALUE = a value is invalid or out of range
     .fix = see the allowed values in the command's --help
     .why = the value is empty or too long, has control characters, or is an invalid CPF or date. The message names the field and the problem, but never repeats the value.
     .more = The files in `proto/` document the limits of each field.
-    .advice = see the allowed values in the documentation of the field
-    .advice-2 = correct the field and send a new request
+    .advice = correct the field and send a new request
     .invalid = { $field } is out of range
     .field = { $field }: { $why }
 
@@ -182,12 +177,10 @@ code-MALFORMED_REQUEST = the request cannot be read
 code-WRONG_CLUSTER_STATE = the cluster's current state does not allow this
     .fix = check the state of the cluster: plantao status
     .why = the request would create a cluster that already exists, or needs a cluster that has not been created yet.
-    .advice = check the state of the cluster with `plantao status`
 
 code-TOKEN_REFUSED = the join token is unknown, already used or expired
     .fix = make a new one: plantao token create
     .why = a token admits one node, once, and only until it expires.
-    .advice = make a new token with `plantao token create`
 
 code-UPLOAD_CLOSED = the upload is not open any more
     .fix = check whether the image is there; if not, begin a new upload
@@ -281,7 +274,6 @@ code-NO_THUMBNAIL = the image has no thumbnail
 code-NODE_DRAINED = the node is drained
     .fix = choose another node, or let it lead again: plantao node undrain
     .why = an operator ran `plantao node drain`, which keeps the node from becoming leader.
-    .advice = choose another node, or let it lead again with `plantao node undrain`
     .detail = node { $node } is drained
 
 code-TOO_FAR_AHEAD = the time is in the past, or too far ahead
@@ -292,7 +284,6 @@ code-TOO_FAR_AHEAD = the time is in the past, or too far ahead
 code-ALREADY_SCHEDULED = a switchover is scheduled already
     .fix = cancel the other one first: plantao switchover cancel
     .why = only one switchover can be scheduled at a time, and another operator may rely on the existing one. `plantao status` shows it.
-    .advice = cancel the other one first with `plantao switchover cancel`
 
 code-NODE_WITHOUT_ROOT_KEY = the node holds no root key
     .fix = choose a unit's node; the off-site node leads when no other can
@@ -303,42 +294,35 @@ code-TOO_FEW_VOTERS = too few voters would be left
     .fix = promote another node first, or give --allow-fewer-voters to be left with fewer than three
     .why = with fewer than three voters, the loss of a single one stops all writes.
     .more = The last voter can never be removed.
-    .advice = promote another node first, or allow fewer voters than three explicitly
     .detail = { $voters } voters would be left
 
 code-NODE_REMOVED = the node was removed from the cluster for good
     .fix = let the server join again as a new node: plantao member add
     .why = the cluster never reuses the number of a removed node, and no longer counts its copies of the data.
     .more = Its data directory must be empty.
-    .advice = let the server join again as a new node
     .detail = the node was removed from the cluster
 
 code-NOTHING_STAGED = no membership change is staged
     .fix = name the change: plantao member promote, demote or remove
     .why = only versions up to 0.4.0 stage changes.
-    .advice = stage a change first, then look at it and apply it
 
 code-REPLACEMENT_UNDER_WAY = another node is taking the place of this one already
     .fix = wait until it has caught up, or remove it: plantao member diff
     .why = a node has joined as the replacement of this one and is still copying the data.
-    .advice = wait until it has caught up, or remove it before you plan another
 
 code-LEVEL_TOO_LOW = this feature needs a newer data format than the cluster uses
     .fix = once every node runs the new version, end the upgrade: plantao upgrade status
     .why = until an upgrade is finalized, the cluster writes only data that the older version can read.
-    .advice = finalize the upgrade once every node runs the new program: `plantao upgrade status`, then `plantao upgrade finalize`
     .detail = this needs format level { $needs }, and the cluster is at level { $level }
 
 code-MEMBER_TOO_OLD = a node has not confirmed that it can read the new data format
     .fix = upgrade and start that node, or remove it if it is gone for good: plantao upgrade status
     .why = a node joined, or its program was replaced, just after the cluster had checked the version of every node.
-    .advice = upgrade and start that node, or remove it if it is gone for good; check with `plantao upgrade status`
     .detail = node { $node } has not confirmed that it can read that format level
 
 code-PROGRAM_TOO_OLD = the joining node runs a version that is too old for the cluster's data format
     .fix = install the version that the other nodes run, then join again: plantao upgrade status
     .why = the cluster's upgrade was finalized, and the new server has an older `plantaod`. The join token is still valid.
-    .advice = install the version that the other nodes run, then join again
     .detail = the cluster is at format level { $needs }, and the node's program does not read it
 
 code-DRILL_UNDER_WAY = another drill is running
@@ -372,7 +356,6 @@ code-STILL_A_MEMBER = this node or copy is still in use
 code-WRONG_RECOVERY_KEY = the recovery key is wrong
     .fix = check the recovery key and type it again; plantao keys status shows whether the keys were rotated
     .why = the key is mistyped, belongs to another cluster, or was replaced by a key rotation.
-    .advice = check each group of characters, and that it is the right recovery key
     .detail = this is not the recovery key that was asked for
 
 code-SIGN_IN_REFUSED = the sign-in was refused
@@ -512,7 +495,6 @@ code-UNAVAILABLE = no leader answers, or this node lags too far
     .fix = send it again in a moment, to this or another node; look: plantao status
     .why = an election is under way, or no majority of the voters reach each other.
     .more = Reads of the agenda with `local` consistency go on.
-    .advice = send it again in a moment, to this or another node; `plantao status` shows why
 
 code-TOO_STALE = this node's data is staler than the read allows
     .fix = allow staler data, ask another node, or read without --stale
@@ -533,7 +515,6 @@ code-DISKS_FULL = the disks of a majority of the nodes are nearly full: nothing 
     .fix = free space on these nodes, or give them larger disks; writes resume automatically
     .why = a write needs a majority of the voters, and too many of them have less free space than `storage.reserve`. This write was not applied. Reads continue.
     .more = `plantao status` and `plantao doctor` name these nodes.
-    .advice = free space on these nodes, or give them larger disks; writes resume automatically. `plantao doctor` names them
     .detail = the disks of { $low } of { $voters } nodes are nearly full: nothing is written until there is room
 
 code-MEMBER_VERIFIES = the node is still verifying its data after a start
@@ -556,13 +537,11 @@ code-NEEDS_MAJORITY = this node is cut off from the cluster, and cannot accept t
 code-OUTBOX_FULL = the outbox of this node is full, or its disk fails
     .fix = write on paper; restore the link, and check the disk: plantao outbox
     .why = an outbox holds at most 20,000 requests, 64 MiB of requests and 2 GiB of files. Nothing was done, and the requests that wait are kept.
-    .advice = work on paper until the link is back; `plantao outbox` shows what waits
     .detail = the outbox of this node { $why }
 
 code-CUT_OFF_TOO_LONG = this node has been cut off for too long to take provisional work
     .fix = have a manager extend the time limit on the web app's “Posso atender?” page, or write on paper; restore the node's link
     .why = the limit is `outbox.accept_for`, 72 hours by default. Up to 30 days with the server off do not count. Nothing was done, and the requests that wait are kept.
-    .advice = restore the link; the undelivered work stays in the outbox
     .detail = this unit has been cut off for too long to take provisional work
 
 code-PROVISIONAL_WORK_EXTENDED = a manager extended a unit's provisional work
@@ -888,7 +867,6 @@ code-NO_GOOD_COPY = no good copy of a part of the image can be reached
     .fix = send it again in a moment; `plantao copies` shows where the copies are
     .why = every node that has a good copy is down or cut off.
     .more = `plantao image verify` says which node has what.
-    .advice = { code-NO_GOOD_COPY.fix }
 
 code-NOT_RESTORED = the file has not been restored from the backup yet
     .fix = ask an operator to run plantao backup restore-images DIR
@@ -901,12 +879,10 @@ code-NO_ROOM_FOR_BACKUPS = the disk of this node has no more room for backups
 code-NOT_LEADER = this node does not lead
     .fix = check who leads, and ask that one: plantao status
     .why = only the leader can hand over leadership. Another node is the leader, or there is none.
-    .advice = check who leads with `plantao status`, and ask that one
 
 code-NOT_VOTER = the node is not a voter
     .fix = choose a voter: plantao status
     .why = the node is a learner or is not a member, so it cannot be elected leader.
-    .advice = choose a voter: `plantao status` shows which
 
 code-NODE_SILENT = the node does not answer
     .fix = check that node and the link to it, or choose another
@@ -919,12 +895,10 @@ code-NODE_BEHIND = the node is behind
 code-NO_CANDIDATE = no other voter is reachable and caught up
     .fix = bring another voter back: plantao status
     .why = leadership can move only to a voter that answers and has the latest writes.
-    .advice = bring another voter back: `plantao status` shows which are away
 
 code-TIMED_OUT = the node did not take over in time
     .fix = check who leads, then try again: plantao status
     .why = the leader asked the node to take over, but it did not become leader before the timeout. An election may be under way.
-    .advice = check who leads with `plantao status`, then try again
 
 code-REPLICATION_STOPPED = replication has stopped on this node
     .fix = check this node's log; ask another node
@@ -933,13 +907,11 @@ code-REPLICATION_STOPPED = replication has stopped on this node
 code-OTHER_LEADER = another node leads
     .fix = look again, the plan was for another leader: plantao status
     .why = the leader changed after the command was planned: through an election, another operator, or a handover that another voter won.
-    .advice = look again with `plantao status`: the plan was for another leader
     .detail = node { $expected } does not lead, node { $actual } does
 
 code-LAST_VOTER = it is the last voter that is not drained
     .fix = undrain another one first: plantao node undrain
     .why = a drained node does not lead, so draining this one would leave no node to be the leader.
-    .advice = undrain another voter first: `plantao status` shows which are drained
     .detail = node { $node } is the last voter that is not drained
 
 code-LEADER_HEARD = the cluster still has a working leader
@@ -951,13 +923,11 @@ code-NO_MAJORITY = the node reaches too few voters
     .fix = bring voters back or repair the links to them: plantao status
     .why = a node needs the votes of a majority to become leader.
     .more = If a majority is gone for good: `plantao quorum recover`.
-    .advice = bring voters back or repair the links to them: `plantao status` shows which
     .detail = only { $reached } of { $voters } voters are reachable: a majority is needed
 
 code-NOT_ELECTED = the node was not elected
     .fix = choose the voter with the highest index: plantao status -o wide
     .why = another voter has more of the log, or a majority did not answer within five elections.
-    .advice = choose the voter with the highest index: `plantao status --output wide` shows it
     .detail = node { $node } was not elected: another voter has more of the log, or the votes came too late
 
 code-OTHER_NODE = the address is another node's
@@ -972,7 +942,6 @@ code-CLOCK_OFF = the node's clock is wrong
 code-NO_QUORUM = too few of the remaining voters answer
     .fix = restart the voters that do not answer, or demote them first
     .why = after this membership change the cluster would have no majority, and all writes would stop.
-    .advice = restart the unresponsive voters, or demote them first
     .detail = of the { $voters } remaining voters, only { $answering } answer
 
 code-MEMBER_CHANGE_UNDER_WAY = another membership change is still under way
@@ -1009,31 +978,26 @@ code-VERSION_UNKNOWN = a node does not answer, so its version is unknown
 code-NODE_TOO_OLD = a node runs a program that does not read this format level
     .fix = install the new version there and restart it, and see that upgrade.level_max is not set: plantao upgrade status
     .why = it was not upgraded or not restarted yet, or `upgrade.level_max` holds it back.
-    .advice = install the new version there and restart it, and check that `upgrade.level_max` is not set
     .detail = { $name } (node { $node }) runs plantaod { $version }, which reads up to format level { $newest }, not { $to }
 
 code-MAJORITY_MAY_LIVE = a majority of the voters may still answer
     .fix = wait for a leader; why there is none: plantao status --stale, plantao doctor
     .why = `quorum recover` can lose data, so the node refuses it while a leader exists or enough voters answer to elect one.
-    .advice = wait for a leader, or check why they elect none: `plantao status --stale`, `plantao doctor`
     .detail = { $answering } of { $voters } voters answer: a majority may elect a leader by itself
 
 code-NEWER_SURVIVOR = another surviving node has newer data than this node
     .fix = recover from that node instead: plantao quorum recover --keep
     .why = a voter that answers has applied entries that this node's log does not have. They would be lost without need.
-    .advice = recover from that node instead
     .detail = { $name } (node { $node }) answers and has applied up to entry { $applied }, and this node's log ends at { $last }
 
 code-OTHER_CLUSTER_CONFIRMED = the name that you confirmed belongs to another cluster or node
     .fix = check which cluster and node they are: plantao status --stale
     .why = the request names another cluster or node than the one that was asked. Nothing was changed.
-    .advice = check which cluster and which node this is: `plantao status --stale`
     .detail = this is node { $node } of the cluster { $network }, but you confirmed another name
 
 code-ALREADY_RECOVERING = the node is already restarting for a quorum recovery
     .fix = follow it: plantao status --stale
     .why = a second `quorum recover` came while the first is carried out.
-    .advice = follow it with `plantao status --stale`
     .detail = this node is already restarting for a quorum recovery
 
 code-STILL_TO_COME = this time is in the future
@@ -1060,13 +1024,11 @@ code-REVOCATIONS_FAIL = the revocation list needs attention
 code-NOT_REQUESTED = the node is not waiting for a new certificate
     .fix = repeat: plantao pki renew --nodes
     .why = the request was answered already, or the node started again since and forgot the key. Nothing changed.
-    .advice = ask for a new request and have that signed: `plantao pki renew --nodes`
     .detail = this node has no open certificate signing request
 
 code-CERTIFICATE_REFUSED = the certificate is refused
     .fix = have the node's own request signed by the CA of this cluster
     .why = the certificate is for another key or node, is from an untrusted CA, is revoked, or expires no later than the current one. Nothing changed.
-    .advice = have the node's request signed by the CA of this cluster
     .revoked = the certificate is revoked
     .not-longer = the certificate expires no later than the one in use
     .certificate = { code-CERTIFICATE_REFUSED }
@@ -1074,26 +1036,22 @@ code-CERTIFICATE_REFUSED = the certificate is refused
 code-ROOTS_REFUSED = the root certificates are refused
     .fix = send the root of the certificates in use as well: plantao pki rotate-ca start
     .why = none of the new root certificates has signed this node's own certificate. Nothing changed.
-    .advice = send a bundle that still holds the root of the certificates in use
     .detail = the root certificates are refused: none of them has signed this node's certificate
 
 code-ROOTS_WOULD_CUT_OFF = the root certificates would cut off a connected node
     .fix = give it a new certificate: plantao pki rotate-ca switch
     .why = a node is connected with a certificate under a root that the bundle lacks. Nothing changed.
-    .advice = renew that node's certificate under the new root first
     .detail = the root certificates are refused: node { $node } is connected with a certificate under a root that they lack
 
 code-REVOCATION_LIST_REFUSED = the revocation list is refused
     .fix = sign another: plantao pki crl --push
     .why = the list is damaged, expired, signed by an untrusted CA, or not newer than the list in use. Nothing changed.
-    .advice = sign a new list where the CA is kept: `plantao pki crl --push`
     .detail = { code-REVOCATION_LIST_REFUSED }
 
 code-CERTIFICATE_NOT_SAVED = the node cannot save the certificate, the root certificates or the revocation list
     .fix = the daemon's user must be able to write the directory of the tls files; check the node's log
     .why = the directory of the node's `tls` files cannot be written by its user, or its disk is full or read-only.
     .more = The node keeps using its current files.
-    .advice = the node must be able to write the directory of its tls files; its log says more
     .reload = the files were written, but the node has not loaded them
     .key = cannot generate a key
 
@@ -1157,7 +1115,6 @@ code-SNAPSHOT_DAMAGED = this node cannot read its snapshot, and makes a new one 
 code-LEFT_OUT_OF_RECOVERY = the cluster was recovered without this node, so its data directory is obsolete
     .fix = set the directory aside, keep it, and join as a new node: plantao member add NAME, plantaod join
     .why = the cluster lost its majority, and an operator ran `plantaod quorum recover` on another node. This directory is from before that recovery and may lack later writes, so the other nodes refuse it and the node does not start.
-    .advice = set this data directory aside, keep it until you are sure that no data is missing, and join as a new node: `plantao member add NAME`, `plantaod join`
     .detail = the cluster was recovered without this node: it is at incarnation { $incarnation }, and this directory is older
 
 code-RECOVERY_UNFINISHED = a quorum recovery was begun here and is not finished
@@ -1168,38 +1125,32 @@ code-RECOVERY_UNFINISHED = a quorum recovery was begun here and is not finished
 code-OTHER_CLUSTER = the name that you confirmed is not this cluster's
     .fix = check which server and which configuration this is; nothing was changed
     .why = the name after `--confirm` is not the one of this directory's cluster.
-    .advice = check which server and which configuration this is
     .detail = this directory belongs to the cluster { $network }, but you confirmed { $given }
 
 code-KEPT_NODES_ARE_MAJORITY = the kept nodes are a majority: nothing was lost
     .fix = start these nodes: they elect a leader by themselves
     .why = `quorum recover` was asked to keep nodes that can elect a leader by themselves: nothing was lost.
-    .advice = { code-KEPT_NODES_ARE_MAJORITY.fix }
     .detail = the kept nodes are a majority of the voters ({ $voters }): nothing was lost
 
 code-KEPT_NODE_IS_ANOTHER = the node to keep is not the one of this directory
     .fix = choose the survivor with plantaod quorum show --against, and run the command there
     .why = the cluster is recovered from one surviving node, and the command must run on that node's directory. If two members share a name, give the node's number.
-    .advice = choose the survivor with `plantaod quorum show --against`; every other node joins as a new one
     .detail = --keep names { $kept }, but must name only the node of this directory, { $node }
 
 code-DIRECTORY_UNRECOVERABLE = the cluster cannot be recovered from this directory
     .fix = check with plantaod verify; take another survivor, or read what is left with plantaod extract
     .why = its Raft log is damaged, its database is lost and cannot be rebuilt from the log, or the log shows that the node is not a member.
-    .advice = check with `plantaod verify`; take another survivor, or read what is left with `plantaod extract`
     .detail = the cluster cannot be recovered from this directory: { $why }
 
 code-MARKER_DAMAGED = a marker file in the data directory is damaged
     .fix = set the directory aside and join as a new node
     .why = the file `recovery` or `superseded` is corrupt, or another version of `plantaod` wrote it.
     .more = If a newer version wrote the file, run that version.
-    .advice = set this data directory aside and join as a new node
     .detail = the marker file { $file } is damaged, or from another version
 
 code-MARKER_UNUSABLE = a marker file in the data directory cannot be read or written
     .fix = check owner, permissions and disk, and repeat
     .why = the disk is full, read-only or failing, or the permissions are wrong.
-    .advice = check the directory's owner and permissions, and the disk
     .note = the format level cannot be noted in the node's identity
     .file = { code-MARKER_UNUSABLE }
 
@@ -1207,7 +1158,6 @@ code-LEVEL_TOO_NEW = the cluster is at a format level that this program does not
     .fix = install the version that the message names, or a newer one, on that server; take upgrade.level_max away if set
     .why = the upgrade was ended with `plantao upgrade finalize`, and an older program was started, or `upgrade.level_max` is below the level.
     .more = The data directory was not changed.
-    .advice = install that version of plantaod, or a newer one; if `upgrade.level_max` is set, remove it
     .detail = the cluster is at format level { $level }{ $program }, and this program ({ $program2 }) reads up to { $newest }
 
 code-NO_CONTEXT = no cluster chosen
@@ -1566,13 +1516,11 @@ code-NO_BACKUP = this computer has no backup to restore
 code-LINE_TOO_LONG = the line is too long
     .fix = write one resource per line, and put larger content into an attachment
     .why = a line may have at most 1 MiB. A longer one usually has an embedded file, or lacks line breaks.
-    .advice = { code-LINE_TOO_LONG.fix }
     .detail = the line is longer than { $line_bytes_max } bytes
 
 code-NOT_UTF8 = the line is not UTF-8
     .fix = export the file as UTF-8
     .why = the file was saved in another encoding, or is damaged at this point.
-    .advice = { code-NOT_UTF8.fix }
     .detail = the line is not UTF-8 from byte { $at } on
 
 code-FILE_TRUNCATED = the file ends in the middle of this line
@@ -1587,7 +1535,6 @@ code-NOT_JSON = the line is not JSON
 code-NOT_FHIR = the line is not a FHIR resource: it has no resourceType
     .fix = export FHIR R4 resources
     .why = the import needs `resourceType` to tell whether the line is a patient, a booking or a record.
-    .advice = { code-NOT_FHIR.fix }
 
 code-NOT_A_RECORD = a resource of this kind is not a patient record
     .fix = leave it out, or enter it by hand
@@ -1596,7 +1543,6 @@ code-NOT_A_RECORD = a resource of this kind is not a patient record
 code-BAD_SHAPE = the resource does not have the shape of FHIR R4
     .fix = compare the resource with FHIR R4 at this place
     .why = a field has the wrong type or structure. The export may use another FHIR version.
-    .advice = { code-BAD_SHAPE.fix }
     .detail = the resource does not follow FHIR R4 at column { $column }
 
 code-REQUIRED_VALUE_MISSING = a required value is missing
@@ -1612,13 +1558,11 @@ code-BAD_RESOURCE_ID = the id is not 1 to 64 letters, digits, hyphens and dots
 code-ID_SEEN_BEFORE = the id was seen before
     .fix = keep one of the two; the first was taken
     .why = two rows of the export have the same id, and each id must identify one item.
-    .advice = { code-ID_SEEN_BEFORE.fix }
     .detail = the id was seen before, on line { $first }
 
 code-CONTROL_CHARACTER = a value has a control character, or one that reverses the direction of text
     .fix = remove the character at the source
     .why = such characters can make a text look different from what is stored. They often come from copying and pasting.
-    .advice = { code-CONTROL_CHARACTER.fix }
     .detail = { $field } has a control character or one that reverses the direction of text
 
 code-BAD_DATE_TIME = a value is not a date and time of the years 1900 to 9999
@@ -1639,7 +1583,6 @@ code-UNKNOWN_STATUS = the import does not recognise this status
 code-DOCUMENT_TOO_LARGE = the document is too large
     .fix = split the document, or keep its attachment apart
     .why = a record may have 48 KiB, and a booking 16 KiB. Larger content must be stored as a file.
-    .advice = { code-DOCUMENT_TOO_LARGE.fix }
     .detail = the document has { $bytes } bytes, { $max } are allowed
 
 code-CONSENT_UNCLEAR = the purpose of this consent is not understood: nothing was granted
@@ -1726,7 +1669,6 @@ code-DATABASE_DUMP = the file is a database or its dump
 code-IMAGE_FORMAT = images of this format are not supported
     .fix = convert it to JPEG or PNG
     .why = Plantão stores images only as JPEG, PNG, WebP, HEIC, TIFF, BMP or DICOM.
-    .advice = { code-IMAGE_FORMAT.fix }
 
 code-FILE_DAMAGED = the file is damaged or incomplete
     .fix = copy or export it again
@@ -1769,7 +1711,7 @@ code-FILE_WITHOUT_PATIENT = no folder, file name or table says whose file this i
     .fix = put it into a folder with the patient's number, CPF or name, or list it in a table of files
     .why = each imported file goes into one patient's chart, and the import does not guess the patient.
 
-code-SPREADSHEET_FORMAT = the spreadsheet is an XLSB or XML file, an HTML file, or a damaged XLS or ODS file
+code-SPREADSHEET_FORMAT = the spreadsheet is an XLSB or XML file, an HTML file without a table, or a damaged XLS or ODS file
     .fix = open it in Excel or LibreOffice, and save it as XLSX or CSV
     .why = the import cannot read this kind of spreadsheet. Some programs export such files with the extension .xls.
 

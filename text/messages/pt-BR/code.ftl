@@ -31,7 +31,6 @@ code-BATCH_BROKEN = depende de outra gravação do mesmo lote, que não foi feit
 code-UNKNOWN_OBJECT = este item não existe no Plantão
     .fix = confira o id ou faça o cadastro antes
     .why = o Plantão não tem unidade, profissional, sala, paciente, agendamento, registro, consentimento ou nó com esse id.
-    .advice = confira o id
     .unknown = { $what } não existe no Plantão
 
 code-ALREADY_EXISTS = este item já existe, com outros dados
@@ -69,7 +68,6 @@ code-REASON_MISSING = falta o motivo
 code-WRONG_BOOKING_STATE = o agendamento não pode passar para essa situação
     .fix = veja a situação atual dele: plantao agenda get
     .why = a ordem é: agendado, chegou, atendido. Um agendamento também pode ser cancelado ou marcado como falta, e não muda mais depois disso.
-    .advice = { code-WRONG_BOOKING_STATE.fix }
     .detail =
         um agendamento na situação “{ $from ->
             [Booked] agendado
@@ -92,7 +90,6 @@ code-WRONG_BOOKING_STATE = o agendamento não pode passar para essa situação
 code-WRONG_UNIT = a sala é de outra unidade
     .fix = escolha uma sala da mesma unidade: plantao room list
     .why = um agendamento só pode usar uma sala da unidade em que ele acontece.
-    .advice = { code-WRONG_UNIT.fix }
 
 code-DUPLICATE_PATIENT = já existe um paciente com este CPF ou telefone
     .fix = use o cadastro que já existe
@@ -102,7 +99,6 @@ code-DUPLICATE_PATIENT = já existe um paciente com este CPF ou telefone
 code-CONTENT_ERASED = este paciente foi eliminado ou está oculto, e o conteúdo não pode ser aberto
     .fix = fale com o encarregado de dados; se a página Privacidade não mostra essa eliminação, leia o prontuário de outra cópia: plantaod extract --from DIR
     .why = uma eliminação destruiu a chave do paciente. Um paciente fica oculto quando consta de uma lista de eliminações, mas o Plantão não conseguiu verificá-la ou ele pode ter dados novos, até duas pessoas decidirem.
-    .advice = { code-CONTENT_ERASED.fix }
     .detail = { code-CONTENT_ERASED }
 
 code-NOT_ONE_PERSON = estes cadastros têm CPFs diferentes, são mais de oito, ou o duplicado já está unido a outro
@@ -173,8 +169,7 @@ code-FILE_IS_PICTURE = este arquivo é uma foto, e fotos de pacientes são guard
 code-INVALID_VALUE = um valor não é aceito
     .fix = veja os limites na ajuda do comando: --help
     .why = a mensagem diz qual campo e o que há de errado: vazio, longo demais, caracteres inválidos, um CPF com dígito errado, um dia que não existe. Ela nunca repete o valor.
-    .advice = veja os limites na ajuda do comando
-    .advice-2 = corrija o campo e envie de novo
+    .advice = corrija o campo e envie de novo
     .invalid = { $field }: valor fora do limite
     .field =
         { KEY($field) ->
@@ -218,12 +213,10 @@ code-MALFORMED_REQUEST = o nó não conseguiu ler o pedido
 code-WRONG_CLUSTER_STATE = o estado atual do cluster não permite esta operação
     .fix = veja o estado dele: plantao status
     .why = o cluster já foi criado ou ainda não existe.
-    .advice = { code-WRONG_CLUSTER_STATE.fix }
 
 code-TOKEN_REFUSED = o token não existe, já foi usado ou venceu
     .fix = crie outro: plantao token create
     .why = um token permite a entrada de um só nó, uma só vez, até o prazo.
-    .advice = { code-TOKEN_REFUSED.fix }
 
 code-UPLOAD_CLOSED = este envio já terminou
     .fix = veja se a imagem está guardada; se não, comece outro envio
@@ -309,7 +302,6 @@ code-NO_THUMBNAIL = a imagem não tem miniatura
 code-NODE_DRAINED = o nó está em manutenção e não pode liderar
     .fix = escolha outro nó ou libere este: plantao node undrain
     .why = alguém tirou este nó do serviço com `plantao node drain`.
-    .advice = { code-NODE_DRAINED.fix }
     .detail = o nó { $node } está em manutenção
 
 code-TOO_FAR_AHEAD = o horário já passou ou está longe demais
@@ -319,7 +311,6 @@ code-TOO_FAR_AHEAD = o horário já passou ou está longe demais
 code-ALREADY_SCHEDULED = já há uma troca de líder agendada
     .fix = cancele a outra antes: plantao switchover cancel
     .why = só pode haver uma troca agendada por vez, e outro operador pode estar contando com a atual. Ela aparece em `plantao status`.
-    .advice = { code-ALREADY_SCHEDULED.fix }
 
 code-NODE_WITHOUT_ROOT_KEY = o nó não tem a chave raiz
     .fix = escolha o nó de uma unidade
@@ -329,41 +320,34 @@ code-NODE_WITHOUT_ROOT_KEY = o nó não tem a chave raiz
 code-TOO_FEW_VOTERS = sobrariam votantes de menos
     .fix = dê voto a outro nó antes, ou confirme com --allow-fewer-voters
     .why = com menos de três votantes, a perda de um só já para as gravações.
-    .advice = { code-TOO_FEW_VOTERS.fix }
     .detail = votantes que sobrariam: { $voters }
 
 code-NODE_REMOVED = o nó foi removido do cluster para sempre
     .fix = faça o servidor entrar de novo, como nó novo: plantao member add
     .why = o número dele não é reutilizado, e o que ele guardava já não conta.
-    .advice = { code-NODE_REMOVED.fix }
     .detail = o nó foi removido do cluster
 
 code-NOTHING_STAGED = não há mudança de membros preparada
     .fix = indique a mudança: plantao member promote, demote ou remove
     .why = só versões até a 0.4.0 preparam mudanças.
-    .advice = { code-NOTHING_STAGED.fix }
 
 code-REPLACEMENT_UNDER_WAY = outro nó já está entrando no lugar deste
     .fix = espere ele ficar em dia ou remova-o: plantao member diff
     .why = um nó entrou no cluster como substituto deste e ainda está copiando os dados.
-    .advice = { code-REPLACEMENT_UNDER_WAY.fix }
 
 code-LEVEL_TOO_LOW = o cluster ainda não concluiu a atualização de que isto precisa
     .fix = quando todos os nós tiverem a versão nova, conclua: plantao upgrade status
     .why = enquanto nós de duas versões trabalham juntos, o cluster só grava o que a versão antiga consegue ler.
-    .advice = { code-LEVEL_TOO_LOW.fix }
     .detail = isto precisa do formato { $needs }, e o cluster ainda usa o { $level }
 
 code-MEMBER_TOO_OLD = um dos nós não consegue ler o novo formato, ou não respondeu
     .fix = atualize e ligue esse nó; se ele não volta mais, remova-o: plantao upgrade status
     .why = um nó entrou no cluster, ou teve o programa trocado, logo depois da verificação das versões.
-    .advice = { code-MEMBER_TOO_OLD.fix }
     .detail = o nó { $node } não lê esse formato ou não respondeu
 
 code-PROGRAM_TOO_OLD = o programa do novo nó é antigo demais para este cluster
     .fix = instale a mesma versão dos outros nós e tente entrar de novo: plantao upgrade status
     .why = a atualização do cluster já foi concluída, e o servidor novo tem um `plantaod` mais antigo. O token continua valendo.
-    .advice = { code-PROGRAM_TOO_OLD.fix }
     .detail = o cluster usa o formato { $needs }, que o programa do nó não lê
 
 code-DRILL_UNDER_WAY = outro simulado está em andamento
@@ -397,7 +381,6 @@ code-STILL_A_MEMBER = este nó ou esta cópia ainda está em uso
 code-WRONG_RECOVERY_KEY = a chave de recuperação não confere
     .fix = confira a chave e digite de novo; plantao keys status mostra se as chaves foram trocadas
     .why = a chave foi digitada errado, é de outro cluster ou foi substituída em uma troca de chaves.
-    .advice = { code-WRONG_RECOVERY_KEY.fix }
     .detail = { code-WRONG_RECOVERY_KEY }
 
 code-SIGN_IN_REFUSED = usuário, senha ou código não conferem
@@ -535,7 +518,6 @@ code-MISSED_ROTATION = esta unidade perdeu uma troca de chaves e não abre os da
 code-UNAVAILABLE = nenhum líder responde, ou este nó está muito atrasado
     .fix = tente de novo em instantes, neste ou em outro nó; para ver o cluster: plantao status
     .why = os nós estão escolhendo um líder, ou a maioria deles não se comunica. A agenda continua disponível para consulta com `--stale`.
-    .advice = { code-UNAVAILABLE.fix }
 
 code-TOO_STALE = os dados deste nó são mais antigos que o permitido
     .fix = aceite um atraso maior, use outro nó ou leia sem --stale
@@ -554,7 +536,6 @@ code-WRITE_UNKNOWN = não se sabe se o pedido foi feito
 code-DISKS_FULL = os discos da maioria dos nós estão quase cheios: nada é gravado até haver espaço
     .fix = libere espaço ou troque os discos; as gravações voltam sozinhas
     .why = uma gravação precisa da maioria dos votantes, e muitos deles têm menos espaço livre que `storage.reserve`. `plantao status` e `plantao doctor` mostram quais são. As consultas continuam.
-    .advice = { code-DISKS_FULL.fix }
     .detail = os discos de { $low } de { $voters } nós estão quase cheios: nada é gravado até haver espaço
 
 code-MEMBER_VERIFIES = o nó acabou de ligar e ainda está conferindo os dados
@@ -577,13 +558,11 @@ code-NEEDS_MAJORITY = este nó está isolado, e isto não pode ser feito em modo
 code-OUTBOX_FULL = a caixa de saída deste nó está cheia, ou o disco dela falha
     .fix = anote em papel; restabeleça a conexão e confira o disco: plantao outbox
     .why = a caixa de saída guarda o trabalho feito sem conexão: até 20.000 pedidos, 64 MiB de pedidos e 2 GiB de arquivos. Este pedido não foi gravado, e os anteriores continuam guardados.
-    .advice = { code-OUTBOX_FULL.fix }
     .detail = { code-OUTBOX_FULL }
 
 code-CUT_OFF_TOO_LONG = este nó está isolado há tempo demais para aceitar trabalho provisório
     .fix = peça a um gestor que prorrogue o prazo em “Posso atender?”, ou anote em papel; restabeleça a conexão
     .why = o prazo é outbox.accept_for, 72 horas no padrão. O prazo fica suspenso com o servidor desligado, por até 30 dias. O que já aguarda continua guardado.
-    .advice = { code-CUT_OFF_TOO_LONG.fix }
     .detail = { code-CUT_OFF_TOO_LONG }
 
 code-PROVISIONAL_WORK_EXTENDED = um gestor prorrogou o modo provisório de uma unidade
@@ -901,7 +880,6 @@ code-TOO_MANY_TRANSFERS = há imagens demais em andamento neste nó
 code-NO_GOOD_COPY = nenhum nó que responde tem uma cópia boa de uma parte da imagem
     .fix = tente de novo; para ver onde estão as cópias: plantao copies
     .why = todos os nós que têm uma cópia íntegra estão desligados ou isolados.
-    .advice = { code-NO_GOOD_COPY.fix }
 
 code-NOT_RESTORED = este arquivo ainda não foi restaurado do backup
     .fix = peça à TI que traga as imagens: plantao backup restore-images DIR
@@ -914,12 +892,10 @@ code-NO_ROOM_FOR_BACKUPS = o disco deste nó não tem mais espaço para backups
 code-NOT_LEADER = este nó não é o líder
     .fix = veja quem lidera e peça a ele: plantao status
     .why = só o líder pode passar a liderança. O líder é outro nó, ou não há líder.
-    .advice = { code-NOT_LEADER.fix }
 
 code-NOT_VOTER = o nó não é votante, e só votantes podem liderar
     .fix = escolha um votante: plantao status
     .why = ele é um nó sem voto ou não é membro do cluster, por isso não pode ser eleito.
-    .advice = { code-NOT_VOTER.fix }
 
 code-NODE_SILENT = o nó não responde
     .fix = veja esse servidor e a conexão com ele, ou escolha outro
@@ -932,12 +908,10 @@ code-NODE_BEHIND = o nó está atrasado
 code-NO_CANDIDATE = nenhum outro votante responde e está em dia
     .fix = ligue outro votante: plantao status
     .why = a liderança só pode passar a um votante que responda e tenha as últimas gravações.
-    .advice = { code-NO_CANDIDATE.fix }
 
 code-TIMED_OUT = o nó não assumiu a tempo
     .fix = veja quem lidera e tente de novo: plantao status
     .why = o líder pediu que o nó assumisse, mas ele não virou líder dentro do prazo. Pode haver uma eleição em andamento.
-    .advice = { code-TIMED_OUT.fix }
 
 code-REPLICATION_STOPPED = este nó parou de copiar os dados
     .fix = veja o log dele; use outro nó
@@ -946,13 +920,11 @@ code-REPLICATION_STOPPED = este nó parou de copiar os dados
 code-OTHER_LEADER = o líder mudou
     .fix = confira quem lidera e refaça o plano: plantao status
     .why = outra pessoa trocou o líder, houve uma eleição nesse meio-tempo, ou outro votante venceu a passagem da liderança.
-    .advice = { code-OTHER_LEADER.fix }
     .detail = o líder é o nó { $actual }, e não o nó { $expected }
 
 code-LAST_VOTER = é o último votante que ainda pode liderar
     .fix = libere outro antes: plantao node undrain
     .why = um nó em manutenção não lidera. Com este também em manutenção, não sobraria nenhum para ser o líder.
-    .advice = { code-LAST_VOTER.fix }
     .detail = o nó { $node } é o último votante que ainda pode liderar
 
 code-LEADER_HEARD = há um líder, e ele responde
@@ -963,13 +935,11 @@ code-LEADER_HEARD = há um líder, e ele responde
 code-NO_MAJORITY = o nó alcança votantes de menos para ser eleito
     .fix = ligue os votantes que faltam ou refaça as conexões: plantao status
     .why = para virar líder, um nó precisa dos votos da maioria.
-    .advice = { code-NO_MAJORITY.fix }
     .detail = só { $reached } de { $voters } votantes respondem: é preciso a maioria
 
 code-NOT_ELECTED = o nó não foi eleito
     .fix = escolha o votante com o maior índice: plantao status -o wide
     .why = outro votante tem dados mais recentes, ou a maioria não respondeu.
-    .advice = { code-NOT_ELECTED.fix }
     .detail = o nó { $node } não foi eleito: outro votante tem dados mais recentes, ou os votos chegaram tarde demais
 
 code-OTHER_NODE = este endereço é de outro nó
@@ -984,7 +954,6 @@ code-CLOCK_OFF = o relógio do nó está errado
 code-NO_QUORUM = a maioria dos votantes que sobrariam não responde
     .fix = ligue os que não respondem ou tire antes o voto deles
     .why = sem maioria, nada mais seria gravado.
-    .advice = { code-NO_QUORUM.fix }
     .detail = dos { $voters } votantes que sobrariam, só { $answering } respondem
 
 code-MEMBER_CHANGE_UNDER_WAY = outra mudança de membros está em andamento
@@ -1018,31 +987,26 @@ code-VERSION_UNKNOWN = um nó não responde, e não se sabe que versão ele tem
 code-NODE_TOO_OLD = um nó tem uma versão que não lê o novo formato
     .fix = instale a versão nova nele, reinicie e confira se upgrade.level_max não está definido: plantao upgrade status
     .why = o nó ainda não foi atualizado ou reiniciado, ou `upgrade.level_max` o limita a um formato anterior.
-    .advice = { code-NODE_TOO_OLD.fix }
     .detail = { $name } (nó { $node }) tem o plantaod { $version }, que lê até o formato { $newest }, e não o { TIME($to) }
 
 code-MAJORITY_MAY_LIVE = a maioria dos votantes talvez ainda responda
     .fix = espere um líder; para saber por que não há: plantao status --stale, plantao doctor
     .why = `quorum recover` pode perder dados, por isso o nó o recusa enquanto há um líder ou votantes suficientes para eleger um.
-    .advice = { code-MAJORITY_MAY_LIVE.fix }
     .detail = { $answering } de { $voters } votantes respondem: eles podem escolher um líder sozinhos
 
 code-NEWER_SURVIVOR = outro sobrevivente tem dados mais recentes que este nó
     .fix = recupere o cluster com aquele nó: plantao quorum recover --keep
     .why = um votante que responde tem alterações que faltam neste nó. Recuperar o cluster a partir deste as perderia sem necessidade.
-    .advice = { code-NEWER_SURVIVOR.fix }
     .detail = { $name } (nó { $node }) responde e tem dados até o índice { $applied }; este nó só tem até o { TIME($last) }
 
 code-OTHER_CLUSTER_CONFIRMED = o nome confirmado é de outro cluster ou de outro nó
     .fix = confira os nomes: plantao status --stale
     .why = o pedido cita um cluster ou nó diferente daquele que o recebeu. Nada foi alterado.
-    .advice = { code-OTHER_CLUSTER_CONFIRMED.fix }
     .detail = este é o nó { $node } do cluster { $network }, e o nome confirmado é outro
 
 code-ALREADY_RECOVERING = o nó já está reiniciando para recuperar o quórum
     .fix = acompanhe: plantao status --stale
     .why = um segundo `quorum recover` chegou enquanto o primeiro estava em execução.
-    .advice = { code-ALREADY_RECOVERING.fix }
     .detail = este nó já está reiniciando para recuperar o quórum
 
 code-STILL_TO_COME = esta hora ainda não chegou
@@ -1069,13 +1033,11 @@ code-REVOCATIONS_FAIL = a lista de certificados revogados precisa de atenção
 code-NOT_REQUESTED = o nó não espera nenhum certificado
     .fix = repita: plantao pki renew --nodes
     .why = o pedido já foi respondido, ou o nó reiniciou e esqueceu a chave. Nada mudou.
-    .advice = { code-NOT_REQUESTED.fix }
     .detail = o nó não espera nenhum certificado
 
 code-CERTIFICATE_REFUSED = o nó recusou o certificado
     .fix = assine o pedido do próprio nó com a autoridade certificadora deste cluster
     .why = o certificado é de outra chave ou de outro nó, vem de uma AC desconhecida, foi revogado ou não vence depois do atual. Nada mudou.
-    .advice = { code-CERTIFICATE_REFUSED.fix }
     .revoked = o certificado foi revogado
     .not-longer = o certificado não vale por mais tempo que o atual
     .certificate = o certificado foi recusado
@@ -1083,25 +1045,21 @@ code-CERTIFICATE_REFUSED = o nó recusou o certificado
 code-ROOTS_REFUSED = o nó recusou os certificados raiz
     .fix = envie também a raiz dos certificados em uso: plantao pki rotate-ca start
     .why = nenhum dos novos certificados raiz assinou o certificado do próprio nó. Nada mudou.
-    .advice = { code-ROOTS_REFUSED.fix }
     .detail = os certificados raiz foram recusados: nenhum deles assinou o certificado deste nó
 
 code-ROOTS_WOULD_CUT_OFF = com esses certificados raiz, um nó conectado passaria a ser recusado
     .fix = dê a ele um certificado novo: plantao pki rotate-ca switch
     .why = um nó conectado usa um certificado assinado por uma raiz que falta no novo conjunto. Nada mudou.
-    .advice = { code-ROOTS_WOULD_CUT_OFF.fix }
     .detail = os certificados raiz foram recusados: o nó { $node } está conectado com um certificado de uma raiz que falta entre eles
 
 code-REVOCATION_LIST_REFUSED = o nó recusou a lista de certificados revogados
     .fix = assine outra: plantao pki crl --push
     .why = a lista está danificada, venceu, vem de uma AC desconhecida ou não é mais nova que a atual. Nada mudou.
-    .advice = { code-REVOCATION_LIST_REFUSED.fix }
     .detail = a lista de certificados revogados foi recusada
 
 code-CERTIFICATE_NOT_SAVED = o nó não conseguiu gravar o certificado, os certificados raiz ou a lista de revogados
     .fix = o usuário do serviço precisa poder gravar no diretório dos arquivos tls; veja o log do nó
     .why = o usuário do serviço não pode gravar no diretório, ou o disco está cheio ou só permite leitura. O nó continua usando os arquivos atuais.
-    .advice = { code-CERTIFICATE_NOT_SAVED.fix }
     .reload = os arquivos foram gravados, mas o nó ainda não os carregou
     .key = não foi possível criar a chave
 
@@ -1161,7 +1119,6 @@ code-SNAPSHOT_DAMAGED = este nó não consegue ler o próprio snapshot e está g
 code-LEFT_OUT_OF_RECOVERY = o cluster seguiu sem este nó: os dados dele são de antes de uma recuperação
     .fix = guarde o diretório em outro lugar e entre como nó novo: plantao member add NOME, plantaod join
     .why = a maioria dos nós se perdeu e o cluster foi recuperado a partir de outro. Este nó não inicia mais, porque pode faltar nele o que foi gravado depois.
-    .advice = { code-LEFT_OUT_OF_RECOVERY.fix }
     .detail = { code-LEFT_OUT_OF_RECOVERY }
 
 code-RECOVERY_UNFINISHED = uma recuperação começou aqui e não terminou
@@ -1172,44 +1129,37 @@ code-RECOVERY_UNFINISHED = uma recuperação começou aqui e não terminou
 code-OTHER_CLUSTER = o nome confirmado é de outro cluster
     .fix = confira o servidor e a configuração; nada mudou
     .why = o nome informado em `--confirm` não é o do cluster a que este diretório pertence.
-    .advice = confira qual é este servidor e qual é a configuração
     .detail = este diretório é do cluster { $network }, mas você confirmou { $given }
 
 code-KEPT_NODES_ARE_MAJORITY = os nós indicados já são a maioria: nada se perdeu
     .fix = ligue esses nós; eles escolhem um líder sozinhos
     .why = os nós indicados a `quorum recover` conseguem eleger um líder sozinhos, por isso a recuperação é desnecessária.
-    .advice = ligue esses nós: eles elegem um líder sozinhos
     .detail = os nós mantidos são a maioria dos votantes ({ $voters }): nada se perdeu
 
 code-KEPT_NODE_IS_ANOTHER = o nó indicado não é o deste diretório
     .fix = escolha o sobrevivente com plantaod quorum show --against e execute o comando nele
     .why = o cluster é recuperado a partir de um único nó, e o comando precisa rodar no diretório dele. Se dois membros têm o mesmo nome, informe o número do nó.
-    .advice = escolha o nó com `plantaod quorum show --against`; os outros entram como novos
     .detail = --keep informa { $kept }, mas deve informar só o nó deste diretório, { $node }
 
 code-DIRECTORY_UNRECOVERABLE = o cluster não pode continuar a partir deste diretório
     .fix = veja o motivo com plantaod verify; use outro sobrevivente ou leia o que resta com plantaod extract
     .why = o log do Raft está danificado, o banco de dados foi perdido e não pode ser reconstruído pelo log, ou o log mostra que o nó não é membro.
-    .advice = confira com `plantaod verify`; use outro nó, ou leia o que restou com `plantaod extract`
     .detail = o cluster não pode continuar com este diretório: { $why }
 
 code-MARKER_DAMAGED = um arquivo de controle do diretório de dados está danificado
     .fix = guarde o diretório em outro lugar e entre como nó novo
     .why = o arquivo `recovery` ou `superseded` está corrompido, ou foi gravado por outra versão do `plantaod`.
-    .advice = { code-MARKER_DAMAGED.fix }
     .detail = { code-MARKER_DAMAGED }
 
 code-MARKER_UNUSABLE = não é possível ler ou gravar um arquivo de controle do diretório de dados
     .fix = confira o dono, as permissões e o disco, e repita
     .why = o disco está cheio, com defeito ou só permite leitura, ou as permissões estão erradas.
-    .advice = { code-MARKER_UNUSABLE.fix }
     .note = { code-MARKER_UNUSABLE }
     .file = não foi possível ler ou gravar a marker file in the data directory
 
 code-LEVEL_TOO_NEW = o programa deste servidor é antigo demais para os dados do cluster
     .fix = instale nele a versão que a mensagem indica, ou uma mais nova; se upgrade.level_max estiver definido, remova
     .why = a atualização foi concluída com `plantao upgrade finalize`, e depois alguém iniciou uma versão antiga, ou `upgrade.level_max` está abaixo do formato do cluster.
-    .advice = { code-LEVEL_TOO_NEW.fix }
     .detail = { code-LEVEL_TOO_NEW }
 
 code-NO_CONTEXT = nenhum cluster escolhido
@@ -1574,13 +1524,11 @@ code-NO_BACKUP = este computador não tem backup para restaurar
 code-LINE_TOO_LONG = a linha é longa demais
     .fix = divida o texto; o que for muito grande vai como arquivo anexo
     .why = uma linha pode ter até 1 MiB. Acima disso, em geral há um arquivo embutido ou faltam quebras de linha.
-    .advice = escreva um recurso por linha; o que for maior vai como anexo
     .detail = a linha tem mais de { $line_bytes_max } bytes
 
 code-NOT_UTF8 = a linha tem um caractere que não está em UTF-8
     .fix = exporte ou salve o arquivo de novo, em UTF-8
     .why = o arquivo foi salvo em outra codificação, ou está danificado neste ponto.
-    .advice = exporte o arquivo em UTF-8
     .detail = a linha não está em UTF-8 a partir do byte { TIME($at) }
 
 code-FILE_TRUNCATED = o arquivo termina no meio desta linha
@@ -1595,7 +1543,6 @@ code-NOT_JSON = a linha não é um JSON válido
 code-NOT_FHIR = a linha não é um recurso FHIR: falta resourceType
     .fix = exporte os dados como recursos FHIR R4
     .why = a importação precisa de `resourceType` para saber se a linha é um paciente, um agendamento ou um registro.
-    .advice = exporte recursos FHIR R4
 
 code-NOT_A_RECORD = um recurso deste tipo não é um registro de paciente
     .fix = tire-o do arquivo; se for importante, registre à mão
@@ -1604,7 +1551,6 @@ code-NOT_A_RECORD = um recurso deste tipo não é um registro de paciente
 code-BAD_SHAPE = o recurso não segue o FHIR R4
     .fix = peça ao fornecedor do programa que confira este ponto da exportação
     .why = um campo tem o tipo ou a estrutura errada. A exportação pode estar em outra versão do FHIR.
-    .advice = compare este ponto do recurso com o FHIR R4
     .detail = o recurso não segue o FHIR R4 na coluna { $column }
 
 code-REQUIRED_VALUE_MISSING = falta um dado obrigatório
@@ -1620,13 +1566,11 @@ code-BAD_RESOURCE_ID = o código não serve: ele deve ter de 1 a 64 letras, alga
 code-ID_SEEN_BEFORE = este código já apareceu antes
     .fix = deixe só uma das duas linhas, ou corrija o código; valeu a primeira
     .why = duas linhas da exportação têm o mesmo código, e cada código precisa identificar um único item.
-    .advice = deixe só um dos dois; o primeiro foi aceito
     .detail = este id já apareceu na linha { TIME($first) }
 
 code-CONTROL_CHARACTER = há um caractere invisível ou de controle
     .fix = apague o valor e digite-o de novo
     .why = esses caracteres podem fazer um texto parecer diferente do que está gravado. Eles costumam vir de copiar e colar.
-    .advice = retire o caractere na origem
     .detail = { $field } tem um caractere invisível ou de controle
 
 code-BAD_DATE_TIME = a data ou a hora não é válida
@@ -1648,7 +1592,6 @@ code-UNKNOWN_STATUS = a situação não foi reconhecida
 code-DOCUMENT_TOO_LARGE = o documento é grande demais
     .fix = divida o texto, ou mande o anexo como um arquivo à parte
     .why = um registro pode ter 48 KiB, e um agendamento, 16 KiB. O que for maior precisa ser guardado como arquivo.
-    .advice = divida o documento ou separe o anexo
     .detail = o documento tem { $bytes } bytes; o máximo é { $max }
 
 code-CONSENT_UNCLEAR = não deu para entender a finalidade deste consentimento: nenhum consentimento foi registrado
@@ -1744,7 +1687,6 @@ code-DATABASE_DUMP = o arquivo é um banco de dados ou o backup de um
 code-IMAGE_FORMAT = este formato de imagem não é aceito
     .fix = converta para JPEG ou PNG
     .why = o Plantão só guarda imagens em JPEG, PNG, WebP, HEIC, TIFF, BMP ou DICOM.
-    .advice = converta-o em JPEG ou PNG
 
 code-FILE_DAMAGED = o arquivo está danificado ou incompleto
     .fix = copie ou exporte de novo

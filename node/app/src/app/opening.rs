@@ -9,7 +9,7 @@ use futures_util::future::BoxFuture;
 use plantao_client_core::identity::Identity;
 use plantao_client_core::lock::KeyFolder;
 use plantao_client_core::transport::{CredentialsPaths, TlsVersions};
-use plantao_message::{Phrase, text};
+use plantao_message::{Phrase, code, text};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_raft::consensus::clocks::PeerClocks;
@@ -359,16 +359,17 @@ fn unseal(
     Ok(Some(Arc::new(RootSlots::open(&data.slots(), identity.node, wrapping, Arc::clone(keyring), entropy.clone()))))
 }
 
-/// A level that this program does not read, as a person meets it.
-fn too_old(error: LevelError) -> anyhow::Error {
-    let (code, help) = (error.code(), error.help());
-    anyhow::Error::new(error).context(format!("this node cannot start (PLT-{code}); {help}"))
+/// Why the node cannot start, with the code and its remedy.
+fn cannot_start(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
+    error.into().context(format!("this node cannot start (PLT-{code}); {}", code::fix(code)))
 }
 
-/// A mark as a person meets it: what, its number, what to do.
+fn too_old(error: LevelError) -> anyhow::Error {
+    cannot_start(error.code(), error)
+}
+
 fn refused(mark: MarkError) -> anyhow::Error {
-    let (code, help) = (mark.code(), mark.help());
-    anyhow::Error::new(mark).context(format!("this node cannot start (PLT-{code}); {help}"))
+    cannot_start(mark.code(), mark)
 }
 
 /// The network went on without this node: its directory never runs again.

@@ -140,16 +140,6 @@ impl Error {
         }
     }
 
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Request(error) => error.help(),
-            Self::Blocked(rejection) | Self::Refused(rejection) => rejection.help(),
-            Self::NoCopy => Phrase("code-NO_GOOD_COPY.advice"),
-            _ => code::fix(self.code()),
-        }
-    }
-
     /// What a caller can do; `None` where the request layer's error says it.
     pub const fn class(&self) -> Option<Class> {
         Some(match self {

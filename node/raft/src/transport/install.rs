@@ -89,20 +89,6 @@ impl InstallError {
             Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => code::CERTIFICATE_NOT_SAVED,
         }
     }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::NotRequested => Phrase("code-NOT_REQUESTED.advice"),
-            Self::Certificate(_) | Self::NotLonger | Self::Revoked => Phrase("code-CERTIFICATE_REFUSED.advice"),
-            Self::Roots(_) => Phrase("code-ROOTS_REFUSED.advice"),
-            Self::CutsOff { .. } => Phrase("code-ROOTS_WOULD_CUT_OFF.advice"),
-            Self::Revocations(_) => Phrase("code-REVOCATION_LIST_REFUSED.advice"),
-            Self::Key(_) | Self::Write { .. } | Self::Read { .. } | Self::Reload(_) => {
-                Phrase("code-CERTIFICATE_NOT_SAVED.advice")
-            }
-        }
-    }
 }
 
 impl TlsReloader {

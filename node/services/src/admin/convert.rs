@@ -1,10 +1,10 @@
 //! Converts between the admin API's protobuf messages and domain types.
 
-use crate::api::convert::status;
+use crate::api::convert::{refusal, status};
 use crate::join::convert::token_digest;
 use crate::monitoring::health::node_role;
 use plantao_domain::cluster::NodeDescription;
-use plantao_domain::{ClusterTime, Command, Outcome, Rejection};
+use plantao_domain::{ClusterTime, Command, Outcome};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_data::images::keeping::ImagesReport;
 use plantao_node_data::requests::Written;
@@ -12,7 +12,7 @@ use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1 as admin;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use std::time::Duration;
 use tonic::Status;
 use tonic::{Code, Request};
@@ -70,13 +70,9 @@ pub(super) async fn order<T>(
     let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
     let command = command(request.get_ref()).map_err(|error| status(&error))?;
     match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
-        Outcome::Rejected(no) => Err(error_status(Code::FailedPrecondition, &no, no.code(), no.help(), true)),
+        Outcome::Rejected(no) => Err(coded_status(Code::FailedPrecondition, &no, no.code(), true)),
         _ => Ok(()),
     }
-}
-
-fn refusal(rejection: &Rejection) -> String {
-    format!("{rejection} (PLT-{}): {}", rejection.code(), rejection.help())
 }
 
 /// Combines a member's Raft status with its row in the replicated state, which is written a moment later. `behind` is

@@ -5,7 +5,7 @@ use crate::survivor::{Outlook, Refusal, Survivors, VoterProgress, Wanted};
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
@@ -26,7 +26,7 @@ impl QuorumServices {
 fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status_of(error),
-        other => error_status(Code::FailedPrecondition, other, other.code(), other.help(), true),
+        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
     }
 }
 

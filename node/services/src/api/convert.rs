@@ -30,13 +30,13 @@ use plantao_domain::outcome::{Outcome, Rejection, Resource};
 use plantao_domain::rows::{self, AgendaCursor, AgendaOf, RecordCursor};
 use plantao_domain::view::Order;
 use plantao_domain::*;
-use plantao_message::{Phrase, Text};
+use plantao_message::{Phrase, Text, code};
 use plantao_node_data::requests::{
     Consistency, DemographicsContent, DirectoryContent, Draft, Error, Header, OpenPatient, OpenRecord, Reading,
     Requests, Written,
 };
 use plantao_proto::public::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
 // What a program may send is what the rules take.
@@ -68,7 +68,12 @@ pub(crate) fn status(error: &Error) -> Status {
         Error::Journal(_) | Error::State(_) => Code::Internal,
         Error::Damaged => Code::DataLoss,
     };
-    error_status(grpc, error, error.code(), error.help(), error.is_not_done())
+    coded_status(grpc, error, error.code(), error.is_not_done())
+}
+
+/// A refusal with its code and remedy, for an answer that has room for one sentence only.
+pub(crate) fn refusal(rejection: &Rejection) -> String {
+    format!("{rejection} (PLT-{}): {}", rejection.code(), code::fix(rejection.code()))
 }
 
 pub(super) fn bytes16(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {
@@ -254,7 +259,7 @@ pub(super) fn rejection(rejection: &Rejection) -> v1::Rejection {
     let mut wired = v1::Rejection {
         code: rejection.code(),
         message: text.english(),
-        help: Text::from(rejection.help()).english(),
+        help: Text::from(code::advice(rejection.code())).english(),
         text: Some((&text).into()),
         ..v1::Rejection::default()
     };

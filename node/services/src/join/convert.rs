@@ -1,6 +1,6 @@
 //! Converts join messages to and from domain types, for the new node and for the member that admits it.
 
-use crate::api::convert::{key_id, status};
+use crate::api::convert::{key_id, refusal, status};
 use crate::members::peer_address;
 use plantao_domain::cluster::{NODES_MAX, NodeDescription, NodeRow};
 use plantao_domain::command::{Sealed, Tag};
@@ -13,7 +13,7 @@ use plantao_node_raft::consensus::Status as Seen;
 use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::level::PROGRAM;
 use plantao_proto::peer::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::{coded_status, error_status};
 use tonic::{Code, Status};
 
 /// Digest of a join token: what the state keeps.
@@ -41,9 +41,8 @@ pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), S
         return Ok(());
     }
     let refused = Rejection::ProgramTooOld { needs: level };
-    let (code, help) = (refused.code(), refused.help());
-    let text = format!("{refused} (PLT-{code}): {help}; the nodes run plantaod {PROGRAM}");
-    Err(error_status(Code::FailedPrecondition, text, code, help, true))
+    let text = format!("{}; the nodes run plantaod {PROGRAM}", refusal(&refused));
+    Err(coded_status(Code::FailedPrecondition, text, refused.code(), true))
 }
 
 /// Whether the network has a number left for one more node; its token is not spent otherwise.
@@ -126,9 +125,7 @@ pub(crate) fn redeem(request: &v1::JoinRequest) -> Result<Command, Status> {
 pub(crate) fn number(written: &Written) -> Result<NodeId, Status> {
     match &written.outcome {
         Outcome::Confirmed { node: Some(number), .. } => Ok(*number),
-        Outcome::Rejected(rejection) => {
-            Err(Status::permission_denied(format!("{rejection} (PLT-{}): {}", rejection.code(), rejection.help())))
-        }
+        Outcome::Rejected(rejection) => Err(Status::permission_denied(refusal(rejection))),
         _ => Err(Status::internal("the join has no number")),
     }
 }

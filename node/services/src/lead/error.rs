@@ -1,7 +1,7 @@
 //! Errors of leadership changes, each with its code and remedy.
 
 use plantao_domain::Rejection;
-use plantao_message::{Phrase, code, text};
+use plantao_message::{code, text};
 use plantao_node_data::requests;
 use plantao_node_raft::consensus::TransferError;
 
@@ -72,23 +72,6 @@ impl Error {
             Self::Transfer(TransferError::ClockOff { .. }) => code::CLOCK_OFF,
             Self::Rejected(rejection) => rejection.code(),
             Self::Request(error) => error.code(),
-        }
-    }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Transfer(TransferError::NotLeader { .. }) => Phrase("code-NOT_LEADER.advice"),
-            Self::Transfer(TransferError::NotVoter { .. }) => Phrase("code-NOT_VOTER.advice"),
-            Self::Transfer(TransferError::NoCandidate) => Phrase("code-NO_CANDIDATE.advice"),
-            Self::Transfer(TransferError::TimedOut { .. }) => Phrase("code-TIMED_OUT.advice"),
-            Self::OtherLeader { .. } => Phrase("code-OTHER_LEADER.advice"),
-            Self::LastVoter { .. } => Phrase("code-LAST_VOTER.advice"),
-            Self::NoMajority { .. } => Phrase("code-NO_MAJORITY.advice"),
-            Self::NotElected { .. } => Phrase("code-NOT_ELECTED.advice"),
-            Self::Rejected(rejection) => rejection.help(),
-            Self::Request(error) => error.help(),
-            _ => code::fix(self.code()),
         }
     }
 }

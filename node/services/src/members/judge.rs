@@ -94,16 +94,6 @@ impl Refusal {
             Self::Request(error) => error.code(),
         }
     }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Rules(rejection) => rejection.help(),
-            Self::NoQuorum { .. } => Phrase("code-NO_QUORUM.advice"),
-            Self::Request(error) => error.help(),
-            _ => code::fix(self.code()),
-        }
-    }
 }
 
 /// Asks about the votes, the files and the sites after `changes`, on a leader with this status.

@@ -1,6 +1,6 @@
 //! Why a quorum is not recovered. Every refusal leaves the directory as it was.
 
-use plantao_message::{Phrase, code, text};
+use plantao_message::{code, text};
 use plantao_node_store::storage::recovery::MarkError;
 
 /// A refusal of `plantaod quorum recover`.
@@ -50,20 +50,9 @@ impl RecoverError {
             Self::Mark(mark) => mark.code(),
         }
     }
-
-    /// What to do about it.
-    pub(super) const fn help(&self) -> Phrase {
-        match self {
-            Self::OtherNetwork { .. } => Phrase("code-OTHER_CLUSTER.advice"),
-            Self::Majority { .. } => Phrase("code-KEPT_NODES_ARE_MAJORITY.advice"),
-            Self::Kept { .. } => Phrase("code-KEPT_NODE_IS_ANOTHER.advice"),
-            Self::Untrusted { .. } => Phrase("code-DIRECTORY_UNRECOVERABLE.advice"),
-            Self::Mark(mark) => mark.help(),
-        }
-    }
 }
 
 /// What, its number, and what to do, as one text for a terminal.
 pub(super) fn told(error: &RecoverError) -> String {
-    format!("{error} (PLT-{}); {}", error.code(), error.help())
+    format!("{error} (PLT-{}); {}", error.code(), code::fix(error.code()))
 }

@@ -180,7 +180,10 @@ fn only_the_node_of_the_directory_is_kept_and_only_where_it_is_no_majority() {
         let refused = check_kept(survivor, &keep);
         if let Err(error) = &refused {
             let text = told(error);
-            assert!(text.contains("PLT-32") && text.contains(error.help().local()), "{text}");
+            assert!(
+                text.contains("PLT-32") && text.contains(plantao_message::code::fix(error.code()).local()),
+                "{text}"
+            );
         }
         refused.err().map(|error| error.code())
     };

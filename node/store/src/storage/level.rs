@@ -1,5 +1,5 @@
 //! The newest format level that this node reads and writes, and the mark in its identity file that records a raised
-//! level (docs/decisions/formats.md).
+//! level (docs/decisions/storage.md).
 //!
 //! The node writes the mark *before* it applies the entry that raises the level. The mark changes the format of the
 //! identity file, so a program that predates levels also refuses the directory.
@@ -44,14 +44,6 @@ impl LevelError {
         match self {
             Self::TooOld { .. } => code::LEVEL_TOO_NEW,
             Self::Note(_) => code::MARKER_UNUSABLE,
-        }
-    }
-
-    /// What to do about it.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::TooOld { .. } => Phrase("code-LEVEL_TOO_NEW.advice"),
-            Self::Note(_) => Phrase("code-MARKER_UNUSABLE.advice"),
         }
     }
 }

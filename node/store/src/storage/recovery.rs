@@ -1,6 +1,6 @@
 //! Two marker files beside the identity. One records a quorum recovery that began here and has not finished. The other
 //! records that the network continued in a newer incarnation without this node. A node with either marker does not run.
-//! `cmd::quorum` decides what to write and in which order (docs/decisions/membership.md).
+//! `cmd::quorum` decides what to write and in which order (docs/decisions/replication.md).
 //!
 //! Each is one line of JSON and one line with its BLAKE3, as the identity is.
 
@@ -100,16 +100,6 @@ impl MarkError {
             Self::Unfinished => code::RECOVERY_UNFINISHED,
             Self::Damaged { .. } => code::MARKER_DAMAGED,
             Self::File(_) => code::MARKER_UNUSABLE,
-        }
-    }
-
-    /// What to do about it.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Superseded { .. } => Phrase("code-LEFT_OUT_OF_RECOVERY.advice"),
-            Self::Damaged { .. } => Phrase("code-MARKER_DAMAGED.advice"),
-            Self::File(_) => Phrase("code-MARKER_UNUSABLE.advice"),
-            _ => code::fix(self.code()),
         }
     }
 }

@@ -45,15 +45,6 @@ impl RepositoryError {
             Self::NoRoom => code::NO_ROOM_FOR_BACKUPS,
         }
     }
-
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Storage(error) => error.help(),
-            Self::Refused(rejection) => rejection.help(),
-            _ => code::fix(self.code()),
-        }
-    }
 }
 
 impl From<requests::Error> for RepositoryError {

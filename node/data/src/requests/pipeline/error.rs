@@ -133,24 +133,6 @@ impl Error {
         }
     }
 
-    /// What to do.
-    pub const fn help(&self) -> Phrase {
-        match self {
-            Self::Invalid { .. } => Phrase("code-INVALID_VALUE.advice-2"),
-            Self::NotFound(_) => Phrase("code-UNKNOWN_OBJECT.advice"),
-            Self::Rejected(rejection, _) => rejection.help(),
-            Self::Unavailable { .. } => Phrase("code-UNAVAILABLE.advice"),
-            Self::TooStale { .. } => Phrase("code-TOO_STALE.advice"),
-            Self::DisksFull { .. } => Phrase("code-DISKS_FULL.advice"),
-            Self::OutboxFull { .. } => Phrase("code-OUTBOX_FULL.advice"),
-            Self::CutOffTooLong => Phrase("code-CUT_OFF_TOO_LONG.advice"),
-            Self::Erased => Phrase("code-CONTENT_ERASED.advice"),
-            Self::WrongPaper => Phrase("code-WRONG_RECOVERY_KEY.advice"),
-            Self::Journal(NoteError::Broken) | Self::State(_) => Phrase("code-JOURNAL_BROKEN.fix"),
-            _ => code::fix(self.code()),
-        }
-    }
-
     /// Whether the same request would fail in the same way later.
     pub(crate) const fn is_final(&self) -> bool {
         matches!(

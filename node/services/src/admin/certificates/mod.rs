@@ -15,7 +15,7 @@ use plantao_node_base::clock::SharedClock;
 use plantao_node_data::requests::Requests;
 use plantao_node_raft::transport::{InstallError, ReloadStatus, TlsReloader, error_chain, peer_identity};
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
 use plantao_text::warnings as table;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -92,7 +92,7 @@ fn refused(error: InstallError) -> Status {
         _ => Code::FailedPrecondition,
     };
     // After a failed write the old files may be half replaced on disk; what is in use is not.
-    error_status(grpc, error_chain(&error), error.code(), error.help(), true)
+    coded_status(grpc, error_chain(&error), error.code(), true)
 }
 
 impl rpc::admin::CertificateService for CertificateServices {

@@ -11,7 +11,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_data::requests::{Error, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -86,7 +86,7 @@ impl rpc::admin::KeyService for KeyServices {
 /// A refusal by the rules has the same form as in the other admin services.
 fn refuse(error: Error) -> Status {
     match error {
-        Error::Rejected(no, _) => error_status(Code::FailedPrecondition, &no, no.code(), no.help(), true),
+        Error::Rejected(no, _) => coded_status(Code::FailedPrecondition, &no, no.code(), true),
         other => status(&other),
     }
 }

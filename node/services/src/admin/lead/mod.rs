@@ -9,7 +9,7 @@ use plantao_node_data::requests::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
@@ -42,7 +42,7 @@ pub(crate) fn refused(error: &lead::Error) -> Status {
         error => {
             // A transfer that ran out of time may happen yet.
             let is_not_done = !matches!(error, lead::Error::Transfer(TransferError::TimedOut { .. }));
-            error_status(Code::FailedPrecondition, error, error.code(), error.help(), is_not_done)
+            coded_status(Code::FailedPrecondition, error, error.code(), is_not_done)
         }
     }
 }

@@ -11,7 +11,7 @@ use plantao_node_base::entropy::Entropy;
 use plantao_node_data::requests::{Error, Written};
 use plantao_node_raft::consensus::Status as Seen;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use std::time::Duration;
 use tonic::{Code, Status};
 
@@ -109,7 +109,7 @@ pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
-        other => error_status(Code::FailedPrecondition, other, other.code(), other.help(), true),
+        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
     }
 }
 

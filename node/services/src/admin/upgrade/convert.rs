@@ -3,14 +3,14 @@
 use crate::api::convert::status;
 use crate::upgrade::{NodeProgram, Refusal, UpgradeStatus};
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
 /// A refusal with its number and what to do.
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
-        other => error_status(Code::FailedPrecondition, other, other.code(), other.help(), true),
+        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
     }
 }
 

@@ -17,7 +17,7 @@ use plantao_node_data::requests::{self, ImageContent, Reading};
 use plantao_node_store::chunks::content_type::ContentType;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
 /// Longest remarks; what does not fit into one frame is refused by its bytes.
@@ -36,7 +36,7 @@ pub(crate) fn status(error: &Error) -> Status {
         (_, Some(Class::Denied)) => Code::PermissionDenied,
         (_, Some(Class::NotFound)) => Code::NotFound,
     };
-    error_status(grpc, error, error.code(), error.help(), true)
+    coded_status(grpc, error, error.code(), true)
 }
 
 const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [

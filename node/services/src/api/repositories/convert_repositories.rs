@@ -7,7 +7,7 @@ use plantao_message::Phrase;
 use plantao_node_data::images::repositories::{Access, RepositoryError};
 use plantao_node_data::requests::Error;
 use plantao_proto::public::v1;
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
 /// Longer than any name, and short enough for a row's key.
@@ -72,5 +72,5 @@ pub(super) fn status(error: RepositoryError) -> Status {
         | RepositoryError::Refused(_)
         | RepositoryError::NoRoom => Code::PermissionDenied,
     };
-    error_status(grpc, &error, error.code(), error.help(), true)
+    coded_status(grpc, &error, error.code(), true)
 }
