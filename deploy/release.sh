@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes all files of a release in target/publish, and signs them with KEY from your own GnuPG keyring (docs/gates.md).
+# Makes all files of a release in target/publish, and signs them with KEY from your own GnuPG keyring (docs/testing.md).
 #   deploy/release.sh KEY           builds and signs; needs what debian/build.sh needs, and gpg
 #   deploy/release.sh --sign KEY    signs the files that are there, so that you publish exactly what the gate has installed
 # The folder is flat, so that the attachments of a release page can serve as the APT repository.

@@ -6,15 +6,8 @@ use std::{env, fs, io};
 
 const DOCS: &str = "../docs";
 /// A new page must enter one of these lists (`tests/tidy/manual.rs`). Watching all of `docs` would rebuild after each edit.
-const WATCHED: [&str; 7] = [
-    "SUMARIO.md",
-    "SUMMARY.md",
-    "decisions/README.md",
-    "internals.md",
-    "reference/alerts.md",
-    "diagrams",
-    "equipe/imagens",
-];
+const WATCHED: [&str; 6] =
+    ["SUMARIO.md", "SUMMARY.md", "internals.md", "reference/alerts.md", "diagrams", "equipe/imagens"];
 /// An editor's temporary file must not enter the list, because the build would fail once it is gone.
 const ENDINGS: [&str; 7] = [".md", ".png", ".svg", ".json", ".py", ".sh", ".ts"];
 

@@ -1,4 +1,4 @@
-# Prepares machines and calls .ci/run, which holds every check (docs/gates.md).
+# Prepares machines and calls .ci/run, which holds every check (docs/testing.md).
 name: CI
 
 on:

@@ -412,7 +412,7 @@ impl Fault {
     }
 
     /// Whether one copy may silently have lost what it had acknowledged: the network lives on the others, so nothing else may be
-    /// wrong meanwhile (docs/decisions/raft-log.md promises nothing for disks that lie).
+    /// wrong meanwhile (docs/decisions/storage.md promises nothing for disks that lie).
     pub(crate) const fn wants_to_be_alone(&self) -> bool {
         matches!(
             self,

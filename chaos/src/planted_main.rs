@@ -1,5 +1,5 @@
 //! `chaos-planted`: `chaos-sim` with mistakes on purpose built in, of which `--bug` turns one on
-//! (docs/decisions/development.md). Built with the feature `planted` alone; `chaos mutants` starts it.
+//! (docs/testing.md). Built with the feature `planted` alone; `chaos mutants` starts it.
 
 #[path = "sim_main.rs"]
 mod sim_main;

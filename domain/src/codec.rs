@@ -8,7 +8,7 @@
 //! row      = version u8 (1) | CBOR of the row's struct; a row that is only a key has the version byte alone
 //! ```
 //! The time stands outside of the CBOR at a fixed place, so that the leader stamps a forwarded envelope by writing
-//! eight bytes instead of decoding and encoding it (docs/decisions/formats.md).
+//! eight bytes instead of decoding and encoding it (docs/decisions/storage.md).
 
 use crate::cbor::{append, parse, versioned};
 use crate::command::{Command, Envelope};

@@ -565,7 +565,7 @@ pub enum Command {
         keep_old: bool,
     },
     /// A lost majority was given up: the network goes on with what the kept nodes have. Written into the log by the
-    /// offline tool, under the name of a kept node; nobody proposes it (docs/decisions/membership.md).
+    /// offline tool, under the name of a kept node; nobody proposes it (docs/decisions/replication.md).
     #[n(38)]
     NoteRecovery {
         /// What was decided.

@@ -181,7 +181,7 @@ digest_id! {
 }
 
 /// A node of the cluster: a small number, assigned in order and never used again
-/// (docs/decisions/membership.md).
+/// (docs/decisions/replication.md).
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(transparent)]
 pub struct NodeId(#[n(0)] pub u64);

@@ -1,4 +1,4 @@
-//! Nothing outlives the right that made it (docs/decisions/people.md). `apply` asks this after every command that succeeded, so the
+//! Nothing outlives the right that made it (docs/decisions/security.md). `apply` asks this after every command that succeeded, so the
 //! entry that ends a right also ends what its holder had begun.
 //!
 //! ```text

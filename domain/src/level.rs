@@ -1,6 +1,6 @@
 //! The format level of the network: what may be written into log and rows. A program reads every level up to its newest
 //! one, so a new program works beside old ones at the old level, and only an operator ends that
-//! (docs/decisions/formats.md).
+//! (docs/decisions/storage.md).
 //!
 //! ```text
 //! level 1   commands 0 to 38

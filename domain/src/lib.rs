@@ -17,7 +17,7 @@
 //! erasures, archive, images, audit, upgrade, lead, agenda, records, consents, patients, directory, members, keys
 //! rule, level, row, bounds, trail, outcome, terms, id, time, time_of_day, view, …   what every area stands on
 //! ```
-//! How a command is added: `docs/add-a-command.md`.
+//! How a command is added: `docs/contributing.md`.
 #![deny(clippy::float_arithmetic, clippy::iter_over_hash_type, clippy::indexing_slicing)]
 
 pub mod access;

@@ -1,4 +1,4 @@
-//! Mistakes made on purpose, one at a time, to prove that the checks of `chaos` find them (docs/decisions/development.md). Which ones there are
+//! Mistakes made on purpose, one at a time, to prove that the checks of `chaos` find them (docs/testing.md). Which ones there are
 //! and which one is on is here; each of them is one line at the place where somebody might make it. New ones belong into `chaos`,
 //! around a seam of the node or into what programs send: nothing that protects patients is ever turned off in the node's code.
 //!

@@ -1,4 +1,4 @@
-//! The time of day while network time is ahead of it and stands still (`docs/decisions/consensus.md`).
+//! The time of day while network time is ahead of it and stands still (`docs/decisions/replication.md`).
 //!
 //! ```text
 //! df      TimeOfDayRow

@@ -1,4 +1,4 @@
-//! What operators say about the items of `plantao todo` (docs/decisions/operating.md). Nodes compute the items themselves.
+//! What operators say about the items of `plantao todo` (docs/decisions/application.md). Nodes compute the items themselves.
 //!
 //! ```text
 //! 95 id     Remark

@@ -1,4 +1,4 @@
-//! The manual as HTML, which needs no node or internet (`docs/decisions/development.md`).
+//! The manual as HTML, which needs no node or internet (`docs/contributing.md`).
 //! [`export`] makes static files for the packages. [`Manual`] renders and searches the same pages for a server.
 
 mod render;

@@ -196,8 +196,7 @@ impl Index {
 
 /// Portuguese pages about tasks come first, then Portuguese references, English pages, and the generated reference.
 fn page_weight(path: &str) -> f32 {
-    const REFERENCES: [&str; 5] =
-        [CODES_SOURCE, "operacao/glossario.md", "operacao/alertas.md", "operations/alertas/", "equipe/sbis"];
+    const REFERENCES: [&str; 4] = [CODES_SOURCE, "operacao/glossario.md", "operations/alertas/", "equipe/sbis"];
     match path {
         _ if REFERENCES.iter().any(|start| path.starts_with(start)) => 0.7,
         _ if language_of(path).tag == PORTUGUESE.tag => 1.0,

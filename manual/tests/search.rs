@@ -109,10 +109,10 @@ fn every_page_and_picture_is_embedded_and_no_other_path_opens() {
 #[test]
 fn former_terms_find_the_present_pages() {
     for (query, page) in [
-        ("perdi a senha de papel", "operacao/chave-perdida"),
-        ("ponto central", "operacao/relay"),
-        ("meio parado", "operacao/degradado"),
-        ("cópia antiga", "operacao/no-revertido"),
+        ("perdi a senha de papel", "operacao/segredos-expostos"),
+        ("ponto central", "operacao/unidade-isolada"),
+        ("meio parado", "operacao/failover"),
+        ("cópia antiga", "operacao/servidor-perdido"),
     ] {
         let found = first_three(query);
         assert!(found.iter().any(|section| section.starts_with(page)), "{query}: {found:?}");
@@ -121,7 +121,7 @@ fn former_terms_find_the_present_pages() {
 
 #[test]
 fn internals_open_but_are_not_searched() {
-    for (query, page) in [("byte formats", "formats"), ("design decisions", "decisions/README")] {
+    for (query, page) in [("byte formats", "formats"), ("decisions on storage", "decisions/storage")] {
         assert!(exists(page) && MANUAL.search(query).iter().all(|hit| !hit.address.starts_with(page)), "{query}");
     }
 }

@@ -1,5 +1,5 @@
 //! Each format that only this crate reads, as one function of bytes: what is understood of them is written again, and what
-//! is refused gives `None`. The fuzz targets hold these to what the formats promise (docs/decisions/development.md); no
+//! is refused gives `None`. The fuzz targets hold these to what the formats promise (docs/testing.md); no
 //! other code calls them, and nothing here decides anything.
 
 use plantao_domain::audit::ReadNote;

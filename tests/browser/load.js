@@ -1,4 +1,4 @@
-// The figures of docs/performance-tasks.md: a day of 300 bookings, and 50 clients that follow it as live.js does.
+// The figures of docs/performance.md: a day of 300 bookings, and 50 clients that follow it as live.js does.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -2,7 +2,7 @@
 
     soak.py ROOT RELEASE MINUTES SEED OUT
 
-`.ci/run soak` starts it, and docs/gates.md says what must hold.
+`.ci/run soak` starts it, and docs/testing.md says what must hold.
 The machines are those of first_day.py, installed as tests/it/scripts/install-behind-nat.md says.
 """
 

@@ -21,18 +21,9 @@ use tokio::time::timeout;
 /// All pages, in the order in which their commands run.
 const PAGES: &str = concat!(
     include_str!("../../docs/integrate.md"),
-    include_str!("../../docs/integrate/certificates.md"),
-    include_str!("../../docs/integrate/retries.md"),
-    include_str!("../../docs/integrate/ids-and-times.md"),
-    include_str!("../../docs/integrate/images.md"),
-    include_str!("../../docs/integrate/watching-changes.md"),
-    include_str!("../../docs/integrate/provisional.md"),
-    include_str!("../../docs/integrate/imports.md"),
-    include_str!("../../docs/integrate/batches.md"),
-    include_str!("../../docs/integrate/other-languages.md"),
+    include_str!("../../docs/integrate/rules.md"),
     include_str!("../../docs/integrate/compatibility.md"),
     include_str!("../../docs/integrate/fhir.md"),
-    include_str!("../../docs/integrate/fhir-reference.md"),
 );
 
 /// The files in `docs/integrate`, by name: the programs and the pages beside them.

@@ -138,7 +138,7 @@ const METRICS: &str = "\
 Each node serves its metrics in the Prometheus text format, at the address in the setting `listen.metrics`.
 That port uses plain HTTP, so keep it on the loopback address or on a separate network.
 No label or value contains personal data.
-[Alerts](../operations/alerts.md) lists the files for Prometheus and Grafana.
+[Alerts](../operations/monitoring.md#prometheus-alerts) lists the files for Prometheus and Grafana.
 
 The label `plane` names one of a node's three ports: `public` for programs, `admin` for operators and `peer` for other nodes.
 Nodes replicate through long-lived streams.
@@ -146,7 +146,7 @@ Nodes replicate through long-lived streams.
 
 A *chunk* is a piece of an image file.
 The *outbox* holds the provisional work of [a unit without internet](../operations/cut-off-unit.md).
-A [*claim*](../operations/claims.md) is a statement about the cluster's health that the nodes check against evidence.
+A [*claim*](../operations/monitoring.md#claims-and-their-evidence) is a statement about the cluster's health that the nodes check against evidence.
 ";
 
 #[test]
@@ -157,7 +157,7 @@ fn the_page_of_metrics_is_current() {
 }
 
 const CHECKS: &str = "\
-This page lists every result of [`plantao doctor`](../operations/doctor.md), with its remedy after the arrow.
+This page lists every result of [`plantao doctor`](../operations/monitoring.md#doctor), with its remedy after the arrow.
 With `-o json`, the key `id` names the check, and `case` the result.
 The sign … stands for a name or a measured value.
 ";
@@ -197,7 +197,7 @@ fn the_page_of_checks_is_current() {
 }
 
 const ALERTS: &str = "\
-Each [Prometheus alert](../operations/alerts.md) links to the page that says what to do, in English and in Portuguese.
+Each [Prometheus alert](../operations/monitoring.md#prometheus-alerts) links to the page that says what to do, in English and in Portuguese.
 An alert fires once its condition has held for the time in the column *after*.
 ";
 

@@ -1,7 +1,7 @@
 //! Fuzz targets: every reader of bytes that nobody vouches for, and sequences of commands, each held to what it promises
 //! rather than to not panicking alone. One list for two drivers: libFuzzer, which looks for new inputs (`tests/fuzz`), and
 //! the test that replays the kept ones and mutations of them with every `cargo test` (`tests/it/fuzz.rs`). See
-//! docs/decisions/development.md.
+//! docs/testing.md.
 //!
 //! A target takes any bytes, returns, and panics where a promise is broken. It keeps no state between inputs but what it
 //! makes once, reads no clock and no chance, and never allocates much more than its input: the driver bounds both.

@@ -21,7 +21,7 @@ fn members() -> BTreeMap<String, String> {
     folders.map(|folder| (manifest(&folder)["package"]["name"].as_str().unwrap().to_owned(), folder)).collect()
 }
 
-/// For each crate, the crates that it may use. The reasons are in `docs/decisions/development.md`.
+/// For each crate, the crates that it may use. The reasons are in `docs/contributing.md`.
 fn allowed_arrows() -> BTreeMap<&'static str, Vec<&'static str>> {
     let node = [&NODE_LAYERS[..], &["node", "node/local"]].concat();
     let mut allowed = BTreeMap::from([

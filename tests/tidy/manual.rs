@@ -31,13 +31,11 @@ fn prose(text: &str) -> Vec<String> {
 #[test]
 fn every_page_is_in_a_table_of_contents() {
     const CONTENTS: [&str; 3] = ["SUMMARY.md", "SUMARIO.md", "internals.md"];
-    const INDEXES: [&str; 2] = ["decisions/README.md", "reference/alerts.md"];
     let pages = pages("docs/");
     let mut listed = BTreeSet::from(CONTENTS.map(str::to_owned));
-    for index in CONTENTS.into_iter().chain(INDEXES) {
+    for index in CONTENTS.into_iter().chain(["reference/alerts.md"]) {
         let links = pages[index].split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
-        let may_list =
-            |path: &String| CONTENTS.contains(&index) || path.starts_with("decisions/") || path.contains("/Plantao");
+        let may_list = |path: &String| CONTENTS.contains(&index) || path.contains("/Plantao");
         listed.extend(links.map(|link| resolve(index, link)).filter(may_list));
     }
     let missing: Vec<String> = pages.into_keys().filter(|path| !listed.contains(path)).collect();
@@ -139,7 +137,7 @@ fn every_promise_names_a_test_that_exists() {
 #[test]
 fn every_test_that_a_clinical_hazard_names_exists() {
     let (pages, sources) = (pages("docs/"), texts());
-    for page in ["operations/hazards.md", "operacao/riscos-clinicos.md"] {
+    for page in ["operations/pilot.md", "operacao/piloto.md"] {
         let lines = pages[page].lines().filter(|line| line.starts_with("- **Test"));
         let tests = Vec::from_iter(lines.flat_map(|line| line.split('`').skip(1).step_by(2)));
         assert!(!tests.is_empty(), "{page}");

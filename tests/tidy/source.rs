@@ -137,7 +137,7 @@ fn the_rules_are_pure() {
 /// Each block of the page begins with the file that it is from; a line `// …` stands for what is left out.
 #[test]
 fn add_a_command_shows_the_code_as_it_is() {
-    let page = std::fs::read_to_string(root().join("docs/add-a-command.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/contributing.md")).unwrap();
     let blocks: Vec<&str> = page.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     assert!(!blocks.is_empty(), "the page has no example");
     let mut found = Vec::new();
@@ -152,7 +152,7 @@ fn add_a_command_shows_the_code_as_it_is() {
             }
         }
     }
-    assert_none("docs/add-a-command.md shows code that is not there", &found);
+    assert_none("docs/contributing.md shows code that is not there", &found);
 }
 
 #[test]

@@ -5,8 +5,8 @@ use plantao_tidy::{assert_none, outside_fences, strings_of, texts};
 const PRODUCT: [&str; 7] = ["cli/", "client/", "domain/", "node/", "proto/", "text/", "web/"];
 const FOR_OPERATORS: [&str; 4] =
     ["docs/operacao/", "docs/operations/", "text/messages/en/help", "text/messages/pt-BR/help"];
-/// They list the former words, which clinics have printed.
-const GLOSSARIES: [&str; 2] = ["docs/operations/glossary.md", "docs/operacao/glossario.md"];
+/// It lists the former words, which clinics have printed.
+const FORMER_WORDS: &str = "docs/integrate/compatibility.md";
 
 /// The passages of a file that users read.
 fn passages(path: &str, text: &str) -> Vec<String> {
@@ -14,7 +14,7 @@ fn passages(path: &str, text: &str) -> Vec<String> {
         text.lines().filter(|line| !line.starts_with(start)).map(str::to_owned).collect()
     };
     let is_product = PRODUCT.iter().any(|start| path.starts_with(start)) && !path.contains("test");
-    let is_manual = (path.starts_with("docs/") || path.starts_with("README")) && !GLOSSARIES.contains(&path);
+    let is_manual = (path.starts_with("docs/") || path.starts_with("README")) && path != FORMER_WORDS;
     match path.rsplit('.').next() {
         // Its tables pair the terms with the names in the code.
         _ if path == "docs/architecture.md" => lines_except(&outside_fences(text), "|"),

@@ -6,7 +6,7 @@
 //! claims, warnings, doctor         the tables of the health checks, whose rows travel as a name and its values
 //! notices, runbook, protection, …  e-mails, runbooks and pages for staff, which are in Portuguese only
 //! ```
-//! Nothing here asks a node, prints, or knows a command line. `docs/decisions/development.md` says how to add a message.
+//! Nothing here asks a node, prints, or knows a command line. `docs/contributing.md` says how to add a message.
 
 pub mod alerts;
 pub mod cases;

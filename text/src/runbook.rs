@@ -240,7 +240,7 @@ fn successor(network: &Network) -> Page {
          1. Confiram juntos cada linha, e passem as contas e as senhas de root para quem chega.\n\
          2. Quem chega cria o próprio acesso, com o pendrive da AC e a chave de recuperação: `{}`.\n\
          3. Quem chega revoga o acesso de quem sai e troca a chave de recuperação, pela página \
-         *Desligamento de um operador* do manual.\n\
+         *Furto ou perda de segredos* do manual.\n\
          4. Depois, `plantao todo` diz o que falta, e avisa quando esta folha fica desatualizada.",
         if rows.is_empty() { "| **O cluster não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
         access(network.places.iter().min_by_key(|place| place.keyed)),

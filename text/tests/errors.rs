@@ -23,7 +23,7 @@ Every error, warning and event has a code of the form `PLT-nnnn`, which never ch
 A gRPC error carries the number in the metadata key `plantao-code`, and the remedy in `plantao-help-bin`.
 Its message is English. `plantao-text-bin` has it as ids and values for Plantão's own programs, and those ids may change.
 With `plantao-outcome: not-done`, the failed write was not applied and never will be.
-Without that key, its outcome is unknown (2104), so [retry with the same request id](../integrate/retries.md).
+Without that key, its outcome is unknown (2104), so [retry with the same request id](../integrate/rules.md#retries).
 ";
 
 fn entry(code: Code) -> String {

@@ -1,4 +1,4 @@
-// The worker of a known browser (docs/decisions/networking.md). The tab never leaves its unit's address. While that computer is out of
+// The worker of a known browser (docs/decisions/replication.md). The tab never leaves its unit's address. While that computer is out of
 // service, this script sends the tab's requests through the door to another unit.
 //
 //   local ── the page is silent or down, and the door admits this browser ─────► door

@@ -27,7 +27,7 @@ use tokio::task::JoinHandle;
 /// The first three are a clinic's; two of the rest get votes.
 const NAMES: [&str; 9] = ["centro", "jardins", "cofre", "moema", "lapa", "tatuape", "santana", "ipiranga", "butanta"];
 const VOTERS_FIRST: usize = 3;
-/// Three or five vote, whatever the number of nodes (`docs/decisions/membership.md`).
+/// Three or five vote, whatever the number of nodes (`docs/decisions/replication.md`).
 const VOTERS_MOST: usize = 5;
 /// How long a step may take on a slow machine whose leader dies meanwhile.
 const STEP_MAX: Duration = Duration::from_secs(300);

@@ -19,7 +19,7 @@ use serde::Serialize;
 const TOLD_MAX: usize = 64;
 
 /// A node's disk called writes durable, and then a power cut showed that they were not. What only this node had is lost, and that are
-/// notes of reads on their way into the trail (docs/decisions/raft-log.md promises nothing for disks that lie).
+/// notes of reads on their way into the trail (docs/decisions/storage.md promises nothing for disks that lie).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lie {
     /// The node's number.

@@ -1,5 +1,5 @@
 //! A disk for one node, as a file system of its own (FUSE): what was not synced can be lost, and calls can fail, lie or stall.
-//! Why it is so stands in docs/decisions/development.md. Never here: nodes, and when a fault comes.
+//! Why it is so stands in docs/testing.md. Never here: nodes, and when a fault comes.
 //!
 //! ```text
 //! plantaod ── calls ──► mount.rs ──► Disk: faults.rs, then store.rs (names) ─► content.rs (bytes)

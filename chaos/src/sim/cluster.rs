@@ -267,7 +267,7 @@ impl Options {
         if self.lan { 5 } else { 40 }
     }
 
-    /// The first so many vote, and the others replicate (`docs/decisions/membership.md`).
+    /// The first so many vote, and the others replicate (`docs/decisions/replication.md`).
     pub(super) const fn voters(&self) -> u64 {
         if self.founders < VOTERS_MAX { self.founders } else { VOTERS_MAX }
     }

@@ -7,7 +7,7 @@
 //!                                          └ flushed later, lost at a power cut ┘   files of chunks and outbox: chunks.rs
 //!  each tick: faults.rs does what is due, invariants.rs looks into every node, trace.rs takes it down
 //! ```
-//! What runs here and what does not is in docs/decisions/development.md.
+//! What runs here and what does not is in docs/testing.md.
 
 mod chunks;
 pub(crate) mod cluster;

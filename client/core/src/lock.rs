@@ -1,4 +1,4 @@
-//! How the programs of a locked computer talk to `plantaod unlock`, the service that keeps its box (docs/decisions/encryption.md).
+//! How the programs of a locked computer talk to `plantaod unlock`, the service that keeps its box (docs/decisions/security.md).
 //!
 //! ```text
 //! /etc/plantao/tls/node.key ─ link ─► /run/plantao-keys/USER/NAME     in memory; missing while the box is closed

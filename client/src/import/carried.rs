@@ -1,4 +1,4 @@
-//! What a clinic takes from one network to the next besides its items (docs/decisions/import.md). `plantaod extract` writes these
+//! What a clinic takes from one network to the next besides its items (docs/decisions/application.md). `plantaod extract` writes these
 //! lines, and an import of its output reads them in stages.
 //!
 //! ```text

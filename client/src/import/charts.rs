@@ -7,6 +7,9 @@
 //! | only a name | the only patient with it, unless a telephone differs. For the chart, one of the files or of this source |
 //!
 //! A line in doubt asks [`super::decisions`] before it is held.
+//!
+//! While a patient of the source awaits a decision, an abbreviated name matches no chart in the cluster, because it may mean that
+//! patient.
 
 use super::identity::{Persona, Phones};
 use super::intake::{Fault, Format, Item, Meaning, Outline, Phase, Place, Who};

@@ -1,5 +1,9 @@
 //! Consents. Only a plain yes is granted. Anything else is an *objection*: the network notes it, so that no later import brings
 //! a photograph of this patient without a consent.
+//!
+//! A dated refusal also revokes earlier consents to the same purpose. It spares consents to treatment, because a refusal that
+//! names no purpose is stored as one of treatment. `extract` writes a refusal as a withdrawn consent, so it reaches the next
+//! cluster.
 
 use super::PURPOSE_SYSTEM;
 use super::intake::fhir::read_alone;

@@ -1,4 +1,7 @@
 //! Units, professionals and rooms: what the network has, and the three phases that add what the files list.
+//!
+//! An export names every hospital and insurer that it has met. So an organization becomes a unit only if it is in
+//! `organizations.ndjson`, or if patients belong to it and the caller named no unit.
 
 use super::inactive::Inactive;
 use super::intake::values::key;

@@ -1,4 +1,4 @@
-//! Tells the network what stays out, so that each chart that it may belong to warns (docs/decisions/import.md).
+//! Tells the network what stays out, so that each chart that it may belong to warns (docs/decisions/application.md).
 //!
 //! | what stays out | the network gets | until |
 //! |---|---|---|

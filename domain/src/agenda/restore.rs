@@ -1,9 +1,12 @@
-//! Bringing bookings back to how they were (docs/decisions/undo.md).
+//! Bringing bookings back to how they were (docs/decisions/storage.md).
 //!
 //! ```text
 //! A: 9 h, was 10 h      both present slots are freed first, then the old ones are taken in the order of the list:
 //! B: 10 h, was 9 h      one after the other, neither could go first
 //! ```
+//!
+//! A booking's document never changes, so the bytes that a program stored stay as they were. A corrected service is a text beside
+//! it. Each version holds that text and the patient's confirmation, and an undo brings both back.
 
 use super::commands::seen;
 use super::rights::scope;

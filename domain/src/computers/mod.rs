@@ -1,4 +1,4 @@
-//! The clinic's other computers, and the restic repository of each (docs/decisions/computers.md).
+//! The clinic's other computers, and the restic repository of each (docs/decisions/storage.md).
 //!
 //! ```text
 //! StoreFile ─► only in this unit ─► NoteCopied: it and all files before it are at two sites ─► protected

@@ -1,4 +1,4 @@
-//! The door, through which staff and programs reach another unit, and the browsers that it admits (`docs/decisions/networking.md`).
+//! The door, through which staff and programs reach another unit, and the browsers that it admits (`docs/decisions/replication.md`).
 //!
 //! The rules keep the rows. Whether a unit is out of service is known only to the running nodes, so they decide each admission.
 

@@ -6,6 +6,9 @@
 //! | names none | an import brings it, and the patient has no objection and no revoked consent | an objection is noted, or a consent to clinical images is revoked |
 //!
 //! Every check spans all registrations of the person.
+//!
+//! An *objection* is a consent in an import's source that is refused, limited or not understood. A consent that the undo of an
+//! import revoked blocks no imported image, because the patient did not revoke it.
 
 use super::rows::ImageRow;
 use super::shelf::Shelf;

@@ -1,4 +1,4 @@
-//! Clinical images and documents: their bytes never enter the log (docs/decisions/images.md). Here are the rules of what does:
+//! Clinical images and documents: their bytes never enter the log (docs/decisions/storage.md). Here are the rules of what does:
 //! intents, manifests, receipts, commits, and the tombstones without which no chunk is deleted. No byte of an image and
 //! no placing of copies is here: nodes cut, seal, move and choose; this module decides what counts.
 //!

@@ -5,6 +5,8 @@
 //! | images | the patient | needed, except in an import | withdrawal with a reason |
 //! | documents | the patient | a signed term may name one | withdrawal with a reason |
 //! | unit's documents | the unit | none | removal, which can be undone for 30 days |
+//!
+//! Documents have an index of their own, so a client that knows only images never lists a document.
 
 use super::manifest::MediaType;
 use super::rows::{ImageRow, UploadRow};

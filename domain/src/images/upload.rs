@@ -1,4 +1,6 @@
 //! The life of an upload until it is committed: intent, lease, parts of the manifest, and its end without an image.
+//!
+//! A lease is given as a duration, so the sender's clock does not matter. Progress renews it, for seven days at most.
 
 use super::consent::check_consent;
 use super::limits::{

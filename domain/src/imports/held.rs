@@ -1,4 +1,4 @@
-//! What an import leaves for a person to decide, kept with each chart that it may belong to (docs/decisions/import.md).
+//! What an import leaves for a person to decide, kept with each chart that it may belong to (docs/decisions/application.md).
 //!
 //! ```text
 //! HoldItem ─┬► Cleared     the import has no doubt any more, or is undone

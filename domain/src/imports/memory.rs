@@ -3,6 +3,9 @@
 //! ```text
 //! c8 name    SourceMemory
 //! ```
+//!
+//! The web app reads the titles of non-clinical columns whenever it shows a registration. So such an answer also applies to
+//! earlier imports, and no stored document changes.
 
 use super::note::is_source_name;
 use super::sources::SOURCES_MAX;

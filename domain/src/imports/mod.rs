@@ -1,4 +1,4 @@
-//! Imports from other software: which objects an import wrote, and how it is undone (docs/decisions/import.md).
+//! Imports from other software: which objects an import wrote, and how it is undone (docs/decisions/application.md).
 //!
 //! ```text
 //! NoteImport ─► Import { Write | Retract, command } … ─► NoteImport, finished

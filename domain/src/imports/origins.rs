@@ -1,8 +1,10 @@
 //! What an item brings along when a clinic moves from one network to another, so that the next import of its old program finds
-//! it again (docs/decisions/import.md).
+//! it again (docs/decisions/application.md).
 //!
 //! The id of a patient derives from the source's label with a secret key, and each network has its own. So the label's new id
 //! gets a note that leads to the patient, and the patient's mark names that id.
+//!
+//! The cluster accepts an origin only for an item that the same caller has just imported.
 
 use super::labels::{note_key, stored};
 use super::note::is_source_name;

@@ -2,6 +2,12 @@
 //!
 //! The answer for an item is the same whether the items before it were undone already or only will be. So a dry run needs no
 //! memory, and predicts what the undo does.
+//!
+//! The dry run misses one case. While an import runs, another writer can give a slot or a CPF that the import has freed to an
+//! object that the import changes next. The undo would return it to two objects, so it gives it to one and reports the other as
+//! taken.
+//!
+//! A booking that the undo cancels stays in its patient's agenda, where the audit trail finds who has seen the patient's name.
 
 use super::labels::is_erased_or_hidden;
 use super::rows::{Detail, ImportItem, Subject};

@@ -1,6 +1,6 @@
 //! What the state knows of recovered quorums: a majority was gone for good, and the network went on with what the kept
 //! nodes had, under a new incarnation. How log, vote and membership are rewritten is the node's
-//! (docs/decisions/membership.md).
+//! (docs/decisions/replication.md).
 //!
 //! Every node that had a number by then and was not kept has left: it comes back under a new one. So the newest recovery
 //! alone says who is gone, and its row needs no list of them.

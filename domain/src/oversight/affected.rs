@@ -1,4 +1,7 @@
 //! The patients whom an incident concerns. A node and `plantaod extract` find them in the same way.
+//! They come from the audit trail. An opened agenda is one entry, so the versions of its bookings say whom it showed. A program's
+//! list of one patient's bookings or records has an entry too. Its list of a whole agenda has none, because that holds ids and no
+//! names.
 
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
 use crate::audit::rows::audit_newest;

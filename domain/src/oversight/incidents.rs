@@ -1,4 +1,8 @@
 //! The file of a security incident. Its entries are only ever added, and its head says what follows from them.
+//!
+//! A file can be closed without the declaration to the ANPD or a required note, so that scripts that close files keep working.
+//! The declaration stays due, the report lists the missing notes, and a closed file takes both. The key of people's names
+//! encrypts the texts, so no erasure reaches them.
 
 use super::affected::Scope;
 use super::alerts::{self, AlertRow};

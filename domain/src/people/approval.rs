@@ -1,4 +1,4 @@
-//! The checks that all approvals by two people share: "another person" and "still entitled" (docs/decisions/people.md).
+//! The checks that all approvals by two people share: "another person" and "still entitled" (docs/decisions/security.md).
 //! Each rule keeps its own steps and rows.
 
 use super::rows::{self, PersonRow};

@@ -1,4 +1,7 @@
 //! A person's duties: their roles, and the units in which they hold them.
+//!
+//! The field `role` keeps the strictest of several roles, because older versions know only that field. That role decides whether
+//! the person needs a second factor and a second person's approval.
 
 use super::is_staff;
 use crate::bounds::{MEMBERS_MAX, hold};

@@ -1,4 +1,4 @@
-//! Programs that sign in with a secret (docs/decisions/people.md).
+//! Programs that sign in with a secret (docs/decisions/security.md).
 //!
 //! ```text
 //! Register, NewSecret, a wider Regrant ─► Confirm, by a second person ─► IssueToken, each hour ─► End

@@ -7,6 +7,8 @@
 //! ee person[16]     u64: the minute of the wait clock at which the link begins to work
 //! ```
 //! The wait runs only if no manager could confirm. After a restore, every login waits for a manager or the recovery key too.
+//! A restore uses the mark of an invitation for that, so a cluster at level 7 can hold it. At that level an operator can confirm
+//! too.
 
 use super::approval::is_signed_in;
 use super::manage::ticket;

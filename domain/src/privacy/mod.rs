@@ -1,4 +1,4 @@
-//! Retention, legal holds, and the erasure of patients (docs/decisions/privacy.md).
+//! Retention, legal holds, and the erasure of patients (docs/decisions/security.md).
 //!
 //! ```text
 //! Request: the officer ─► Confirm: a manager ─► seven days ─► NoteDrained: every unit ─► Erase ─► Sweep … ─► purge

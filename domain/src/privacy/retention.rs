@@ -1,4 +1,7 @@
 //! How long a person's data must be kept. One key seals all of it, so one term covers the whole person.
+//!
+//! A chart entry counts from the time at which it was authored or photographed. An amendment or an undated entry counts from the
+//! time at which the cluster stored it.
 
 use super::rows::{self, CHART_YEARS_MIN, PrivacyHead};
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow, Occupancy};

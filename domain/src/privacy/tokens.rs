@@ -6,6 +6,9 @@
 //! 36 digest[32]                 sealed key of another cluster's tokens
 //! ```
 //! A unit writes them just before the erasure, while it can still open the registration. They have no effect until then.
+//!
+//! A restore to an earlier time takes the tokens from the backup's newest rows. A restore from a disk that is older than the
+//! erasure computes them before it drops the keys that the erasure list names.
 
 use crate::bounds::{contents, hold};
 use crate::id::{ImportId, PatientId};

@@ -95,7 +95,7 @@ impl Rule for Deliver<'_> {
         self.rule.right(view)
     }
 
-    // Inlined, this makes `Command::level` call itself, and Rust 1.95 then drops a `max` in release builds (docs/gates.md).
+    // Inlined, this makes `Command::level` call itself, and Rust 1.95 then drops a `max` in release builds (docs/testing.md).
     #[inline(never)]
     fn level(&self) -> u32 {
         self.rule.level().max(LEVEL_5)

@@ -1,4 +1,6 @@
 //! A node says which unit it serves, where its site and its name do not.
+//!
+//! The setting `outbox.unit` becomes a row, because other nodes need it to warn their staff when this node is silent.
 
 use super::rows;
 use crate::directory;

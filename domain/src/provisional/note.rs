@@ -1,4 +1,8 @@
 //! A node notes the result of a request that changed nothing when it was delivered, or that it did not propose at all.
+//!
+//! A refused request needs two log entries, the attempt and this note, because a clinical note of 48 KiB would not fit into one
+//! entry both as a command and as a request. A crash between the two loses nothing: the request stays in the outbox until it has
+//! a result. A pending item keeps the request under its patient's key, or under the unit's if the patient is unknown.
 
 use super::deliver::Origin;
 use super::rows::{self, Fate, PendingRow, StepRow, Topic};

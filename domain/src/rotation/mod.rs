@@ -1,4 +1,4 @@
-//! Replaces the root key, the epoch and the paper passphrase of a running network (docs/decisions/encryption.md).
+//! Replaces the root key, the epoch and the paper passphrase of a running network (docs/decisions/security.md).
 //!
 //! ```text
 //! Propose ─► NotePaper: typed back ─► Confirm: a manager ─► a wait, if the paper or the stick is lost

@@ -1,4 +1,4 @@
-//! The declaration of every kind of row, in the order of the keys. `docs/formats.md` says how to add one.
+//! The declaration of every kind of row, in the order of the keys. `docs/contributing.md` says how to add one.
 //!
 //! ```text
 //! NAME = first byte: (type of the value, format level, what an erasure does);

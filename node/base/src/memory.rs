@@ -1,4 +1,4 @@
-//! How much memory the node may use, and how much of that is free (docs/memory.md). The machine limits it, and so does each
+//! How much memory the node may use, and how much of that is free (docs/performance.md). The machine limits it, and so does each
 //! control group above the process, such as a container or a systemd service with `MemoryMax`.
 
 use crate::machine::read_proc;

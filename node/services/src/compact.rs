@@ -1,5 +1,5 @@
 //! Rewrites the rows into a fresh directory when their engine asks for it, which on the off-site node moves the changed rows
-//! into sled (docs/decisions/state.md).
+//! into sled (docs/decisions/storage.md).
 
 use plantao_node_base::work::blocking;
 use plantao_node_raft::consensus::{DiskSpace, DiskSpaceTable};

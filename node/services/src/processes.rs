@@ -1,4 +1,4 @@
-//! The logs and restarts of this node's process and of its pages (docs/decisions/operating.md).
+//! The logs and restarts of this node's process and of its pages (docs/decisions/application.md).
 //!
 //! ```text
 //! operator ─► restart ─► the node's run: `plantaod run` rehearses, stops in order, and starts anew

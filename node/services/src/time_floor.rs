@@ -1,5 +1,5 @@
 //! Keeps the last time of day that a majority agreed on, so that a node with an empty clock battery starts, and knows that its
-//! clock is wrong (docs/decisions/consensus.md).
+//! clock is wrong (docs/decisions/replication.md).
 
 use crate::monitoring::outages::{Outages, read_number, write_number};
 use plantao_client_core::time::unix_ms;

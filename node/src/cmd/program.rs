@@ -75,7 +75,7 @@ enum Command {
 }
 
 /// Half of the processors: what waits for a sync or computes for long (log, applied rows, images) has threads of its own, and tasks
-/// that wake each other across threads cost more than they do (docs/decisions/consensus.md).
+/// that wake each other across threads cost more than they do (docs/decisions/replication.md).
 fn async_threads() -> usize {
     std::thread::available_parallelism().map_or(1, |processors| processors.get().div_ceil(2))
 }

@@ -17,9 +17,7 @@ use std::time::{Duration, Instant};
 pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
     let page = include_str!("../../../docs/operations/backups.md");
-    let drills = include_str!("../../../docs/operations/drills.md");
-    let [first, check] = ["The first copy on a disk", "Check a copy"].map(|heading| sections(page, &[heading]));
-    for command in commands(&format!("{first}\n{drills}\n{check}")) {
+    for command in commands(&sections(page, &["The first copy on a disk", "Drills", "Check a copy"])) {
         if command.contains("openssl") && !has_openssl {
             skip("openssl is not on this machine");
         } else {

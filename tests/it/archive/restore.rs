@@ -4,6 +4,7 @@ use super::{Clinic, Process, RECORD_TEXT, START};
 use crate::clinic::undo::{agenda, amend, cancel, now, record};
 use crate::cluster::quorum::commands;
 use crate::support::gallery;
+use crate::support::manual::sections;
 use crate::support::world::PEOPLE;
 use futures_util::TryStreamExt as _;
 use plantao_client::archive::{Catalog, Grant, Head, Place, Signer, Survey};
@@ -160,8 +161,8 @@ pub(crate) async fn the_pages_work_without_the_old_authority(clinic: &mut Clinic
     clinic.world.network.kill_all().await;
     clinic.output(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
     clinic.output(0, "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done");
-    let pages = [include_str!("../../../docs/operacao/ransomware.md"), include_str!("../scripts/restore-network.md")];
-    for command in pages.into_iter().flat_map(commands) {
+    let ransomware = sections(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Ransomware"]);
+    for command in [&ransomware, include_str!("../scripts/restore-network.md")].into_iter().flat_map(commands) {
         match command.as_str() {
             "plantaod run --config centro/plantaod.toml" => clinic.world.network.run_node("centro").await,
             _ => drop(clinic.output(0, &command.replace("2026-12-22 17:55", &at))),

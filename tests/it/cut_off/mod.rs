@@ -100,7 +100,7 @@ async fn an_outbox_that_is_turned_off_takes_no_provisional_work() {
     limits::an_opted_in_call_gets_the_answer_of_any_other(&world).await;
 }
 
-#[expect(clippy::print_stdout, reason = "docs/performance-tasks.md takes its figures from here")]
+#[expect(clippy::print_stdout, reason = "docs/performance.md takes its figures from here")]
 pub(crate) fn report(figure: &str) {
     println!("{figure}");
 }

@@ -2,12 +2,12 @@
 
 use super::OFFICE;
 use super::site::{Site, eventually};
+use crate::support::manual::sections;
 use plantao_client::lock::KeyFolder;
 use plantao_tests::json_tables::holds;
 use serde_json::{Value, json};
 
 const LOCK: &str = include_str!("../../../docs/operacao/tranca.md");
-const STAYS_LOCKED: &str = include_str!("../../../docs/operacao/continua-trancado.md");
 
 /// Repeats a command until it ends with `code`.
 fn document(site: &Site, command: &str, code: i32) -> Value {
@@ -72,10 +72,10 @@ fn an_operator_locks_a_unit_blocks_it_without_a_majority_and_gets_a_verdict() {
         1,
         "belongs to another",
     );
-    follow(&mut site, LOCK);
+    follow(&mut site, &sections(LOCK, &["Pôr a tranca"]));
     site.until(OFFICE, "plantao status --lang en", 0, "jardins (locked, old keys may remain); centro (not locked)");
     site.until(OFFICE, "plantao lock status", 0, "cofre, centro");
-    follow(&mut site, STAYS_LOCKED);
+    follow(&mut site, &sections(LOCK, &["O servidor continua trancado"]));
     keys_stay_in_the_box(&site);
 
     site.cut_power("jardins");

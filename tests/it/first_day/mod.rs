@@ -30,6 +30,10 @@ use std::time::{Duration, Instant, SystemTime};
 pub(crate) const OFFICE: &str = "escritorio";
 const BURNED: &str = include_str!("../../../docs/operations/server-lost.md");
 
+fn restore_runbook() -> String {
+    sections(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Restaure o cluster"])
+}
+
 /// Issues a certificate, and returns the start of a command line that uses it.
 pub(crate) fn program(site: &Site, name: &str, flags: &str) -> String {
     site.run(OFFICE, &format!("plantao pki issue --name {name} --out . {flags}"));
@@ -52,7 +56,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
         &format!("plantao pki renew software --out . --now && ! sha256sum -c sums && {software} unit list"),
     );
     if has_tools("openssl") {
-        let page = include_str!("../../../docs/operations/certificates.md");
+        let page = include_str!("../../../docs/operations/keys.md");
         site.follow(&sections(page, &["A certificate for a program", "A lease lapsed, or a key is lost"]));
         let names = site.run("jardins", "openssl x509 -in tls/node.crt -noout -ext subjectAltName");
         assert!(names.contains(&site.address("jardins")) && names.contains("DNS:localhost"), "{names}");
@@ -61,7 +65,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
 
     site.stop("jardins", Signal::KILL);
     site.until(OFFICE, "plantao member list", 0, "");
-    site.follow(BURNED);
+    site.follow(&sections(BURNED, &["Replace the server"]));
     site.until(OFFICE, "plantao pki list | grep node/2 | grep jardins", 0, "revogado");
 
     site.stop("centro", Signal::KILL);
@@ -78,7 +82,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";
     site.until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
-    let said = site.follow(include_str!("../../../docs/operacao/tudo-perdido.md"));
+    let said = site.follow(&restore_runbook());
     assert!(said.contains("Cluster estetica-sul pronto"), "{said}");
     assert!(said.contains("peça a renata que entre") && said.contains("  julia  Júlia Reis ("), "{said}");
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));

@@ -2,7 +2,7 @@
 
 use super::internet::{Internet, PRIVATE};
 use super::site::{Running, Site};
-use super::{OFFICE, program};
+use super::{OFFICE, program, restore_runbook};
 use crate::status::alerts::SERVER;
 use crate::support::gallery::dicom;
 use plantao_test_needs::{has_python, skip};
@@ -13,7 +13,7 @@ use std::fs;
 use std::time::Duration;
 
 pub(super) const BEHIND_NAT: &str = include_str!("../scripts/install-behind-nat.md");
-const HUB_LOST: &str = include_str!("../../../docs/operacao/relay.md");
+const HUB_LOST: &str = include_str!("../../../docs/operacao/unidade-isolada.md");
 
 #[test]
 #[ignore = "tier long"]
@@ -393,7 +393,7 @@ fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
 fn a_disk_brings_all_back(site: &mut Site) {
     ["centro", "novo"].into_iter().for_each(|machine| site.stop(machine, Signal::KILL));
     // The disk is older than this clinic's first manager.
-    site.follow(&include_str!("../../../docs/operacao/tudo-perdido.md").replace(" --manager renata", ""));
+    site.follow(&restore_runbook().replace(" --manager renata", ""));
     site.run("reserva", "plantao pki issue --name software --out . --role integration");
     site.run("reserva", "mkdir fotos && plantao --cert software.crt --key software.key image get exame --out fotos");
 }

@@ -192,7 +192,7 @@ impl Trial {
 
         self.clinic.world.network.run_node("cofre").await;
         let signed = wait_for_report(&operator, number, |signed| waiting(signed) == ["disco"]).await;
-        // A node that has restarted keeps buried chunks for eight more days (docs/decisions/images.md).
+        // A node that has restarted keeps buried chunks for eight more days (docs/decisions/storage.md).
         assert_eq!(signed.places.iter().find(|place| place.name == "cofre").unwrap().chunks_left, 3);
         assert_eq!(self.finds("cofre"), BTreeSet::new());
     }

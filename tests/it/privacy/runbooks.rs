@@ -18,14 +18,8 @@ use std::fs;
 use std::time::SystemTime;
 use tokio::runtime::Runtime;
 
-/// A page, or sections of it. Its twin must have the same commands on the same machines, so one run executes both.
+/// Sections of a page. Its twin must have the same commands on the same machines, so one run executes both.
 macro_rules! page {
-    ($english:literal, $portuguese:literal) => {{
-        let english = include_str!(concat!("../../../docs/operations/", $english, ".md"));
-        let portuguese = include_str!(concat!("../../../docs/operacao/", $portuguese, ".md"));
-        assert_eq!(transcript(english), transcript(portuguese));
-        english
-    }};
     ($english:literal: $headings:expr, $portuguese:literal: $titles:expr) => {{
         let english = sections(include_str!(concat!("../../../docs/operations/", $english, ".md")), &$headings);
         let portuguese = sections(include_str!(concat!("../../../docs/operacao/", $portuguese, ".md")), &$titles);
@@ -56,9 +50,11 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
 
     a_computer_is_stolen(&mut clinic);
     an_operator_is_dismissed(&mut clinic);
-    let lost = page!("lost-recovery-key", "chave-perdida");
-    let (own_computer, paper_or_stick) = lost.split_once("## The recovery key or every CA drive is lost").unwrap();
-    the_paper_and_the_stick_are_lost(&mut clinic, paper_or_stick);
+    let lost = page!(
+        "exposed-secrets": ["The recovery key or every CA drive is lost"],
+        "segredos-expostos": ["Perda da chave de recuperação ou de todos os pendrives"]
+    );
+    the_paper_and_the_stick_are_lost(&mut clinic, &lost);
 
     clinic.reach_page();
     clinic.runtime.block_on(async {
@@ -66,7 +62,9 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     });
     old_disks_are_disposed_of(&mut clinic);
 
-    clinic.site.follow(&with_direct_numbers(own_computer));
+    let own_computer =
+        page!("exposed-secrets": ["Your own computer is lost"], "segredos-expostos": ["Perda do seu computador"]);
+    clinic.site.follow(&with_direct_numbers(&own_computer));
     clinic.site.until(OFFICE, "plantao unit list", 12, "PLT-9042");
     clinic.site.run("reserva", "plantao unit list");
 }
@@ -75,7 +73,8 @@ fn a_computer_is_stolen(clinic: &mut Clinic) {
     clinic.site.stop("jardins", Signal::KILL);
     clinic.site.until(OFFICE, "plantao member list", 0, "");
     clinic.site.run(OFFICE, "cp papel.txt antigo");
-    clinic.follow(page!("stolen-server", "servidor-furtado"));
+    let stolen = page!("exposed-secrets": ["A stolen server"], "segredos-expostos": ["Furto de um servidor"]);
+    clinic.follow(&stolen);
 
     let keys = &clinic.site.json(OFFICE, "plantao keys status")["keys"];
     assert!(keys["epoch"] == 2 && keys["rotation"]["may_destroy_old_paper"] == true, "{keys}");
@@ -83,9 +82,9 @@ fn a_computer_is_stolen(clinic: &mut Clinic) {
     clinic.site.until(OFFICE, "plantao pki list | grep node/2", 0, "revogado");
 
     // The general page has the same commands, and then the yearly check.
-    let general = page!("certificates": ["Change the keys"], "certificados": ["Trocar as chaves"]);
-    let yearly = page!("certificates": ["Check the recovery key once a year"], "certificados": ["Confira a chave de recuperação uma vez por ano"]);
-    let executed = transcript(page!("stolen-server", "servidor-furtado"));
+    let general = page!("keys": ["Change the keys"], "chaves": ["Trocar as chaves"]);
+    let yearly = page!("keys": ["Check the recovery key once a year"], "chaves": ["Confira a chave de recuperação uma vez por ano"]);
+    let executed = transcript(&stolen);
     assert!(transcript(&general).iter().all(|step| executed.contains(step)));
     clinic.site.follow(&yearly);
 }
@@ -96,7 +95,9 @@ fn an_operator_is_dismissed(clinic: &mut Clinic) {
     site.run("notebook", "cp -r /media/autoridade copia && cp papel.txt antigo");
     let set_up = "plantao context setup 10.0.0.1 --dir copia --recovery-file antigo --timeout 2 --name";
     site.run("notebook", &format!("{set_up} notebook && plantao unit list"));
-    clinic.follow(page!("dismissed-operator", "operador-desligado"));
+    clinic.follow(
+        &page!("exposed-secrets": ["A dismissed operator"], "segredos-expostos": ["Desligamento de um operador"]),
+    );
 
     let site = &clinic.site;
     assert_eq!(site.json(OFFICE, "plantao keys status")["keys"]["epoch"], 3);

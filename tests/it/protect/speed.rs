@@ -1,6 +1,6 @@
 //! Compares restic through a page with restic on a directory of the same disk, and measures what bookings lose meanwhile.
 
-#![allow(clippy::print_stdout, reason = "the figures of docs/performance-tasks.md")]
+#![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
 use super::{Computer, NO_LINK, NO_MANAGER, Office, SMALL_DISK, restics};
 use crate::support::world::{DAY, MINUTE, NOON, booking};

@@ -9,7 +9,7 @@ todo-no-unit =
     begin with the items about units that lack the root key or do not answer
 todo-silent =
     { $name } does not answer
-    check its power and its internet link; if the server is lost: plantao member replace { $name } --invite --reason lost; if it was stolen, first follow the page stolen-server of the manual
+    check its power and its internet link; if the server is lost: plantao member replace { $name } --invite --reason lost; if it was stolen, first follow the page exposed-secrets of the manual
 todo-silent-without-majority =
     { $name } does not answer this node
     phone that unit, and ask about power, internet and what the web app says; do not replace or wipe anything yet

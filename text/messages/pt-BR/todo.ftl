@@ -9,7 +9,7 @@ todo-no-unit =
     resolva primeiro os itens sobre unidades sem a chave raiz ou que não respondem
 todo-silent =
     { $name } não responde
-    confira a energia e a internet de lá; se o servidor se perdeu: plantao member replace { $name } --invite --reason perdido; se foi furtado, siga antes a página servidor-furtado do manual
+    confira a energia e a internet de lá; se o servidor se perdeu: plantao member replace { $name } --invite --reason perdido; se foi furtado, siga antes a página segredos-expostos do manual
 todo-silent-without-majority =
     { $name } não responde a este nó
     ligue para lá e pergunte pela energia, pela internet e pelo que o sistema web diz; não substitua nem apague nada ainda

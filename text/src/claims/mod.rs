@@ -1,4 +1,4 @@
-//! The claims that the network makes about itself (`docs/operations/claims.md`). A node judges them, and every report shows them.
+//! The claims that the network makes about itself (`docs/operations/monitoring.md`). A node judges them, and every report shows them.
 
 pub mod causes;
 

@@ -61,6 +61,6 @@ pub fn opened_by_card(unit: &str, at: &str, address: &str) -> (String, String) {
 fn if_stolen(unit: &str) -> String {
     format!(
         "Se ele não está na unidade, suspenda agora o desbloqueio automático dele na página Proteção, ou com plantao \
-         lock block {unit}. Depois, a TI o retira da rede, como diz a página \"Furto de um servidor\" do manual."
+         lock block {unit}. Depois, a TI o retira da rede, como diz a página \"Furto ou perda de segredos\" do manual."
     )
 }

@@ -1,4 +1,4 @@
-//! This page's part in the door (`docs/decisions/networking.md`). `door.js` is the worker that browsers run.
+//! This page's part in the door (`docs/decisions/replication.md`). `door.js` is the worker that browsers run.
 //!
 //! ```text
 //! own browser      ─► worker ─► `local`: makes the browser known, and gives it a `pass` with each pulse

@@ -5,6 +5,8 @@
 //! ```
 //! It grants nothing by itself: the node still checks the session in it on every request.
 //! The sessions of the people who share a browser travel in the same way, as `[issued_ms, cookie]`. Each still needs its password.
+//!
+//! If the worker has lost those sessions, the web app asks a manager for an authenticator code, and counts no failed attempt.
 
 use super::Browser;
 use crate::desks::Desk;

@@ -152,6 +152,6 @@ pub(super) fn statement(base: &str) -> Value {
 mod tests {
     #[test]
     fn the_reference_names_what_the_statement_leaves_out() {
-        assert!(include_str!("../../../docs/integrate/fhir-reference.md").contains(super::LEFT_OUT));
+        assert!(include_str!("../../../docs/integrate/fhir.md").contains(super::LEFT_OUT));
     }
 }

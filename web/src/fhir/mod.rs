@@ -1,4 +1,4 @@
-//! FHIR R4 under `/fhir` (docs/decisions/people.md). This module only translates: each call carries the program's token, and the node
+//! FHIR R4 under `/fhir` (docs/decisions/security.md). This module only translates: each call carries the program's token, and the node
 //! decides every right. It never accepts provisional work, because a stock client takes every 2xx for final.
 //!
 //! ```text

@@ -1,4 +1,4 @@
-//! The manual at `/ajuda` (`docs/decisions/development.md`). It needs no session, node or key, so a locked computer serves it too.
+//! The manual at `/ajuda` (`docs/contributing.md`). It needs no session, node or key, so a locked computer serves it too.
 
 mod links;
 

@@ -1,4 +1,4 @@
-//! The page of a locked computer (`docs/decisions/encryption.md`). Its own key is in the box, so it can call no node until that opens.
+//! The page of a locked computer (`docs/decisions/security.md`). Its own key is in the box, so it can call no node until that opens.
 //!
 //! ```text
 //! Closed ── the key appears ─► Opening ── a node answers ─► Open

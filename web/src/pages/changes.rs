@@ -1,5 +1,8 @@
 //! *O que foi feito aqui*: all that people changed in this unit since a time, as a list to print and to copy back into the
 //! clinic's own software.
+//!
+//! `ListUnitChanges` names the objects from the audit trail, and gives no content. This page opens them with the usual audited
+//! reads.
 
 use super::directory::Directory;
 use super::history::{self, History};

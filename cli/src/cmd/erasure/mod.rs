@@ -1,4 +1,4 @@
-//! `plantao erasure`: the state and the proof of erasures, and the erasure list (docs/decisions/privacy.md). Asking for an
+//! `plantao erasure`: the state and the proof of erasures, and the erasure list (docs/decisions/security.md). Asking for an
 //! erasure and confirming it need a person's session, so only the page does that.
 
 pub(crate) mod view;

@@ -1,4 +1,4 @@
-//! `plantao keys`: the rotation of the root key and the paper passphrase (docs/decisions/encryption.md).
+//! `plantao keys`: the rotation of the root key and the paper passphrase (docs/decisions/security.md).
 
 mod paper;
 mod rotate;

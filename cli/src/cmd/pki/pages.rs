@@ -1,4 +1,9 @@
 //! The pages of the units during a change of the root. Each page calls its own node, which passes the messages.
+//!
+//! A web app runs as another user than its node, and has no admin port. So it calls `FollowRoot`, adopts its node's roots, and
+//! submits a certificate request when its own root differs. The CLI fetches the request with `ListPages` and answers with
+//! `InstallPageCertificate`, and the node keeps both only in memory. The web app keeps its key, so that each step replaces one
+//! file.
 
 use super::nodes::{Done, Nodes, Seen, why};
 use crate::authority::admit;

@@ -1,4 +1,4 @@
-//! `plantao computer`: the clinic's other computers, which restic backs up into the network (docs/cli.md).
+//! `plantao computer`: the clinic's other computers, which restic backs up into the network (docs/operations/computers.md).
 //!
 //! ```text
 //! add, renew, restore ─► handover (a manager confirms) ─► script (templates/) ─► the standard output

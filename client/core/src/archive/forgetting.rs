@@ -3,7 +3,7 @@
 //! ```text
 //! each run notes since when a chunk is unnamed ─► 60 days pass, and every head that may need it has gone ─► an operator removes it
 //! ```
-//! A captured node can call every chunk dead, so no run removes one by itself (docs/decisions/backups.md).
+//! A captured node can call every chunk dead, so no run removes one by itself (docs/decisions/storage.md).
 
 use super::catalog::Catalog;
 use super::chunk_lists::{self, ChunkCount, ChunkListing};

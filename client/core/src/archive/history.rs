@@ -7,7 +7,9 @@
 //! one branch: a restore gives `restored`   two branches: a person must choose
 //! ```
 //! Heads of early releases state only an incarnation. Their series form one history unless they contradict
-//! each other (docs/decisions/backups.md).
+//! each other (docs/decisions/storage.md).
+//!
+//! If that ever joins two timelines, the replay notices that the rows differ from the recorded totals, and stops.
 
 use super::catalog::{Catalog, Period, periods};
 use super::lineage::{Fork, HistoryId};

@@ -10,7 +10,7 @@
 //!       outbox/                        sealed provisional work that the network lacks; no head names it
 //!       sums/                          a checksum for each file of a disk that no list names
 //! ```
-//! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/backups.md).
+//! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/storage.md).
 
 use plantao_message::{Phrase, text};
 

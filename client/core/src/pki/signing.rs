@@ -97,7 +97,7 @@ mod tests {
         }
     }
 
-    /// What `docs/operations/proof.md` tells auditors to do.
+    /// What `docs/operations/backups.md` tells auditors to do.
     #[test]
     fn openssl_alone_verifies_a_signature() {
         if !plantao_test_needs::has_tools("openssl") {

@@ -1,6 +1,6 @@
 //! Coalesces the small writes of a connection. HTTP/2 flushes the headers, the body and the end of a request
 //! separately, and each flush would cost a TLS record, a system call and a packet that wakes the peer
-//! (docs/decisions/consensus.md).
+//! (docs/decisions/replication.md).
 //!
 //! ```text
 //! write, flush ─► gathered; the connection's task is woken once more

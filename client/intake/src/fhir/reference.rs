@@ -1,4 +1,6 @@
 //! The ways in which one resource points at another, taken apart. [`super::index`] finds what they mean.
+//!
+//! A `fullUrl` counts only within its Bundle, because programs reuse them and charts would mix.
 
 use super::json::Json;
 use super::resource::is_fhir_id;

@@ -1,4 +1,6 @@
 //! The dates and the patient in the header of a DICOM file. It keeps a dozen short values, and skips all others.
+//!
+//! The crate `dicom-object` is not used, because it allocates whatever length a header claims.
 
 use super::plausible;
 use crate::inventory::source::Source;

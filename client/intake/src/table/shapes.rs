@@ -1,4 +1,8 @@
 //! What the values of a column look like, whatever its title. A list of titles never knows the next program's.
+//!
+//! Yes-or-no marks, statuses, times on a five-minute grid, and dates that some rows lack each raise a question. A timestamp in
+//! every row raises none. Free text raises one only if it mentions an allergy or a drug reaction, or if every text states a
+//! death.
 
 use super::{cells, doubts};
 use crate::item::{Moment, Status};

@@ -192,7 +192,7 @@ pub struct PlacedChunk {
 }
 
 /// The chunks of committed images, each once, in order of their ids, with the nodes that should hold them, in pages.
-/// Computed from the rows of chunks, one row per chunk and part, and kept nowhere (docs/decisions/images.md). State
+/// Computed from the rows of chunks, one row per chunk and part, and kept nowhere (docs/decisions/storage.md). State
 /// that changes between two pages shows in later pages only.
 #[derive(Clone, Debug)]
 pub struct PlacedChunks {

@@ -1,5 +1,5 @@
 //! What a node takes from the machine that it runs on: time, chance, sockets, and where its log and rows rest. The daemon
-//! takes the operating system's; a simulation brings its own (docs/decisions/development.md).
+//! takes the operating system's; a simulation brings its own (docs/testing.md).
 
 use super::opening::log_identity;
 use anyhow::Context;

@@ -1,6 +1,6 @@
 //! The archive holds snapshots and every log entry of the last 30 days, so that a restore can rebuild any second of
 //! them. `plantao_client_core::archive` defines the names, lists and heads of the files. This module defines their content
-//! (docs/decisions/backups.md).
+//! (docs/decisions/storage.md).
 //!
 //! ```text
 //! write   log, rows ─► patient_keys: taken out ─► content ─► series: sealed, listed, signed     archiver: when; retention: how long

@@ -1,5 +1,5 @@
 //! The door: the off-site node under a DNS name, through which browsers and programs reach a unit that works
-//! (`docs/decisions/networking.md`).
+//! (`docs/decisions/replication.md`).
 //!
 //! ```text
 //!            off-site node                        stand-in: a unit that works

@@ -1,4 +1,7 @@
 //! Renews the door's certificate. The units take turns, because one of them may not reach the authority.
+//!
+//! A new ACME account is stored beside the current one until its certificate is issued. If a crash leaves it there, the next
+//! renewal puts the former account back. The CA's renewal advice (RFC 9773) can make a renewal earlier, never later.
 
 use super::acme::Session;
 use super::{Door, Open};

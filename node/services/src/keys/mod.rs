@@ -1,4 +1,4 @@
-//! A unit's part of a key rotation (docs/decisions/encryption.md). The rules are in `domain::rotation`.
+//! A unit's part of a key rotation (docs/decisions/security.md). The rules are in `domain::rotation`.
 //!
 //! ```text
 //! slots    the root key in use, and the next one

@@ -1,4 +1,4 @@
-//! How a removed node learns of its removal (docs/decisions/membership.md).
+//! How a removed node learns of its removal (docs/decisions/replication.md).
 //!
 //! ```text
 //! node without a majority ── was I removed? ──► a member that it knows, by TLS

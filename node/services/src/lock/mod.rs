@@ -1,4 +1,4 @@
-//! A running node's part in locked computers (docs/decisions/encryption.md). `plantaod unlock` owns the box itself.
+//! A running node's part in locked computers (docs/decisions/security.md). `plantaod unlock` owns the box itself.
 //!
 //! ```text
 //! own      an open unit    ── Deposit: secret, routers ──►  keeper   answers by the rules of `ledger`, and notes it in `book`

@@ -1,4 +1,4 @@
-//! Finds trouble, and reports it (`docs/decisions/operating.md`).
+//! Finds trouble, and reports it (`docs/decisions/application.md`).
 //!
 //! ```text
 //! evidence   outages, pages, mail_check ─► signs, which every node hears ─┐

@@ -5,6 +5,9 @@
 //! back after a power cut is missed too. A node that never had a page expects none.
 //!
 //! A page that calls may still be out of its staff's reach, so it also reports where the address in its links leads.
+//!
+//! The addresses are in a file and not in rows, because a file needs no format level and disappears with the server that it
+//! describes.
 
 use plantao_node_base::work;
 use plantao_node_data::metrics::PAGES_SILENT;

@@ -1,4 +1,4 @@
-//! What nodes work out for the data protection officer (docs/decisions/privacy.md). The rules are in `domain::oversight`.
+//! What nodes work out for the data protection officer (docs/decisions/security.md). The rules are in `domain::oversight`.
 //!
 //! ```text
 //! trail ─► tally ─► overseer: the leader raises alerts          calendar ─► duties ─► overseer: the leader reminds

@@ -1,5 +1,9 @@
 //! Finds unusual use in the entries of the trail. It counts by the time of each use itself, because a unit that was cut off
 //! reports late. It may find one use many times; the rules raise it once.
+//!
+//! A search by name notes a read of up to 50 patients, so only records, images and documents count as a person's reading of a
+//! chart. A program is compared with its own busiest hour of the last 30 days, so a new one that reads many charts alerts once.
+//! The alert about two places compares the web apps of two units, because the audit trail does not identify browsers.
 
 use super::zone_of;
 use plantao_domain::audit::{Action, AuditEntry, Module, Object};

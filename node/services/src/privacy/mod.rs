@@ -1,4 +1,4 @@
-//! What nodes do by themselves for an erasure (docs/decisions/privacy.md). The rules are in `domain::privacy`.
+//! What nodes do by themselves for an erasure (docs/decisions/security.md). The rules are in `domain::privacy`.
 //!
 //! ```text
 //! steward   the leader counts the wait, erases and sweeps; each unit reports its empty outbox

@@ -1,4 +1,4 @@
-//! The box of a locked computer: its key files, sealed on the disk and open only in memory (docs/decisions/encryption.md).
+//! The box of a locked computer: its key files, sealed on the disk and open only in memory (docs/decisions/security.md).
 //!
 //! ```text
 //! /etc/plantao/lock/box, box2     two copies of the sealed box

@@ -5,6 +5,9 @@
 //! ```
 //! The box records the stage. After a power cut at any point, the card opens it and the same command goes on. On a locked
 //! computer the command starts the service, and replaces all keys if one has reached the disk.
+//!
+//! The storage key and the root key themselves stay, so an old key file and an old slot that somebody recovers from an SSD still
+//! open the data. That is why a converted server says that old keys may remain.
 
 use super::certificates::Issuer;
 use super::{UNFINISHED, Unit};

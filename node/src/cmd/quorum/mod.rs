@@ -1,6 +1,6 @@
 //! `plantaod quorum`: a majority is gone for good. `show` says what this survivor has; `recover` lets the network go on
-//! with it alone, under a new incarnation (docs/decisions/membership.md). Both work on a stopped node's
-//! directory; a running node that is told to go on alone stops for it (docs/decisions/membership.md).
+//! with it alone, under a new incarnation (docs/decisions/replication.md). Both work on a stopped node's
+//! directory; a running node that is told to go on alone stops for it (docs/decisions/replication.md).
 
 mod error;
 mod steps;
@@ -338,7 +338,7 @@ fn plan(
     let at = survivor.last_time.map_or(now, |last| last.max(now));
     let us_by_certificate = Identity::Node { cluster: identity.cluster_name.parse()?, id: us };
     // By the node's right, which every program knows; in the operator's name, so that his deeds are found by it
-    // (docs/decisions/membership.md).
+    // (docs/decisions/replication.md).
     let node = node_actor(&us_by_certificate);
     let actor = Actor { id: asked.by.unwrap_or(node.id), ..node };
     let envelope = node_envelope(identity.node, actor, command, at, entropy);

@@ -2,7 +2,10 @@
 //! (`seal.rs`).
 //!
 //! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_BYTES`] on, `ring` is three to
-//! four times as fast, and TLS needs it anyway (docs/decisions/encryption.md).
+//! four times as fast, and TLS needs it anyway (docs/decisions/security.md).
+//!
+//! `ring` does not wipe its expanded key. That is acceptable, because the key seals one message, whose plaintext is in the same
+//! memory.
 
 use aes_gcm::aead::consts::U12;
 use aes_gcm::aead::inout::InOutBuf;

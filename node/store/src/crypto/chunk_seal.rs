@@ -7,7 +7,7 @@
 //! ```
 //! The context names no image and no position, so equal bytes of one patient always give the same frame. A retried
 //! upload therefore finds its own chunks, and two images of one patient share theirs. The manifest lists the chunk ids
-//! in order, and each id is the digest of its frame (docs/decisions/images.md). Equal bytes of two patients give
+//! in order, and each id is the digest of its frame (docs/decisions/storage.md). Equal bytes of two patients give
 //! different frames, because `key.id` differs.
 
 use super::seal::{Context, DataKey, Kind, OVERHEAD_BYTES, OpenError, Owner, open_in_place, seal};

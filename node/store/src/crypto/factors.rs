@@ -1,4 +1,7 @@
 //! A person's two factors: a password (Argon2id) and an authenticator app (RFC 6238).
+//!
+//! Before it hashes a password, the node joins Latin letters with accents that arrive as separate characters. Full NFC would also
+//! change other scripts and reorder accents, so stored hashes would stop matching.
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use minicbor::{Decode, Encode};

@@ -1,4 +1,4 @@
-//! The secrets that key rotations have added, and the keys that are derived with them (docs/decisions/encryption.md).
+//! The secrets that key rotations have added, and the keys that are derived with them (docs/decisions/security.md).
 //!
 //! ```text
 //! version 1 of an owner's key = the stored key

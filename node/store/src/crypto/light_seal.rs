@@ -5,7 +5,7 @@
 //! k      = BLAKE3-keyed(secret, uniq)
 //! sealed = 0x02 | uniq[16] | AES-256-GCM(k, nonce = 0^96, aad = row key, plaintext)
 //! ```
-//! Each `k` seals one message; docs/decisions/encryption.md argues why.
+//! Each `k` seals one message; docs/decisions/security.md argues why.
 
 use super::aead::{self, TAG_BYTES};
 use super::seal::DataKey;

@@ -1,5 +1,8 @@
 //! Keeps keys inside the process's memory: it turns off core dumps and stops other processes of the same user from
 //! reading that memory. This module holds no key.
+//!
+//! The nodes of a demo or a test without root stay dumpable, because the relays that cut their links must see their sockets.
+//! `plantao doctor` reports that as D23.
 
 use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
 use std::io;

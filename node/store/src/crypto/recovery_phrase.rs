@@ -6,6 +6,8 @@
 //! ```
 //!
 //! 136 bits are random. The last 24 tell a typing error from the wrong phrase: one in 17 million errors slips through.
+//!
+//! The recovery key has no words, because the program would have to ship a word list and choose its language.
 
 use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{Entropy, random};

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! A source is seeded once and then counts. It costs about as much as asking the operating system for random bytes
-//! (docs/decisions/encryption.md), without the system call. It mixes in the plaintext on purpose. If a running virtual
+//! (docs/decisions/security.md), without the system call. It mixes in the plaintext on purpose. If a running virtual
 //! machine is rolled back, seed and counter repeat, and a plain counter or stream would seal two plaintexts under one
 //! key. Here two `uniq` values are equal only for equal plaintexts, which give the same frame under the same key.
 

@@ -9,6 +9,12 @@
 //! ```text
 //! copies ─► `behind` says what the trail has ─► copies become segments ─► those before are removed
 //! ```
+//!
+//! The numbers have no gaps, because the rule that applies a batch requires consecutive notes. `fallocate` would not spare the
+//! slow sync, because the first write to each reserved block still changes the file's metadata.
+//!
+//! The journal's id has a checksum. Under a damaged id no note would open, and the node would drop them all as a torn end. Trying
+//! ids against the notes cannot replace the checksum, because a journal may be empty.
 
 use super::Read;
 use crate::crypto::JournalSeal;

@@ -34,7 +34,7 @@ mod windows;
 pub use fill::{OpenEngine, engines};
 pub use trust::{Trust, Untrusted, Verifying};
 
-/// Which engine holds the rows. Both pass the same suites and agree by digest (docs/decisions/state.md).
+/// Which engine holds the rows. Both pass the same suites and agree by digest (docs/decisions/storage.md).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum EngineKind {

@@ -1,6 +1,6 @@
 //! The only file that names fjall: the engine of units, and the off-site node's layer. Sealing, counting and trust never live here.
 //!
-//! The keys are split into ranges with one tree each (docs/decisions/state.md). Within each kind, most rows arrive in
+//! The keys are split into ranges with one tree each (docs/decisions/storage.md). Within each kind, most rows arrive in
 //! key order. A table of one kind therefore follows the earlier tables, and compaction moves it down unchanged. A table
 //! of all kinds would overlap every other table and be merged repeatedly.
 

@@ -1,5 +1,5 @@
 //! The engine of the off-site node: a *base* in sled that is written once, in order, and a small *layer* in fjall that takes
-//! all later changes. sled is slow and large under writes in random order (docs/decisions/state.md).
+//! all later changes. sled is slow and large under writes in random order (docs/decisions/storage.md).
 //!
 //! ```text
 //! load ─► base (gen-<n>/)      write ─► layer (gen-<n>/layer/)      read ─► the layer, else the base

@@ -1,6 +1,6 @@
 //! The only file that names sled: the base of the off-site node's engine, which is filled once and then only read. Three things
 //! that sled lacks are added here: a sync that reaches the disk (its flush never calls fsync), room for small rows, which lie
-//! in bundles, and a way backwards that works for every key (docs/decisions/state.md).
+//! in bundles, and a way backwards that works for every key (docs/decisions/storage.md).
 //!
 //! ```text
 //! SledBase       rows, and a filter that knows most keys which it lacks
@@ -31,7 +31,7 @@ const TREE: &str = "bundles";
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
 /// A walk that goes beyond so many bundles may be a step of one over all rows.
 const SHORT_WALK: usize = 4;
-/// Bundles whose replaced pages one collection frees with room to spare (docs/decisions/state.md).
+/// Bundles whose replaced pages one collection frees with room to spare (docs/decisions/storage.md).
 const BUNDLES_PER_COLLECTION: usize = 32;
 
 pub(crate) struct SledBase {

@@ -1,5 +1,7 @@
 //! The conditional create of a patient: it finds the one who has an identifier, or derives the id that racing requests share.
 //! A derived id also recognises an erased patient without erasure tokens, such as one who was erased before format level 7.
+//! For that reason a POST without a condition derives its id too, and every POST also looks for the ids that the other forms of
+//! the request would have produced.
 
 use super::{Sent, Target, patient, sent};
 use crate::fhir::issue::{ERASED_FIX, Issue};

@@ -1,5 +1,8 @@
 //! A `DocumentReference` as a document or a photograph, or as the withdrawal of one. Its bytes stay in memory until two sites
 //! have them.
+//!
+//! The file arrives as one JSON string, so a spool on the disk would save nothing. Each program sends one large file at a time,
+//! and the web app takes two, so no program can block the uploads of the others.
 
 use super::{REASON, Sent, Target, check_same_patient, patient_id, record, sent};
 use crate::fhir::issue::Issue;

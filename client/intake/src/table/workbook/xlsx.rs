@@ -1,4 +1,6 @@
 //! The rows of an XLSX workbook. Sheets are streamed; only shared strings, styles and notes are held in memory.
+//!
+//! Merged cells are not filled, because a sheet lists them only at its end.
 
 use super::marks::{self, SheetMarks};
 use super::{Filling, guarded, invalid, text_of};

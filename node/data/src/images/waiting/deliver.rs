@@ -1,4 +1,6 @@
 //! Uploads the waiting files by the ordinary way, after all requests. An image's id makes a second attempt harmless.
+//!
+//! If the cluster has refused the booking that a file names as its visit, the file enters without a visit.
 
 use crate::images::error::Error;
 use crate::images::{Finished, Images};

@@ -1,4 +1,4 @@
-//! Requests of imports (docs/decisions/import.md): what the network has for the items of a source, the writes that only
+//! Requests of imports (docs/decisions/application.md): what the network has for the items of a source, the writes that only
 //! an import makes, the list of imports, and their undo.
 
 mod compare;

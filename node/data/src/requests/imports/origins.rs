@@ -1,4 +1,4 @@
-//! Where another network had imported items from (docs/decisions/import.md).
+//! Where another network had imported items from (docs/decisions/application.md).
 
 use super::write::Booking;
 use crate::requests::{Error, Requests};

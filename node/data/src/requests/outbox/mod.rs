@@ -1,4 +1,4 @@
-//! Provisional work of a unit whose node has no majority (docs/decisions/provisional.md).
+//! Provisional work of a unit whose node has no majority (docs/decisions/replication.md).
 //!
 //! ```text
 //! write ─► accept: the real rules on the forecast ─► entry, sealed and synced ─► answer: provisional

@@ -1,4 +1,4 @@
-//! Keeps programs and imports from registering an erased patient again (docs/decisions/privacy.md).
+//! Keeps programs and imports from registering an erased patient again (docs/decisions/security.md).
 
 use crate::requests::people::{binding, people_key};
 use crate::requests::pipeline::{content, seal::of_patient};

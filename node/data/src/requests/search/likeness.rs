@@ -1,4 +1,4 @@
-//! The one rule for probable duplicates (docs/decisions/web-app.md). Families share surnames and telephones, twins a birthday, and
+//! The one rule for probable duplicates (docs/decisions/application.md). Families share surnames and telephones, twins a birthday, and
 //! fathers and sons a name.
 //!
 //! | the birth dates | two registrations with one first name are alike if |

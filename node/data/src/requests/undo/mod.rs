@@ -1,4 +1,4 @@
-//! Undo: restores bookings, records and patients to their state at an earlier time (`docs/decisions/undo.md`).
+//! Undo: restores bookings, records and patients to their state at an earlier time (`docs/decisions/storage.md`).
 //!
 //! ```text
 //! Scope ─► trail: what changed since ─► compare: each with how it was ─► cycles: in which order ──► Plan

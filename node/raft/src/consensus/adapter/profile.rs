@@ -1,4 +1,4 @@
-//! The openraft settings that this design was checked with (docs/decisions/consensus.md). No other file builds an
+//! The openraft settings that this design was checked with (docs/decisions/replication.md). No other file builds an
 //! openraft `Config`.
 //!
 //! Operators cannot tune these settings: only the timers and the leader preference vary. A test pins every value,

@@ -1,5 +1,5 @@
 //! The Hellos with which a node begins and ends. Only a peer that has a node's latest start on its disk can recognise an
-//! old copy of that node, and any peer may stop at any moment (docs/decisions/membership.md).
+//! old copy of that node, and any peer may stop at any moment (docs/decisions/replication.md).
 //!
 //! ```text
 //! start ─► Hello to every member ─► again, until each running voter has saved this start ─► save theirs ─► Raft

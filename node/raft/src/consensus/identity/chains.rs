@@ -1,12 +1,14 @@
 //! Compares this node's data with that of its peers, in every Hello. Equal terms and indexes prove nothing after a majority was
 //! rolled back, so the nodes compare the digest of their audit trails at one applied index. That digest depends on every earlier
-//! command and its outcome, and the rows keep it for every index (docs/decisions/membership.md).
+//! command and its outcome, and the rows keep it for every index (docs/decisions/replication.md).
 //!
 //! ```text
 //! caller: index, digest ─► peer: same │ differs │ differs, and a majority of the voters has the peer's digest │ not there yet
 //!                                                 └► the caller is suspended, unless a majority has its digest too
 //! ```
 //! A node of 0.4.0 neither asks nor answers, so it is never accused.
+//!
+//! A node compares nothing while it verifies its rows. It takes a gap in its audit trail for damage, not for another timeline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

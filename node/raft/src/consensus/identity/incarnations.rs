@@ -1,6 +1,6 @@
 //! Detects that the network continued without this node after a quorum recovery. The node learns of a newer incarnation
 //! from peers that refuse it or that call it. The application then marks the directory and ends the process
-//! (docs/decisions/membership.md).
+//! (docs/decisions/replication.md).
 //!
 //! ```text
 //! start ─► `announcement`: Hello to every known member ─► one refuses for a newer incarnation: no Raft, no services

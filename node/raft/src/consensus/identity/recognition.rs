@@ -1,6 +1,6 @@
 //! Detects old copies and clones of a node, among the callers and in this node itself. An old copy of a data directory
 //! has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised since
-//! (docs/decisions/membership.md).
+//! (docs/decisions/replication.md).
 //!
 //! ```text
 //! our calls, our answers ─► how far this node is                       calls, answers ─► `peer_memory` ─► do they count?

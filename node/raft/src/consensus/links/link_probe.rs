@@ -1,6 +1,8 @@
 //! Sends Hello to the other nodes every second, to learn which links work. Request and response both carry link
 //! reports, which `reachability` stores. `addresses` decides where to look for a silent node, and `detours` how to reach
 //! one that cannot be called.
+//!
+//! A new node also calls the members in its file `seeds`, because it may first start at another address than it joined with.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

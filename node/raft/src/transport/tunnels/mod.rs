@@ -1,4 +1,4 @@
-//! Reaches nodes that cannot be called, such as units behind a provider's NAT (docs/decisions/networking.md).
+//! Reaches nodes that cannot be called, such as units behind a provider's NAT (docs/decisions/replication.md).
 //!
 //! ```text
 //! direct    A ────────────────────────► B    A calls B's address

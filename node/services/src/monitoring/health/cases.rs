@@ -1,5 +1,5 @@
 //! The possible outcomes of each `Diagnose` check, each with its verdict, message and remedy. `checks` decides which
-//! one applies. The command-line tool has the same list in Portuguese, and `docs/operations/doctor.md` explains each
+//! one applies. The command-line tool has the same list in Portuguese, and `docs/reference/checks.md` explains each
 //! check.
 
 /// The severity of an outcome.

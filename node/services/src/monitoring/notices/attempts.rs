@@ -2,6 +2,9 @@
 //!
 //! Each recipient gets its notices oldest first. A notice that the server refuses, or is slow to confirm, steps aside for the
 //! later ones. No recipient waits for another.
+//!
+//! A slow attempt stops counting towards the limit of connections. So the node can wait the ten minutes that RFC 5321 asks for,
+//! and later alerts still leave.
 
 use super::smtp::Refusal;
 use plantao_domain::ClusterTime;

@@ -1,4 +1,7 @@
 //! Gives words to the notices that the rules queued.
+//!
+//! The state machine has no message texts, so such a notice holds only the kind of change, its time and the actor's role. A
+//! notice of changed mail settings also carries the former settings, with their password, until it leaves the queue.
 
 use plantao_domain::notices::{Notice, Sensitive};
 use plantao_domain::{ClusterTime, Role};

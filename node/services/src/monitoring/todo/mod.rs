@@ -1,4 +1,4 @@
-//! The one list of what is left to do (docs/decisions/operating.md). It is computed for each reader, so an item ends with its cause.
+//! The one list of what is left to do (docs/decisions/application.md). It is computed for each reader, so an item ends with its cause.
 //!
 //! ```text
 //! findings: every node's warnings and checks ─► of_nodes ─┐

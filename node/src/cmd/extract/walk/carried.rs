@@ -1,4 +1,4 @@
-//! Writes out what the next network needs to go on where this one ends (docs/decisions/import.md).
+//! Writes out what the next network needs to go on where this one ends (docs/decisions/application.md).
 
 use super::{Walk, uuid};
 use crate::cmd::extract::convert::demographics;

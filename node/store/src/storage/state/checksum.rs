@@ -1,5 +1,5 @@
 //! The checksum of the bytes that an engine stores. It lets a start verify all rows without opening their seals, which
-//! takes most of the time (docs/decisions/state.md). It belongs to one directory: other nodes store other bytes.
+//! takes most of the time (docs/decisions/storage.md). It belongs to one directory: other nodes store other bytes.
 //!
 //! ```text
 //! checksum = the sum, over rows and their parts, of SipHash-1-3-128(secret, key length u32 LE | key | stored bytes)

@@ -1,4 +1,7 @@
 //! Opens an engine directory, and fills a new one. `rebuild` decides what to do about a bad one.
+//!
+//! A restore or the installation of a snapshot reads, encrypts and stores the rows on three threads. fjall gets finished tables,
+//! which spares its journal and its memtables. A rewrite in the background uses one thread, so that requests keep the others.
 
 use super::checksum::Checksum;
 use super::engine::{Engine, EngineError, RawBatch, RawView, guarded};

@@ -1,5 +1,5 @@
 //! Checks the *history* while the node works: the audit trail, and the versions of records and bookings. After some years these
-//! are nine tenths of the rows, and a start does not wait for them (docs/decisions/state.md).
+//! are nine tenths of the rows, and a start does not wait for them (docs/decisions/storage.md).
 //!
 //! ```text
 //! a row that is found      its seal vouches for it, because history is never overwritten   ─► answer

@@ -1,5 +1,5 @@
 //! The undo buffer of a frozen view. It keeps the old values of rows that change while the view is read, so that no
-//! engine has to keep versions (docs/decisions/state.md).
+//! engine has to keep versions (docs/decisions/storage.md).
 //!
 //! ```text
 //! freeze   the last key of each range of keys: what comes behind it later is not seen

@@ -1,6 +1,6 @@
 //! The write buffer: applied rows that the engine does not have yet, and what is known of the engine's rows without
 //! asking it. Rows are batched because each write to an engine has a fixed cost, and sorted rows cost it less
-//! (docs/decisions/state.md).
+//! (docs/decisions/storage.md).
 //!
 //! ```text
 //! apply ─► rows ── enough, or a checkpoint, a frozen view, a close ─► given to the engine in one write, with their meta

@@ -1,5 +1,5 @@
 //! A bundle stores adjacent rows as one sled value. This module defines its format and makes bundles. Each sled value,
-//! however small, costs a copy of up to sixteen others and about sixty bytes of memory (docs/decisions/state.md).
+//! however small, costs a copy of up to sixteen others and about sixty bytes of memory (docs/decisions/storage.md).
 //!
 //! ```text
 //! bundle: (key length u16 BE | value length u32 BE | key | value)+        in key order, each key once

@@ -1,7 +1,7 @@
 //! Finds the last key below a bound by walking forwards only.
 //!
 //! sled cannot walk backwards over every key: it guesses where the previous page begins, and panics if that page begins
-//! with a run of `0xff` bytes (docs/decisions/state.md). So a search starts at a *signpost*, a key that an earlier search
+//! with a run of `0xff` bytes (docs/decisions/storage.md). So a search starts at a *signpost*, a key that an earlier search
 //! found, and walks up to the bound. If that is far, it halves the distance first.
 //!
 //! Signposts only save time. Any bytes below the bound are a right place to start.

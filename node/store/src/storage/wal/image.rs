@@ -5,6 +5,8 @@
 //!   purged │ on disk only │ cached (recent, or not yet synced) │
 //!          └──────────────┴────────────────────────────────────┘ last
 //! ```
+//!
+//! openraft expects to read an entry as soon as `append` has returned, even before its sync.
 
 use std::collections::VecDeque;
 use std::ops::Range;

@@ -1,5 +1,5 @@
 //! The byte format of the log's records. Consecutive entries share one record and one seal, so that a busy node does
-//! not seal and index each entry separately (docs/decisions/raft-log.md).
+//! not seal and index each entry separately (docs/decisions/storage.md).
 //!
 //! ```text
 //! place   'P' record u64 term u64 leader u64 end u64                 where the log ends with this record

@@ -1,6 +1,6 @@
 //! Finds out which entries of a damaged log are still intact. It only reads: it truncates, repairs and guesses nothing.
 //! The result says nothing about votes, so no node votes with it. It tells an operator where each entry can be
-//! recovered (docs/decisions/raft-log.md).
+//! recovered (docs/decisions/storage.md).
 //!
 //! ```text
 //! file ─► record ─► record ─► damage: the next place where a whole record begins ─► record …
