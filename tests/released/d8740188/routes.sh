@@ -22,7 +22,8 @@ while read -r line; do
         status=$(status_of at_door "${words[1]}" "$AT_DOOR${words[2]}")
         [ "$status" = "${words[3]}" ] || echo "$line: answers $status"
     else
-        status=$(status_of fetch "${words[0]}" --header "Origin: $PAGE" "$PAGE${words[1]}")
+        # Until the nodes have a leader, a form is answered with 503, which curl retries.
+        status=$(status_of fetch "${words[0]}" --retry 5 --header "Origin: $PAGE" "$PAGE${words[1]}")
         [[ $status != @(000|404|405|5??) ]] || echo "$line: answers $status"
     fi
 done <"$HERE/../routes.txt" >"$DIR/gone"
