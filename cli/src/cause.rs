@@ -20,7 +20,7 @@ use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1::GetConditionRequest;
 use plantao_text::say;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 /// A node counts as hung if it takes this long, and four times as long as the quickest. A longer `--timeout` allows more.
 const HUNG_AFTER: Duration = Duration::from_millis(600);
@@ -29,7 +29,6 @@ pub(crate) const MAJORITY_WAIT: Duration = Duration::from_secs(2);
 const KNOCK_TIME_MAX: Duration = Duration::from_millis(1_200);
 const SLOW_AFTER: Duration = Duration::from_millis(1_300);
 const SHUNNED_FOR: Duration = Duration::from_secs(5);
-const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// What a command needs of the network.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -66,15 +65,9 @@ pub(crate) async fn run(
     command: impl Future<Output = Result<Exit, Failure>>,
 ) -> Result<Exit, Failure> {
     let (began, mut command) = (Instant::now(), Box::pin(command));
-    let mut knocks = if needs == Needs::Unknown { Vec::new() } else { knock(needs, session).await };
-    while needs == Needs::Leader
-        && is_electing(&knocks)
-        && began.elapsed() < ELECTION_TIME_MAX.min(session.patience())
-        && !session.global.stale
-    {
-        sleep(Duration::from_millis(200)).await;
-        knocks = knock(needs, session).await;
-    }
+    let knocks = if needs == Needs::Unknown { Vec::new() } else { knock(needs, session).await };
+    let has_leader = knocks.iter().any(|(_, knock)| matches!(knock, Knock::Leads));
+    let awaits_leader = needs == Needs::Leader && !has_leader && !session.global.stale;
     if let Some((answered, _)) =
         knocks.iter().find(|(_, knock)| matches!(knock, Knock::Leads | Knock::Works | Knock::NoLeader))
     {
@@ -84,6 +77,9 @@ pub(crate) async fn run(
         session.late.get_or_init(|| if is_far { LateNodes::Far } else { LateNodes::Hung(hung) });
     } else if let Some(refusal) = cause(knocks).filter(|failure| !matches!(failure, Failure::Connect { .. })) {
         return Err(refusal);
+    }
+    if awaits_leader && let Ok((cluster, _)) = session.admin() {
+        cluster.leader().await;
     }
     let explain = async {
         sleep_until(began + SLOW_AFTER).await;
@@ -132,14 +128,6 @@ fn cause(knocks: Vec<(String, Knock)>) -> Option<Failure> {
         (address, Knock::Down(why)) => Some(Failure::Connect { why: format!("{address}: {why}") }),
         (address, Knock::Hung) => Some(Failure::Connect { why: text!("cli-no-answer-in-time", address).to_string() }),
     }
-}
-
-/// Most nodes answer, none of them leads, and the leader that they name is gone.
-fn is_electing(knocks: &[(String, Knock)]) -> bool {
-    let count = |fits: fn(&Knock) -> bool| knocks.iter().filter(|(_, knock)| fits(knock)).count();
-    count(|knock| matches!(knock, Knock::Leads)) == 0
-        && count(|knock| matches!(knock, Knock::Works | Knock::NoLeader)) > knocks.len() / 2
-        && count(|knock| matches!(knock, Knock::Works)) < knocks.len()
 }
 
 /// Asks all nodes at once. Empty if the context cannot be used, which the command itself reports.

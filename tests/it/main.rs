@@ -94,6 +94,7 @@ async fn the_lead_of_a_network_moves() {
     lead::in_a_pause_a_handover_that_fails_ends_with_a_leader(&mut world).await;
     lead::a_leader_that_dies_is_in_the_history_and_no_leader_is_told(&mut world).await;
     lead::in_a_pause_a_power_cut_ends_with_a_leader(&mut world).await;
+    lead::the_client_waits_for_an_election_before_it_reports_no_leader(&mut world).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -562,3 +562,12 @@ pub(crate) async fn a_pause_holds_if_the_leader_freezes_right_after_its_answer(w
     network.leader().await;
     assert!(set(network, Change::Resume(Nothing {})).await.unwrap());
 }
+
+pub(crate) async fn the_client_waits_for_an_election_before_it_reports_no_leader(world: &mut World) {
+    let (former, operator) = (world.network.leader().await, operator(&world.network));
+    world.network.kill(&former).await;
+    let (_, status) = operator.leader().await.expect("the other two voters elect a leader");
+    assert_ne!(status.node_name, former);
+    world.network.run_node(&former).await;
+    world.network.digests_agree().await;
+}

@@ -101,29 +101,24 @@ fn view<'a>(session: &'a Session, label: &'a str) -> View<'a> {
     View { lang: session.out.lang, zone: &session.zone, label, now_ms: when::now_ms() }
 }
 
-/// The leader's members; with `--stale`, where none leads, those of the node that knows most.
+/// The leader's members. With `--stale`, the command needs no leader.
 async fn picture(cluster: &Cluster, session: &Session) -> Result<Picture, Failure> {
-    let nodes = Session::nodes(cluster);
-    let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_members)).await;
+    let members = if session.global.stale { newest_members(cluster).await? } else { leader(cluster).await?.1 };
     let statuses = status::ask(cluster).await;
     let spare_by_links = Status::merge(&statuses).and_then(|status| status.spare());
     let statuses = statuses.into_iter().filter_map(|asked| asked.answer.ok());
     let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
-    let why = asked.iter().find_map(|answer| answer.as_ref().err().map(|error| chain(error)));
-    let mut answers: Vec<GetMembersResponse> = asked.into_iter().flatten().collect();
-    let Some(newest) = answers.iter().map(|one| (one.term, one.layout_version)).max() else {
-        return Err(Failure::Connect { why: why.unwrap_or_default() });
-    };
-    // A deposed leader may not know it yet: the higher term is the later one.
-    let leading = answers.iter().position(|one| one.leader_id == one.node_id && one.term == newest.0);
-    let at = match leading {
-        Some(at) => at,
-        None if session.global.stale => {
-            answers.iter().position(|one| (one.term, one.layout_version) == newest).unwrap_or(0)
-        }
-        None => return Err(Failure::NoLeader),
-    };
-    Ok(Picture { members: answers.swap_remove(at), versions, spare_by_links })
+    Ok(Picture { members, versions, spare_by_links })
+}
+
+/// The members as the leader has them, or else the node with the latest term and layout.
+async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure> {
+    let asked = futures_util::future::join_all(cluster.admin_nodes().iter().map(AdminNode::get_members)).await;
+    let why = asked.iter().find_map(|answer| answer.as_ref().err().map(|error| chain(error))).unwrap_or_default();
+    let answers = asked.into_iter().flatten();
+    answers
+        .max_by_key(|one| (one.term, one.leader_id == one.node_id, one.layout_version))
+        .ok_or(Failure::Connect { why })
 }
 
 /// The node that leads, and the members as it has them.

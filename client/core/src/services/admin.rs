@@ -8,11 +8,15 @@ use plantao_message::Phrase;
 use plantao_proto::admin::v1;
 use plantao_proto::admin::v1::proof_service_client::ProofServiceClient;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
 /// A transfer waits for a voter to catch up and for an election: longer than one ordinary try.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// An election by the fallback timers takes about half of this time.
+const ELECTION_TIME_MAX: Duration = Duration::from_secs(5);
+const ELECTION_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Comparing states and reading random chunks from a slow disk take a while; progress comes more often than that.
 const PROOF_SILENCE_MAX: Duration = Duration::from_secs(120);
@@ -70,20 +74,27 @@ impl AdminNode {
 }
 
 impl Cluster {
-    /// The admin node that leads now, by its own word; `None` when no endpoint says so.
+    /// The admin node that leads, by its own word. While most nodes answer and none leads, this waits for their election.
+    /// Returns `None` if no endpoint leads after that.
     pub fn leader(&self) -> BoxFuture<'_, Option<(AdminNode, v1::GetStatusResponse)>> {
         Box::pin(async move {
-            let asked = futures_util::future::join_all(self.admin_nodes().iter().map(AdminNode::get_status)).await;
-            let mut leaders: Vec<_> = self
-                .admin_nodes()
-                .iter()
-                .zip(asked)
-                .filter_map(|(node, status)| Some((node.clone(), status.ok()?)))
-                .filter(|(_, status)| status.role() == v1::NodeRole::Leader)
-                .collect();
-            // A deposed leader may not know it yet: the higher term is the later one.
-            leaders.sort_by_key(|(_, status)| status.term);
-            leaders.pop()
+            let (nodes, deadline) =
+                (self.admin_nodes(), Instant::now() + ELECTION_TIME_MAX.min(self.policy().read_deadline));
+            loop {
+                let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
+                let answers =
+                    Vec::from_iter(nodes.iter().zip(asked).filter_map(|(node, status)| Some((node, status.ok()?))));
+                let is_asked = |id: u64| answers.iter().any(|(_, status)| status.node_id == id);
+                let is_led_from_elsewhere = answers.len() == nodes.len()
+                    && answers.iter().all(|(_, status)| status.leader_id != 0 && !is_asked(status.leader_id));
+                let may_elect = 2 * answers.len() > nodes.len() && !is_led_from_elsewhere && Instant::now() < deadline;
+                let leaders = answers.into_iter().filter(|(_, status)| status.role() == v1::NodeRole::Leader);
+                // A deposed leader may not know it yet: the higher term is the later one.
+                match leaders.max_by_key(|(_, status)| status.term) {
+                    None if may_elect => sleep(ELECTION_POLL_INTERVAL).await,
+                    leader => return leader.map(|(node, status)| (node.clone(), status)),
+                }
+            }
         })
     }
 
