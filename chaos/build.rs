@@ -1,4 +1,4 @@
-//! `chaos-sim` replaces the entropy of libc. Some libraries look it up by name while they run, so the name has to be exported.
+//! `chaos-sim` replaces libc's entropy functions. Some libraries look them up at run time, so their symbols must be exported.
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");

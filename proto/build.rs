@@ -264,7 +264,7 @@ fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
         );
     }
     format!(
-        "#[allow(missing_docs)] pub trait {name}: Send + Sync + 'static {{\n{declared}}}
+        "pub trait {name}: Send + Sync + 'static {{\n{declared}}}
         impl<T: {name}> {generated} for T {{\n{forwarded}}}\n"
     )
 }

@@ -1,4 +1,4 @@
-//! What the daemon's allocator gives back, with the daemon's own file, in a process where nothing else asks for memory.
+//! Checks that the daemon's allocator returns free memory, using its own source file in a process that allocates nothing else.
 
 #[path = "../node/src/allocator.rs"]
 #[expect(dead_code, reason = "the thread that does it every so often is the daemon's")]
@@ -11,7 +11,7 @@ fn resident_mib() -> u64 {
     resident_bytes(std::process::id()).expect("this process runs") >> 20
 }
 
-/// As the index of a log is dropped when a snapshot is there: at once, and then nobody asks for much.
+/// Simulates the log's index being dropped after a snapshot: much memory is freed at once, and little is allocated afterwards.
 #[test]
 fn what_was_freed_in_small_pieces_goes_back_to_the_system() {
     let index: BTreeMap<u64, [u8; 48]> = (0..1_000_000).map(|entry| (entry, [1; 48])).collect();

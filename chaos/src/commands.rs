@@ -1,4 +1,4 @@
-//! `chaos` as a program: its commands, and what it ends with.
+//! The command line of `chaos`: its subcommands and exit codes.
 
 use crate::{half_dead, links, mutants, races, relay, relayed, run};
 use clap::{Parser, Subcommand};
@@ -90,7 +90,7 @@ enum Command {
     LargeImage(large_image::LargeImage),
 }
 
-/// Does what the command line says.
+/// Parses the command line and runs the subcommand.
 #[tokio::main]
 pub async fn main() -> ExitCode {
     let command = Arguments::parse().command;

@@ -1,11 +1,11 @@
-//! Copies of whole directories, as a backup of a computer makes them.
+//! Copies whole directories, as a backup of a server does.
 
 use std::fs;
 use std::io;
 use std::path::Path;
 
-/// Copies what is in one directory into another, with rights and dates. `to` may be there, and be a disk of its own. Where `from` is
-/// in use, a file that is gone before it is read is left out, as any backup does.
+/// Copies the contents of `from` into `to`, with permissions and modification times. `to` may exist, and may be a mount point. If
+/// `from` is in use, a file that vanishes before it is read is skipped, as in any backup.
 pub(crate) fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
@@ -24,14 +24,14 @@ fn copy_entry(entry: &fs::DirEntry, to: &Path) -> io::Result<()> {
         return copy(&entry.path(), to);
     }
     fs::copy(entry.path(), to)?;
-    // A file that may only be read cannot be opened to be dated, even if it is a copy.
+    // The copy of a read-only file cannot be opened for writing, so its modification time is not set.
     if let Ok(file) = fs::OpenOptions::new().write(true).open(to) {
         file.set_modified(metadata.modified()?)?;
     }
     Ok(())
 }
 
-/// Removes what is in a directory, which may be a disk of its own and stays.
+/// Removes the contents of a directory but keeps the directory, which may be a mount point.
 pub(crate) fn clear(directory: &Path) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
@@ -47,7 +47,7 @@ mod tests {
     use std::time::{Duration, SystemTime};
 
     #[test]
-    fn a_copy_has_files_directories_and_their_dates_and_takes_the_place_of_what_was_there() {
+    fn copy_keeps_files_directories_and_mtimes_and_replaces_old_contents() {
         let home = tempfile::tempdir().unwrap();
         let [from, to] = ["from", "to"].map(|name| home.path().join(name));
         fs::create_dir_all(from.join("rows")).unwrap();

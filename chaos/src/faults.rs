@@ -1,5 +1,5 @@
-//! Faults, and when they come: one list for both worlds, drawn from the seed. How a fault is made is the world's affair; here
-//! is what it is, which rows of the fault matrix (`chaos/README.md`) it covers, and for how long it lasts.
+//! The faults and their seeded schedule, shared by real processes and the simulation. Each of those worlds injects a fault in its
+//! own way. This module defines each fault, its duration, and the rows of the fault matrix (`chaos/README.md`) that it covers.
 //!
 //! ```text
 //! safety    ├─ kill ─┤   ├──── cut ────┤        ├─ loss ─┤
@@ -13,98 +13,98 @@ use std::time::Duration;
 /// How far [`Fault::Clocks`] sets the clocks.
 pub(crate) const JUMPS_MS: [i64; 2] = [3_600_000, 86_400_000];
 
-/// Whom a fault meets, found when it begins.
+/// The target node of a fault, resolved when the fault begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Whom {
-    /// Who leads then, or the first node where nobody knows.
+    /// The current leader, or the first node if no leader is known.
     Leader,
-    /// The node at this position, whoever it is.
+    /// The node at this position, whatever its role.
     Node(usize),
 }
 
-/// One thing that goes wrong. `for` how long is in [`Planned`].
+/// One fault. Its start and end are in [`Planned`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Fault {
-    /// SIGKILL, and a new start at the end.
+    /// SIGKILL, and a restart when the fault ends.
     Kill(Whom),
-    /// All at once, and all started again at the end.
+    /// Kills all nodes at once, and restarts them when the fault ends.
     KillAll,
     /// SIGSTOP, then SIGCONT.
     Pause(Whom),
-    /// No other node is reached, in either direction; programs reach it.
+    /// The node is cut off from all other nodes, in both directions. Clients still reach it.
     Isolate(Whom),
-    /// What `from` sends never reaches `to`; the other way is open.
+    /// Packets from `from` never reach `to`; the opposite direction works.
     OneWay { from: usize, to: usize },
-    /// Nothing passes between these two; both reach the others.
+    /// Nothing passes between the two nodes; both still reach the other nodes.
     Cut { one: usize, other: usize },
-    /// As isolation, there and gone again every `every_ms`.
+    /// Isolation that is switched on and off every `every_ms`.
     Flap { whom: Whom, every_ms: u64 },
-    /// Between all nodes, so many packets of a hundred are lost each way.
+    /// `percent` of the packets between all nodes are lost, in each direction.
     Loss { percent: u32 },
-    /// Between all nodes, so many packets of a thousand are answered by the end of their connection.
+    /// `per_mille` of every thousand packets between all nodes get a connection reset.
     Reset { per_mille: u32 },
     /// New connections between all nodes are never answered.
     NoConnections,
-    /// What passes between nodes comes so many milliseconds late, each connection by itself.
+    /// Traffic between nodes is delayed by `least_ms` to `most_ms`, independently for each connection.
     Delay { least_ms: u64, most_ms: u64 },
-    /// What a node sends passes a line of so many kilobits a second.
+    /// A node's outgoing traffic is limited to `kbit` kilobits per second.
     Thin { whom: Whom, kbit: u32 },
     /// The disk of a node is full.
     DiskFull(Whom),
-    /// So many MiB are left on the disk of a node, less than its reserve.
+    /// A node's disk has only `left_mib` MiB free, which is less than the node's reserve.
     DiskLow { whom: Whom, left_mib: u32 },
-    /// The clock of a node is so many milliseconds ahead, or behind.
+    /// A node's clock is ahead by `offset_ms`, or behind if that is negative.
     Clock { whom: Whom, offset_ms: i64 },
-    /// A bit of a stored chunk of a node flips; it lasts no time.
+    /// One bit flips in a chunk that a node stores. This fault has no duration.
     Rot(Whom),
-    /// An operator hands the lead over; it lasts no time.
+    /// An operator transfers the leadership. This fault has no duration.
     Switchover,
-    /// As [`Self::Kill`], and of what was not synced only `keep` is there afterwards.
+    /// Like [`Self::Kill`], and only `keep` of the unsynced changes survives.
     PowerCut { whom: Whom, keep: Kept },
-    /// As [`Self::KillAll`], on every disk.
+    /// Like [`Self::KillAll`], and every disk loses power.
     PowerCutAll { keep: Kept },
-    /// One call of a disk fails (EIO), the `nth` from then on.
+    /// The `nth` disk call of kind `call` after the fault begins fails with `EIO`.
     DiskError { whom: Whom, call: DiskCall, nth: u64 },
-    /// A disk answers nothing, or no sync, for as long as it lasts or `most_ms` for a call.
+    /// A disk stalls all calls, or only syncs, until the fault ends. Each call stalls for at most `most_ms`.
     DiskStall { whom: Whom, syncs_only: bool, most_ms: u64 },
-    /// A disk says that it synced and does not; at the end its power is cut.
+    /// A disk acknowledges syncs without performing them, and loses power when the fault ends.
     LyingSync(Whom),
-    /// The node starts again, and the `nth` read of its start has a wrong bit.
+    /// The node restarts, and the `nth` read of its start returns a flipped bit.
     BitFlip { whom: Whom, nth: u64 },
-    /// A disk takes no change any more.
+    /// A disk rejects all changes.
     ReadOnly(Whom),
-    /// A copy of a node's directory is made when it begins, and at its end the node goes on from that copy.
+    /// A node's directory is copied when the fault begins, and the node is rolled back to that copy when the fault ends.
     OldCopy(Whom),
-    /// The same with two nodes at once.
+    /// Like `OldCopy`, for two nodes at once.
     OldCopies { one: usize, other: usize },
-    /// A copy of a node's directory runs on another computer, beside the node.
+    /// A copy of a node's directory runs on another server while the node itself keeps running.
     Clone(Whom),
-    /// The clocks of `count` nodes, from the one at `first` on, are so many milliseconds ahead, or behind.
+    /// The clocks of `count` nodes, from position `first` on, are ahead by `offset_ms`, or behind if that is negative.
     Clocks { first: usize, count: usize, offset_ms: i64 },
-    /// The others can call a node at another address only.
+    /// The other nodes can reach this node only at a new address.
     NewAddress(Whom),
     /// Two nodes have each other's address.
     SwappedAddresses { one: usize, other: usize },
-    /// Leaders may not change by themselves, and the node that an operator hands the lead to stalls for so long just then.
+    /// Automatic leader changes are off, and the target of an operator's leadership transfer stalls for `stall_ms` during it.
     StalledTransfer { stall_ms: u64 },
-    /// The NATs in front of the units forget every connection; it lasts no time.
+    /// The NATs in front of the units forget every connection. This fault has no duration.
     NatFlush,
 }
 
-/// What of a disk fails.
+/// The kind of disk call that fails.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum DiskCall {
-    /// While the node starts again: a node that runs reads little.
+    /// A read fails during a restart of the node, because a running node reads little.
     Read,
     Write,
     Sync,
 }
 
 impl DiskCall {
-    /// As `chaos-disk` calls it.
+    /// Returns the name in the commands of `chaos-disk`.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Read => "read",
@@ -114,19 +114,19 @@ impl DiskCall {
     }
 }
 
-/// What a power cut leaves of what was not synced.
+/// The unsynced changes that survive a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Kept {
     Nothing,
-    /// A first part, the end torn.
+    /// A prefix of the changes survives, with a torn end.
     First,
-    /// Any sectors.
+    /// Random sectors survive.
     Any,
 }
 
 impl Kept {
-    /// As `chaos-disk` calls it.
+    /// Returns the name in the commands of `chaos-disk`.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Nothing => "nothing",
@@ -177,7 +177,6 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// All of them.
     pub(crate) const ALL: [Self; 34] = [
         Self::Kill,
         Self::KillAll,
@@ -215,7 +214,7 @@ impl Kind {
         Self::NatFlush,
     ];
 
-    /// Whether it needs a disk that can lose what was not synced.
+    /// Whether the fault needs a disk that can lose unsynced writes.
     pub(crate) const fn needs_lossy_disk(self) -> bool {
         matches!(
             self,
@@ -231,7 +230,7 @@ impl Kind {
         )
     }
 
-    /// Rows of the fault matrix that it covers, in whole or in part.
+    /// Returns the rows of the fault matrix that this kind covers, fully or in part.
     pub(crate) const fn rows(self) -> &'static [u8] {
         match self {
             Self::Kill => &[1, 2],
@@ -250,7 +249,7 @@ impl Kind {
             Self::Switchover => &[28],
             Self::PowerCut | Self::PowerCutAll => &[3],
             Self::Torn => &[4],
-            // Lost for seconds: as an old image that was put back.
+            // Losing seconds of synced writes also resembles a rollback to an old disk image.
             Self::LyingSync => &[5, 13],
             Self::SyncError | Self::ReadOnly => &[6],
             Self::ReadError => &[7],
@@ -264,7 +263,7 @@ impl Kind {
         }
     }
 
-    /// As on the command line.
+    /// Returns the name used on the command line.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Kill => "kill",
@@ -334,7 +333,7 @@ impl Kind {
             Self::Reset => Fault::Reset { per_mille: number(chance, 1, 50) },
             Self::NoConnections => Fault::NoConnections,
             Self::Delay => {
-                // From a far city's line to one that is full.
+                // The delays range from a link to a distant city to a saturated link.
                 let most_ms = chance.one_of(&[50, 300, 1_000, 2_000]).copied().unwrap_or(300);
                 Fault::Delay { least_ms: most_ms / 4, most_ms }
             }
@@ -343,11 +342,11 @@ impl Kind {
                 Fault::Thin { whom: whom(chance), kbit }
             }
             Self::DiskFull => Fault::DiskFull(whom(chance)),
-            // A quarter of a reserve of 16 MiB is where a node takes no entries any more.
+            // A node stops accepting entries at a quarter of its 16 MiB reserve.
             Self::DiskLow => Fault::DiskLow { whom: whom(chance), left_mib: number(chance, 2, 12) },
             Self::Clock => {
                 let whom = whom(chance);
-                // From a second to ten years: what a clinic's computer with a dead battery shows.
+                // The offsets range from a second to ten years, as on a clinic's server with a dead clock battery.
                 let sizes = [1_000, 30_000, 600_000, 86_400_000, 315_360_000_000_i64];
                 let size = chance.one_of(&sizes).copied().unwrap_or(1_000);
                 Fault::Clock { whom, offset_ms: if chance.percent(50) { size } else { -size } }
@@ -378,7 +377,7 @@ impl Kind {
             Self::Clone => Fault::Clone(whom(chance)),
             Self::Clocks => {
                 let (first, count) = (node(chance), chance.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes));
-                // Summer time or a wrong zone, and a wrong date.
+                // An hour models daylight saving time or a wrong time zone; a day models a wrong date.
                 let size = chance.one_of(&JUMPS_MS).copied().unwrap_or(JUMPS_MS[0]);
                 Fault::Clocks { first, count, offset_ms: if chance.percent(50) { size } else { -size } }
             }
@@ -393,7 +392,7 @@ impl Kind {
 }
 
 impl Fault {
-    /// Whether it is a disk that does not do what it should, until it is over.
+    /// Whether the fault makes a disk misbehave until the fault ends.
     pub(crate) const fn is_of_disk(&self) -> bool {
         matches!(
             self,
@@ -406,13 +405,13 @@ impl Fault {
         )
     }
 
-    /// Whether it is a clock that shows another time.
+    /// Whether the fault makes a clock wrong.
     pub(crate) const fn is_of_clock(&self) -> bool {
         matches!(self, Self::Clock { .. } | Self::Clocks { .. })
     }
 
-    /// Whether one copy may silently have lost what it had acknowledged: the network lives on the others, so nothing else may be
-    /// wrong meanwhile (docs/decisions/storage.md promises nothing for disks that lie).
+    /// Whether no other fault may overlap this one. With such a fault a replica may silently lose acknowledged data, so the
+    /// cluster depends on the other replicas (docs/decisions/storage.md promises nothing for disks that fake syncs).
     pub(crate) const fn wants_to_be_alone(&self) -> bool {
         matches!(
             self,
@@ -427,7 +426,7 @@ impl Fault {
         )
     }
 
-    /// Whom it meets, where that is one node.
+    /// Returns the target, if the fault hits exactly one node.
     pub(crate) const fn whom(&self) -> Option<Whom> {
         match *self {
             Self::Kill(whom)
@@ -465,7 +464,7 @@ impl Fault {
         }
     }
 
-    /// Positions of the nodes that it meets, of `count`; `found` is where [`whom`](Self::whom) was found.
+    /// Returns the positions of the affected nodes, out of `count`. `found` is the position that [`whom`](Self::whom) names.
     pub(crate) fn nodes(&self, found: Option<usize>, count: usize) -> Vec<usize> {
         match (*self, found) {
             (_, Some(at)) => vec![at],
@@ -480,7 +479,6 @@ impl Fault {
         }
     }
 
-    /// What kind it is.
     pub(crate) const fn kind(&self) -> Kind {
         match self {
             Self::Kill(_) => Kind::Kill,
@@ -546,7 +544,7 @@ pub(crate) enum Profile {
 }
 
 impl Profile {
-    /// As on the command line.
+    /// Returns the name used on the command line.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Calm => "calm",
@@ -557,8 +555,8 @@ impl Profile {
         }
     }
 
-    /// From the start of one fault to that of the next, and how long each lasts, in milliseconds: least and most. None: nothing
-    /// is drawn.
+    /// Returns two ranges in milliseconds: the gap between the starts of two faults, and a fault's duration. `None` means that
+    /// the profile draws no random faults.
     const fn spans(self) -> Option<[(u64, u64); 2]> {
         match self {
             Self::Calm => Some([(8_000, 12_000), (1_000, 5_000)]),
@@ -569,11 +567,11 @@ impl Profile {
     }
 }
 
-/// Before the first fault: programs are at work by then.
+/// The delay before the first fault, which lets the clients get to work.
 const QUIET: Duration = Duration::from_secs(2);
 
-/// The faults of one seed among `nodes` nodes, within `length`. Each kind comes once before any comes again, so that a short run
-/// has as many as it can.
+/// Returns the fault schedule of one seed for `nodes` nodes, within `length`. Every kind occurs once before any kind repeats, so
+/// that a short run covers as many kinds as it can.
 pub(crate) fn schedule(seed: u64, profile: Profile, kinds: &[Kind], nodes: usize, length: Duration) -> Vec<Planned> {
     let mut chance = Chance::of(seed, 0x00fa_0175);
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
@@ -619,7 +617,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_away_is_so_to_the_end() {
+    fn away_profile_isolates_a_node_until_the_end() {
         let fault = Fault::Isolate(Whom::Node(2));
         let planned = Planned { from_ms: 2_000, to_ms: 120_000, fault };
         assert_eq!(schedule(7, Profile::Away, &Kind::ALL, 3, LENGTH), [planned]);
@@ -627,7 +625,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_keep_to_the_nodes_and_to_the_safety_phase() {
+    fn faults_target_existing_nodes_and_stay_within_the_safety_phase() {
         for seed in 0..200 {
             for planned in schedule(seed, Profile::Storm, &Kind::ALL, 3, LENGTH) {
                 assert!(planned.from_ms < planned.to_ms && planned.to_ms <= 120_000, "{planned:?}");

@@ -1,5 +1,5 @@
-//! What programs asked and what they were told, with times of the world they live in. Every check works on this, so it knows
-//! nothing of how it came about: neither clocks nor networks are here.
+//! The history of a run: each client's requests and responses, with timestamps from the real or the simulated world. The checks
+//! work on this history, which knows nothing of clocks or networks.
 //!
 //! ```text
 //! {"at_ns":1203,"client":2,"call":17,"invoked":{"amend_record":{"record":"…","seen":3,"value":8589934609}},"request":"…"}
@@ -7,7 +7,7 @@
 //! ```
 //! A provisional answer leaves its call open. The call's [`Fate`] closes it, and stands beside the answer as `"fate"`.
 //!
-//! A file holds opaque ids and numbers only: a document is told by the number in it.
+//! A history file holds only opaque ids and numbers. A document is identified by the number that it contains.
 
 use plantao_client::Id;
 use serde::Serialize;
@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Most calls of one history: half an hour of a fast simulation. What comes after is not begun.
+/// Maximum number of calls in a history, about half an hour of a fast simulation. Clients make no further calls.
 pub(crate) const CALLS_MAX: usize = 1_000_000;
 
 /// Where and when a booking takes place.
@@ -24,19 +24,19 @@ pub(crate) struct Slot {
     pub(crate) unit: Id,
     pub(crate) practitioner: Id,
     pub(crate) room: Id,
-    /// Milliseconds since 1970 UTC; the end does not belong to it.
+    /// Milliseconds since 1970 UTC. The end is exclusive.
     pub(crate) start_ms: i64,
     pub(crate) end_ms: i64,
 }
 
 impl Slot {
-    /// Whether both share an instant.
+    /// Whether the two slots overlap in time.
     pub(crate) fn meets(&self, other: &Self) -> bool {
         self.start_ms < other.end_ms && other.start_ms < self.end_ms
     }
 }
 
-/// Where a booking is in its life.
+/// The state of a booking.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Stage {
@@ -48,7 +48,7 @@ pub(crate) enum Stage {
 }
 
 impl Stage {
-    /// Whether it holds its slot.
+    /// Whether a booking in this state occupies its slot.
     pub(crate) const fn holds(self) -> bool {
         matches!(self, Self::Booked | Self::Arrived | Self::Closed)
     }
@@ -64,7 +64,7 @@ pub(crate) struct Booking {
     pub(crate) version: u32,
 }
 
-/// What was asked. `value` is the number in a document, of which every write has its own.
+/// A client's request. `value` is the number inside a document, and is unique for each write.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Operation {
@@ -82,12 +82,11 @@ pub(crate) enum Operation {
 }
 
 impl Operation {
-    /// Whether it changes nothing.
     pub(crate) const fn is_read(&self) -> bool {
         matches!(self, Self::ReadRecord { .. } | Self::ListAgenda { .. })
     }
 
-    /// The record or booking that it writes.
+    /// The record or booking that the operation writes.
     pub(crate) const fn object(&self) -> Option<Id> {
         match self {
             Self::AddRecord { record, .. } | Self::AmendRecord { record, .. } => Some(*record),
@@ -98,7 +97,7 @@ impl Operation {
         }
     }
 
-    /// The version that a change builds on.
+    /// The version that a change expects its object to have.
     pub(crate) const fn seen_mut(&mut self) -> Option<&mut u32> {
         match self {
             Self::AmendRecord { seen, .. } | Self::Move { seen, .. } | Self::Change { seen, .. } => Some(seen),
@@ -106,93 +105,91 @@ impl Operation {
         }
     }
 
-    /// Whether its answer may be old.
+    /// Whether this is a local read, whose response may be stale.
     pub(crate) const fn is_local(&self) -> bool {
         matches!(self, Self::ReadRecord { local: true, .. } | Self::ListAgenda { local: true, .. })
     }
 }
 
-/// What an answer to a read reflects, as the node says.
+/// The node that answered a read, and the log index that it says the response reflects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 pub(crate) struct AsOf {
-    /// Log index.
     pub(crate) index: u64,
-    /// The node's number.
     pub(crate) node: u64,
 }
 
-/// What a program was told.
+/// The response that a client received.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Outcome {
-    /// Done. `index` is where it was decided, or a later place where the answer was repeated.
+    /// The write took effect. `index` is the log index of the decision, or of a later entry that repeated the response.
     Confirmed { version: u32, changed: bool, index: u64 },
-    /// Decided by the cluster: no.
+    /// The cluster refused the write.
     Refused { code: u32, current_version: Option<u32>, holder: Option<Id>, index: u64 },
-    /// A record; `value` is `None` when the document is none of this workload's.
+    /// A record that was read. `value` is `None` if this workload did not write the document.
     Record { version: u32, value: Option<u64>, as_of: AsOf },
-    /// No such object.
+    /// The object does not exist.
     Absent,
     /// An agenda, sorted by id.
     Agenda { bookings: Vec<Booking>, as_of: AsOf },
-    /// A write that was never proposed, as the client says; a read without an answer.
+    /// The client library says that the write was never proposed, or a read got no response.
     NotDone { code: Option<u32> },
-    /// The request or the identity is wrong: a fault of the workload.
+    /// The request or the identity is invalid, which is a bug in the workload.
     Unfit { code: Option<u32> },
-    /// Nobody said. It may have been done, may be done later, or never.
+    /// No response arrived. The write may have been applied, may be applied later, or may never be applied.
     Unknown,
-    /// It waits in the outbox of one node. Unlike an unknown call, it must be decided exactly once.
+    /// The write waits in one node's outbox. Unlike an unknown call, it must be decided exactly once.
     Provisional { version: u32, changed: bool },
-    /// A refusal or a read by the forecast of one node. The call did nothing, and says nothing about the network.
+    /// A refusal or a read based on one node's provisional state. The call had no effect, and says nothing about the cluster.
     Forecast(Box<Outcome>),
-    /// No program is told this. The checks put it in the place of `Provisional` if the request took effect at `index`.
+    /// Never sent to a client. The checks replace `Provisional` with this if the request took effect at `index`.
     Delivered { version: u32, index: u64 },
-    /// The same, if the request had no effect.
+    /// Never sent to a client. The checks replace `Provisional` with this if the request had no effect.
     WithoutEffect,
 }
 
-/// What the network says at the end about a request that was in an outbox.
+/// The final result of a request that was in an outbox, as the cluster reports it at the end of the run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Fate {
-    /// `version` replaces the provisional one.
+    /// The request was applied, and `version` replaces the provisional version.
     Confirmed { version: u32 },
-    /// It waits for a person in `item`, because of the refusal `code`.
+    /// The cluster refused the request with `code`, and the pending item `item` waits for a person.
     Pending { item: Id, code: u32 },
 }
 
-/// How long a write may be applied.
+/// The deadline after which a write must not be applied.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Life {
-    /// The last instant, in milliseconds since 1970 UTC.
+    /// The deadline, in milliseconds since 1970 UTC.
     pub(crate) not_after_ms: i64,
-    /// How long that was when it was asked first.
+    /// The time from the first attempt to the deadline.
     pub(crate) for_ms: i64,
 }
 
-/// One call of a program.
+/// One request of a client, with its response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Call {
     pub(crate) client: u32,
-    /// Of a write.
+    /// The request id of a write; `None` for a read.
     pub(crate) request: Option<Id>,
-    /// Of a write.
+    /// The deadline of a write; `None` for a read.
     pub(crate) life: Option<Life>,
-    /// The same request once more, after the first was answered: no new write.
+    /// The call repeats a request that was already answered, so it is not a new write.
     pub(crate) again: bool,
-    /// The program accepts provisional work.
+    /// The client accepts provisional responses.
     pub(crate) opts_in: bool,
     pub(crate) operation: Operation,
     pub(crate) invoked_ns: u64,
-    /// `None` while it runs, or when the run ended before it did.
+    /// `None` while the call is in flight, or if the run ended first.
     pub(crate) returned_ns: Option<u64>,
     pub(crate) outcome: Outcome,
-    /// `None` until the end, and for a request that no outbox delivered.
+    /// `None` until the run ends, and for a request that no outbox delivered.
     pub(crate) fate: Option<Fate>,
 }
 
 impl Call {
-    /// Log index of a decision that confirmed it.
+    /// The log index in the call's confirmation, if the call was confirmed.
     pub(crate) const fn confirmed_at(&self) -> Option<u64> {
         match self.outcome {
             Outcome::Confirmed { index, .. } => Some(index),
@@ -201,16 +198,16 @@ impl Call {
     }
 }
 
-/// Where programs write what they do. Clones write into the same history.
+/// Records the calls of all clients. Clones write into the same history.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recorder(Arc<Mutex<Vec<Call>>>);
 
-/// A call that has begun.
+/// A handle to a recorded call that still awaits its response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Begun(usize);
 
 impl Recorder {
-    /// A program asks. `None`: the history is full, and the call must not be made.
+    /// Records the start of a call. Returns `None` if the history is full; the client must then not make the call.
     pub(crate) fn begin(&self, call: Call) -> Option<Begun> {
         self.with(|calls| {
             let at = calls.len();
@@ -219,7 +216,7 @@ impl Recorder {
         })
     }
 
-    /// A program was told.
+    /// Records the response to a call.
     pub(crate) fn end(&self, begun: Begun, outcome: Outcome, now_ns: u64) {
         self.with(|calls| {
             if let Some(call) = calls.get_mut(begun.0) {
@@ -229,7 +226,7 @@ impl Recorder {
         });
     }
 
-    /// The network said what became of these requests.
+    /// Records the final results of requests that were in outboxes.
     pub(crate) fn close(&self, fates: &BTreeMap<Id, Fate>) {
         self.with(|calls| {
             for call in calls {
@@ -238,7 +235,7 @@ impl Recorder {
         });
     }
 
-    /// How many calls began so far, and how many writes were confirmed.
+    /// Returns the numbers of started calls and of confirmed writes.
     pub(crate) fn progress(&self) -> (usize, usize) {
         self.with(|calls| {
             let confirmed = calls.iter().filter(|call| call.confirmed_at().is_some()).count();
@@ -246,7 +243,7 @@ impl Recorder {
         })
     }
 
-    /// Confirmed writes that began at `since_ns` or later.
+    /// Counts the confirmed writes that began at `since_ns` or later.
     pub(crate) fn confirmed_since(&self, since_ns: u64) -> usize {
         self.with(|calls| {
             let since = calls.partition_point(|call| call.invoked_ns < since_ns);
@@ -254,7 +251,7 @@ impl Recorder {
         })
     }
 
-    /// The write for whose answer a program waits now.
+    /// The id of the write that this client has in flight, if any.
     pub(crate) fn open_request(&self, client: u32) -> Option<Id> {
         self.with(|calls| {
             let last = calls.iter().rfind(|call| call.client == client)?;
@@ -262,13 +259,13 @@ impl Recorder {
         })
     }
 
-    /// Everything so far, in the order in which it began.
+    /// All calls so far, in the order in which they began.
     pub(crate) fn calls(&self) -> Vec<Call> {
         self.with(|calls| calls.clone())
     }
 
     fn with<T>(&self, look: impl FnOnce(&mut Vec<Call>) -> T) -> T {
-        // Each change is one push or one call's end: a panic elsewhere leaves it whole.
+        // Each change pushes or completes one call, so the history is consistent even if the lock is poisoned.
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
@@ -290,7 +287,7 @@ struct Line<'a> {
     fate: Option<Fate>,
 }
 
-/// Writes every event on a line of its own, in the order of time; of two at once, in the order of the calls.
+/// Writes one JSON line per event, ordered by time and then by call.
 pub(crate) fn write(calls: &[Call], mut into: impl Write) -> io::Result<()> {
     let mut lines = Vec::new();
     for (nth, call) in calls.iter().enumerate() {
@@ -364,7 +361,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn writes_that_were_confirmed_are_counted_from_a_time_on() {
+    fn confirmed_writes_are_counted_from_a_given_time() {
         let recorder = Recorder::default();
         let confirmed = || Outcome::Confirmed { version: 1, changed: true, index: 9 };
         let write = || Operation::RegisterRoom { room: id(1), unit: id(2) };

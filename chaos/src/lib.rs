@@ -1,7 +1,7 @@
-//! Faults and thin lines against real processes, the same workload and checks against a simulated network, and disks that lie.
+//! Fault tests: faults and slow links against real processes, the same workload and checks in a simulation, and faulty disks.
 //!
-//! Real networks are made and driven by `plantao_node_local::local_network`, as in the demonstration; what is measured is what a
-//! program sees through the client. The programs of this package are one line each: [`chaos`], [`chaos_sim`] and [`chaos_disk`].
+//! `plantao_node_local::local_network` creates and drives the real clusters, as in the demo. Measurements show what a client sees
+//! through the client library. Each binary of this package only calls [`chaos`], [`chaos_sim`] or [`chaos_disk`].
 
 mod checks;
 mod commands;

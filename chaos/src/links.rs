@@ -1,5 +1,5 @@
-//! `chaos links`: two units and an off-site node under a steady load, while links lose packets, pass one way only, or come and go.
-//! How many writes are confirmed in each phase, and for how long none is? Afterwards every acknowledged write is looked for.
+//! `chaos links`: two units and an off-site node under steady load, while links lose packets, work in one direction only, or
+//! flap. Each phase measures confirmed writes and the longest interruption. At the end, every acknowledged write must exist.
 //!
 //! ```text
 //! loss 0 2 5 10 20 30 % between all nodes ─► each direction of each pair cut ─► each node flapping      healed between two phases
@@ -17,15 +17,15 @@ use serde::Serialize;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Packets of a hundred that are lost between all nodes, each way.
+/// Packet loss between all nodes, in percent and in each direction.
 const LOSSES: [u32; 6] = [0, 2, 5, 10, 20, 30];
-/// Up to here writes must go on.
+/// Writes must continue up to this packet loss, in percent.
 const LOSS_PROMISED: u32 = 10;
-/// A link that flaps is there for so long and gone for so long.
+/// A flapping link is down for one of these periods, then up for the same period.
 const FLAPS_MS: [u64; 2] = [300, 1_000];
-/// No longer may writes stand still, for a one-way cut, a link that flaps or a loss that is promised.
+/// The longest interruption of writes allowed for a one-way cut, a flapping link, or loss up to `LOSS_PROMISED`.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
-/// Acknowledged writes between two phases.
+/// The number of acknowledged writes to wait for before and after each phase.
 const FLOWING: usize = 200;
 
 /// For how long.
@@ -38,7 +38,7 @@ pub(crate) struct Links {
     ground: Ground,
 }
 
-/// What is wrong with links, phase by phase.
+/// The link fault of each phase.
 fn phases_of(nodes: usize) -> Vec<Fault> {
     let losses = LOSSES.into_iter().map(|percent| Fault::Loss { percent });
     let pairs = (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)));
@@ -47,7 +47,7 @@ fn phases_of(nodes: usize) -> Vec<Fault> {
     losses.chain(one_way).chain(flaps).collect()
 }
 
-/// Whether writes must go on meanwhile.
+/// Whether writes must continue during this fault.
 const fn is_promised(wrong: &Fault) -> bool {
     !matches!(wrong, Fault::Loss { percent } if *percent > LOSS_PROMISED)
 }
@@ -63,7 +63,7 @@ fn words(wrong: &Fault, names: &[String]) -> String {
     }
 }
 
-/// Makes it so for a while, and heals.
+/// Applies the fault for `length`, then heals the links.
 async fn last(wrong: &Fault, site: &mut Site, length: Duration) -> anyhow::Result<()> {
     let met = if let Fault::Flap { whom: Whom::Node(node), .. } = wrong { vec![*node] } else { Vec::new() };
     let (whole, mut cuts) = (Cuts::default(), Cuts::default());
@@ -84,15 +84,14 @@ async fn last(wrong: &Fault, site: &mut Site, length: Duration) -> anyhow::Resul
     site.cut(&whole)
 }
 
-/// One phase.
 #[derive(Debug, Serialize)]
 struct Phase {
     wrong: String,
-    /// Who led when it began.
+    /// The leader at the start of the phase.
     led: String,
-    /// Acknowledged in it.
+    /// The number of writes acknowledged during the phase.
     acknowledged: u64,
-    /// The longest time between two acknowledged writes that touches it.
+    /// The longest gap between two acknowledged writes that overlaps the phase.
     silence_ms: u64,
     promised: bool,
     held: bool,
@@ -108,7 +107,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(arguments: &Links) -> anyhow::Result<ExitCode> {
     let standing = arguments.ground.stand()?;
     until_signal(measure(arguments, &standing)).await
@@ -149,7 +147,7 @@ async fn measure(arguments: &Links, standing: &Standing) -> anyhow::Result<ExitC
     Ok(exit(figures.held))
 }
 
-/// Writes flow, something is wrong for a while, writes flow again.
+/// Waits until writes flow, applies the fault for `length`, and waits until writes flow again.
 async fn phase(
     site: &mut Site,
     load: &Load,
@@ -194,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_direction_and_every_node_has_its_phase_and_heavy_loss_promises_nothing() {
+    fn each_link_direction_and_node_has_a_phase_and_heavy_loss_has_no_guarantee() {
         let all = phases_of(3);
         let count = |kind: fn(&Fault) -> bool| all.iter().filter(|wrong| kind(wrong)).count();
         assert_eq!(count(|wrong| matches!(wrong, Fault::Loss { .. })), 6);

@@ -1,4 +1,4 @@
-//! `chaos`: faults and thin lines against real processes, with figures.
+//! `chaos`: runs faults and slow links against real processes, and reports measurements.
 
 fn main() -> std::process::ExitCode {
     plantao_chaos::chaos()

@@ -1,5 +1,5 @@
-//! What records and agendas are, as plainly as it can be said: for the search of an order of calls, which knows no log. It is
-//! written anew and not from `plantao_domain`, so that a mistake there shows as a difference here.
+//! A minimal sequential model of records and agendas, for the linearizability check, which does not use the log. The model is
+//! written independently of `plantao_domain`, so that a bug there shows as a difference from the model.
 
 use crate::checks::linear::Specification;
 use crate::history::{Booking, Operation, Outcome, Slot, Stage};
@@ -7,7 +7,7 @@ use plantao_client::Id;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// Numbers of refusals, as `docs/reference/errors.md` lists them.
+/// Refusal codes, as `docs/reference/errors.md` lists them.
 pub(crate) mod refusal {
     pub(crate) const EXPIRED: u32 = 1101;
     pub(crate) const REQUEST_ID_REUSED: u32 = 1102;
@@ -21,7 +21,7 @@ pub(crate) mod refusal {
     pub(crate) const DELIVERED_ALREADY: u32 = 1821;
 }
 
-/// Refusals of the request itself, which any state gives.
+/// Whether the refusal concerns the request itself, and so is possible in any state.
 pub(crate) const fn is_about_the_request(code: u32) -> bool {
     matches!(
         code,
@@ -29,13 +29,13 @@ pub(crate) const fn is_about_the_request(code: u32) -> bool {
     )
 }
 
-/// What a write comes to in a state: the state after it, or the number of the refusal.
+/// The model's result for a write: the next state, or a refusal code.
 enum Decision<S> {
     Done { version: u32, changed: bool, after: S },
     No(u32),
 }
 
-/// Whether what was told is what was decided; unknown is everything.
+/// Returns the next state if the client's response matches the model's decision. An unknown outcome matches any decision.
 fn agrees<S>(decision: Decision<S>, before: &S, told: &Outcome) -> Option<S>
 where
     S: Clone,
@@ -51,13 +51,13 @@ where
         }
         (_, Outcome::Refused { code, .. }) if is_about_the_request(*code) => Some(before.clone()),
         (Decision::No(decided), Outcome::Refused { code, .. }) => (decided == *code).then(|| before.clone()),
-        // Certainly not done.
+        // The write was certainly not applied, so the state stays the same.
         (_, Outcome::NotDone { .. }) => Some(before.clone()),
         _ => None,
     }
 }
 
-/// One record: its version and the number in its document; `None` until it is there.
+/// The model of one record. Its state is the version and the document's number, or `None` before the record exists.
 pub(crate) struct OneRecord;
 
 impl Specification for OneRecord {
@@ -74,7 +74,7 @@ impl Specification for OneRecord {
             (Operation::AddRecord { value, .. }, None) => {
                 Decision::Done { version: 1, changed: true, after: Some((1, *value)) }
             }
-            // Heads of records that programs make here are equal for equal ids, so this is the same record again.
+            // The workload gives records with equal ids equal metadata, so this request adds the same record again.
             (Operation::AddRecord { .. }, Some((version, _))) => {
                 Decision::Done { version: *version, changed: false, after: *state }
             }
@@ -101,10 +101,10 @@ fn record_read(state: &Option<(u32, u64)>, told: &Outcome) -> Option<Option<(u32
     fits.then_some(*state)
 }
 
-/// The bookings of a stretch of time that no call leaves, in all units.
+/// The model of one day's bookings in all units. No call spans two days.
 pub(crate) struct OneDay;
 
-/// By id.
+/// Bookings by id.
 pub(crate) type Bookings = Rc<BTreeMap<Id, Booking>>;
 
 impl Specification for OneDay {
@@ -138,12 +138,12 @@ impl Specification for OneDay {
     }
 }
 
-/// What a unit's agenda shows, by id.
+/// The bookings of one unit, sorted by id.
 pub(crate) fn agenda(bookings: &BTreeMap<Id, Booking>, unit: Id) -> Vec<Booking> {
     bookings.values().filter(|booking| booking.slot.unit == unit).copied().collect()
 }
 
-/// The first of two bookings that hold a professional, a room or a patient at one instant.
+/// Finds the first two bookings that occupy the same professional, room or patient at the same time.
 pub(crate) fn double_booking(bookings: &[Booking]) -> Option<(Booking, Booking)> {
     let holding: Vec<&Booking> = bookings.iter().filter(|booking| booking.stage.holds()).collect();
     holding.iter().enumerate().find_map(|(at, one)| {
@@ -248,13 +248,13 @@ mod tests {
         Outcome::Refused { code, current_version: None, holder: None, index: 1 }
     }
 
-    /// Every step is taken, in this order.
+    /// Applies the calls in order. Returns `None` if the model rejects one of them.
     fn day(calls: &[(Operation, Outcome)]) -> Option<Bookings> {
         calls.iter().try_fold(OneDay.initial(), |state, call| OneDay.step(&state, call))
     }
 
     #[test]
-    fn each_of_the_three_is_held_across_units_and_neighbours_are_free() {
+    fn professional_room_and_patient_conflict_across_units_but_adjacent_slots_do_not() {
         let first = (book(1, 1, slot(1, 1, 1, 0, 10)), yes(1));
         for (second, taken) in [
             (book(2, 2, slot(1, 2, 2, 0, 10)), false),
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cancelled_frees_its_slot_and_what_was_refused_never_shows() {
+    fn cancelling_frees_the_slot_and_a_refused_booking_is_never_listed() {
         let here = slot(1, 1, 1, 0, 10);
         let cancel = Operation::Change { appointment: id(1), seen: 1, to: Stage::Cancelled };
         let calls = [
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_double_booking_is_seen() {
+    fn double_booking_is_detected() {
         let booking = |n, slot| Booking { id: id(n), patient: id(n), slot, stage: Stage::Booked, version: 1 };
         let (one, other) = (booking(1, slot(1, 1, 1, 0, 10)), booking(2, slot(2, 1, 2, 5, 6)));
         assert_eq!(double_booking(&[one, other]), Some((one, other)));
@@ -317,7 +317,7 @@ mod tests {
         ]));
         assert!(!run(&[(add(5), yes(1)), (amend(1, 6), yes(2)), (amend(1, 7), yes(3))]));
         assert!(!run(&[(add(5), yes(1)), read(1, 6)]));
-        // The same again keeps the first document.
+        // Adding the same record again keeps the first document.
         let again = Outcome::Confirmed { version: 1, changed: false, index: 2 };
         assert!(run(&[(add(5), yes(1)), (add(8), again), read(1, 5)]));
     }

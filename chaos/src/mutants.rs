@@ -1,6 +1,6 @@
-//! `chaos mutants` proves that the checks can fail. For each planted bug it runs simulated seeds until the check that is meant for
-//! that bug finds a violation. Another check's finding does not count, because it may be an accident. The first few seeds, and every
-//! seed that caught a bug, must pass without one: a check that always fails proves nothing.
+//! `chaos mutants` proves that the checks can fail. For each planted bug it runs simulated seeds until the check meant for that
+//! bug finds a violation. Another check's finding does not count, because it may be an accident. The first few seeds, and every
+//! seed that caught a bug, must pass without any bug: a check that always fails proves nothing.
 
 mod traps;
 
@@ -55,7 +55,7 @@ impl Mutants {
         [trap.seed].into_iter().chain(others).take(usize::try_from(self.seeds).unwrap_or(usize::MAX))
     }
 
-    /// A line of progress, for people only.
+    /// Prints a progress line, unless the output is JSON.
     fn tell(&self, line: &str) {
         if self.output == Output::Table {
             say(line);
@@ -76,23 +76,23 @@ fn named(name: &str) -> Result<Bug, String> {
     })
 }
 
-/// What became of one bug.
+/// The result of the search for one planted bug.
 #[derive(Clone, Debug, Serialize)]
 struct Fate {
     bug: &'static str,
     place: &'static str,
     what: &'static str,
-    /// The check that is meant for it.
+    /// The check that is meant to catch the bug.
     check: &'static str,
-    /// The other checks that found something in any of its seeds.
+    /// The other checks that found a violation in any seed with this bug.
     other_checks: BTreeSet<String>,
-    /// The seed in which its check found it; `None` if it survived.
+    /// The seed in which `check` caught the bug; `None` if the bug survived.
     seed: Option<u64>,
-    /// Seeds that ran.
+    /// The number of seeds that ran.
     seeds: u64,
-    /// Of these, how many did not get to an end that shows anything.
+    /// The number of seeds that ended in a harness failure.
     failures: u64,
-    /// The first violation that its check found.
+    /// The first violation that `check` found.
     first: String,
 }
 
@@ -105,7 +105,7 @@ struct Table {
     bugs: Vec<Fate>,
 }
 
-/// Runs it; exit code 0 only where all were caught and no control was.
+/// Exits with code 0 only if every bug was caught and every control run passed.
 pub(crate) async fn run(arguments: &Mutants) -> anyhow::Result<ExitCode> {
     until_signal(all(arguments)).await
 }
@@ -191,7 +191,7 @@ fn words(arguments: &Mutants, (seed, weather): Run, bug: Option<Bug>) -> Vec<Str
     words
 }
 
-/// Seed after seed until one shows it.
+/// Runs one seed after another until the bug's check catches the bug.
 async fn hunt(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> Fate {
     let mut fate = Fate::of(bug);
     for (seed, words) in commands {
@@ -204,7 +204,7 @@ async fn hunt(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> 
                 }
             }
             Ok(told) if told.verdict == "pass" => {}
-            // Nothing is shown either way.
+            // A harness failure neither catches nor clears the bug.
             Ok(_) | Err(_) => fate.failures += 1,
         }
     }
@@ -250,7 +250,7 @@ impl Fate {
 }
 
 impl Table {
-    /// As a table in Markdown.
+    /// Prints the results as a Markdown table.
     fn say(&self) {
         say("| bug | where | what goes wrong | caught by | seed | after |");
         say("|---|---|---|---|---|---|");

@@ -1,5 +1,5 @@
-//! `chaos-planted`: `chaos-sim` with mistakes on purpose built in, of which `--bug` turns one on
-//! (docs/testing.md). Built with the feature `planted` alone; `chaos mutants` starts it.
+//! `chaos-planted`: `chaos-sim` with planted bugs, of which `--bug` enables one (docs/testing.md). It is built only with the
+//! feature `planted`, and `chaos mutants` starts it.
 
 #[path = "sim_main.rs"]
 mod sim_main;

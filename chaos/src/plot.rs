@@ -1,5 +1,4 @@
-//! A run as a picture: confirmed writes a second, the longest silence, and every fault where it came. Plain SVG, no program
-//! needed but a browser.
+//! Plots a run as plain SVG: confirmed writes per second, and the time span of every fault.
 
 use crate::report::came;
 use crate::run::{Course, Span};
@@ -10,10 +9,10 @@ const LEFT: f64 = 130.0;
 const PLOT_HEIGHT: f64 = 240.0;
 const ROW_HEIGHT: f64 = 16.0;
 const TOP: f64 = 40.0;
-/// Writes are counted in steps of this.
+/// Writes are counted in buckets of this length.
 const STEP_NS: u64 = 250_000_000;
 
-/// The picture.
+/// Returns the SVG text.
 pub(crate) fn draw(seed: u64, course: &Course) -> String {
     let length = course.ended_ns.saturating_sub(course.began_ns).max(1);
     let steps = usize::try_from(length / STEP_NS + 1).unwrap_or(1);
@@ -85,7 +84,7 @@ mod tests {
     use crate::history::{Operation, Outcome};
 
     #[test]
-    fn faults_and_writes_are_where_they_came_and_what_was_left_out_is_not() {
+    fn plot_shows_writes_and_injected_faults_but_not_skipped_faults() {
         let span = |fault, left_out| {
             let (from_ns, to_ns) = (2_000_000_000, 3_000_000_000);
             Span { from_ns, to_ns, fault, nodes: vec![0], left_out }
@@ -101,7 +100,7 @@ mod tests {
         };
         let svg = draw(7, &course);
         assert!(svg.contains(">kill</text>") && !svg.contains("kill-all"), "{svg}");
-        // 2 of 5 seconds of the width.
+        // The fault starts at second 2 of 5, so at two fifths of the plot's width.
         assert!(svg.contains("<rect x=\"550.0\""), "{svg}");
         assert!(svg.contains("4/s") && svg.ends_with("</svg>\n"), "{svg}");
     }

@@ -1,32 +1,32 @@
-//! Commands that nodes print for operators, read as these read them: whoever follows them must get the node back.
+//! Parses the commands that nodes print for operators. The tests run these commands as printed, which must repair the node.
 
 use plantao_proto::admin::v1::GetStatusResponse;
 
-/// `plantao member reinit …`: a node whose directory is an old copy comes back as a new member.
+/// A `plantao member reinit …` command, which brings a rolled-back node back as a new member.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Reinit {
-    /// Everything behind the name of the program.
+    /// The arguments after the program name.
     pub(crate) words: Vec<String>,
-    /// Why, as it is to be kept.
+    /// The value of `--reason`.
     pub(crate) reason: String,
 }
 
 impl Reinit {
-    /// What a node prints about itself; what it says about others, these say too.
+    /// Finds the command that a node prints about itself. Commands about other nodes are ignored: those nodes print them too.
     pub(crate) fn asked_by(status: &GetStatusResponse) -> Option<Self> {
         status.warnings.iter().find_map(|warning| Self::within(&warning.help, &status.node_name))
     }
 
     fn within(help: &str, node: &str) -> Option<Self> {
         let begin = help.find(&format!("plantao member reinit {node} "))?;
-        // What follows the command is for people.
+        // The text after the command is an explanation for people.
         let words = words(help[begin..].split([';', '\n']).next()?);
         let reason = words.iter().skip_while(|word| *word != "--reason").nth(1)?.clone();
         Some(Self { words: words.into_iter().skip(1).collect(), reason })
     }
 }
 
-/// As a shell takes a line apart that has no quotes but these: "…".
+/// Splits a line into words as a shell does. Supports only double quotes.
 fn words(line: &str) -> Vec<String> {
     let mut words = Vec::new();
     for (nth, part) in line.split('"').enumerate() {
@@ -46,7 +46,7 @@ mod tests {
     use plantao_proto::admin::v1::Warning;
 
     #[test]
-    fn an_operator_runs_what_a_node_prints_about_itself() {
+    fn reinit_command_is_parsed_from_a_nodes_warning_about_itself() {
         let help = "add it again as a new member: plantao member reinit n2 --reason \"old copy\" --confirm n2";
         let warning = Warning { code: 2321, help: help.to_owned(), ..Default::default() };
         let status = |name: &str| GetStatusResponse {

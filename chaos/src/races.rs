@@ -1,5 +1,5 @@
-//! `chaos races`: programs of both units want one slot at the same moment, again and again, while nodes are cut off from each other
-//! and found again. At most one of each race may hold it, the others are told who does, and the agenda says the same at the end.
+//! `chaos races`: clients of both units repeatedly race for one slot, while links between nodes are cut and healed. At most one
+//! client may win each race, the refusals must name the winner's booking, and the final agenda must agree.
 //!
 //! ```text
 //! race n   hour n of the agenda ─ one professional, room or patient whom all want ─ 2 to 64 programs, through any node that takes calls
@@ -28,18 +28,18 @@ use std::time::{Duration, Instant, SystemTime};
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 
-/// Most programs that want one slot.
+/// Maximum number of clients in one race.
 const CONTENDERS_MAX: u64 = 64;
-/// How long a booking is tried again: longer than most cuts, so that few races end without a winner.
+/// How long a booking is retried: longer than most cuts, so that few races end without a winner.
 const LIFE: Duration = Duration::from_secs(12);
-/// Of whatever has to be there first.
+/// How long the registrations before the first race are retried.
 const REGISTRATION_LIFE: Duration = Duration::from_secs(60);
 const HOUR_MS: i64 = 60 * 60 * 1_000;
 const MINUTE_MS: i64 = 60 * 1_000;
-/// How long nodes are cut off, and how long nothing is cut: least and most.
+/// Minimum and maximum duration of a cut, and (below) of the time between two cuts.
 const CUT: [Duration; 2] = [Duration::from_millis(300), Duration::from_secs(5)];
 const WHOLE: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(4)];
-/// Races between two lines for people.
+/// Races between two progress lines.
 const SAY_EVERY: u64 = 500;
 
 /// How many, and of whom.
@@ -68,15 +68,14 @@ struct Figures {
     races: u64,
     bookings_wanted: u64,
     confirmed: u64,
-    /// Refused because somebody holds the slot.
+    /// Bookings that were refused because the slot was taken.
     taken: u64,
     unknown: u64,
     not_done: u64,
-    /// How often something was cut.
     cuts: u64,
-    /// Races in which nobody was told a decision and nobody holds the slot.
+    /// Races that ended with no booking in the slot.
     without_winner: u64,
-    /// What must not be, the first few in words.
+    /// The number of violations. `first_faults` describes the first few.
     faults: u64,
     first_faults: Vec<String>,
     overlaps: OverlapReport,
@@ -94,7 +93,6 @@ impl Figures {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(arguments: &Races) -> anyhow::Result<ExitCode> {
     let standing = arguments.ground.stand()?;
     until_signal(measure(arguments, &standing)).await
@@ -130,7 +128,7 @@ async fn measure(arguments: &Races, standing: &Standing) -> anyhow::Result<ExitC
     let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
     let told = tokio::select! {
         told = racing => told,
-        // Ends with an error only.
+        // `cutting` returns only on an error.
         ended = cutting(&mut site, arguments.seed, &mut figures.cuts) => return ended,
     };
     site.cut(&Cuts::default())?;
@@ -146,7 +144,7 @@ async fn measure(arguments: &Races, standing: &Standing) -> anyhow::Result<ExitC
     Ok(exit(figures.held))
 }
 
-/// Cuts links and heals them until it is dropped.
+/// Cuts and heals links until the future is dropped.
 async fn cutting(site: &mut Site, seed: u64, count: &mut u64) -> anyhow::Result<ExitCode> {
     let mut chance = Chance::of(seed, 2);
     let nodes = site.network.nodes().len();
@@ -167,11 +165,11 @@ async fn cutting(site: &mut Site, seed: u64, count: &mut u64) -> anyhow::Result<
     }
 }
 
-/// Whom races are about: as many of each as there may be programs, so that a race is about one of them only.
+/// Enough professionals, rooms and patients for every client to have its own, so that a race contends for only one of them.
 struct People {
     units: Vec<Id>,
     practitioners: Vec<Id>,
-    /// Of the units by turns.
+    /// The rooms alternate between the units.
     rooms: Vec<Id>,
     patients: Vec<Id>,
 }
@@ -220,13 +218,13 @@ fn header(request: Id, life: Duration) -> v1::RequestHeader {
     v1::RequestHeader { request_id: request.to_wire(), not_after_ms: plantao_client::time::unix_ms(until) }
 }
 
-/// One slot, and who wants it.
+/// The competing requests for one slot.
 struct Race {
     nth: u64,
     wanted: Vec<(Id, Operation)>,
 }
 
-/// What they were told, by booking.
+/// The responses in one race, by booking id.
 struct Told {
     nth: u64,
     answers: BTreeMap<Id, Outcome>,
@@ -237,7 +235,7 @@ impl Race {
         let mut chance = Chance::of(arguments.seed, (1 << 32) + nth);
         let count = usize::try_from(2 + chance.below(arguments.clients - 1)).unwrap_or(2);
         let from = usize::try_from(chance.below(CONTENDERS_MAX)).unwrap_or(0);
-        // What all of them want.
+        // Chooses what all contenders share: the professional, the room or the patient.
         let shared = chance.below(3);
         let wanted = (0..count).map(|contender| {
             let own = |ids: &[Id], kind: u64| {
@@ -246,7 +244,7 @@ impl Race {
             };
             let ((room, of), (practitioner, _)) = (own(&people.rooms, 1), own(&people.practitioners, 0));
             let (patient, _) = own(&people.patients, 2);
-            // All hold the half hour of their hour, so that any two of them meet.
+            // Every booking covers minute 30 of the race's hour, so any two of them overlap.
             let hour = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * HOUR_MS;
             let minutes = |chance: &mut Chance| i64::try_from(chance.below(30)).unwrap_or(0) * MINUTE_MS;
             let start_ms = hour + minutes(&mut chance);
@@ -258,7 +256,7 @@ impl Race {
         Self { nth, wanted: wanted.collect() }
     }
 
-    /// All at once.
+    /// Sends all requests at the same moment.
     async fn run(self, cluster: &Cluster) -> Told {
         let line = Arc::new(Barrier::new(self.wanted.len()));
         let mut programs = JoinSet::new();
@@ -276,7 +274,7 @@ impl Race {
     }
 }
 
-/// Holds what was told against the agenda.
+/// Compares the responses with the final agenda.
 async fn judge(cluster: &Cluster, people: &People, all: Vec<Told>, figures: &mut Figures) -> anyhow::Result<()> {
     let hours = i64::try_from(all.len()).context("too many races")?;
     let whole = (AGENDA_START_MS, AGENDA_START_MS + hours * HOUR_MS);
@@ -317,7 +315,7 @@ async fn judge(cluster: &Cluster, people: &People, all: Vec<Told>, figures: &mut
                         figures.fault(format!("race {nth}: refused for a booking that does not hold the slot"));
                     }
                 }
-                // Late: a cut was longer than its life.
+                // A cut outlasted the request's deadline.
                 Outcome::Refused { code: refusal::EXPIRED, .. } | Outcome::Unknown => figures.unknown += 1,
                 Outcome::NotDone { .. } => {
                     figures.not_done += 1;
@@ -371,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn any_two_of_a_race_meet_and_two_races_never() {
+    fn bookings_overlap_within_a_race_and_never_across_races() {
         let (arguments, people) = (arguments(200), People::of(1));
         let mut kinds = std::collections::BTreeSet::new();
         for nth in 0..200 {

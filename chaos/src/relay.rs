@@ -1,10 +1,10 @@
-//! A relay before the peer port of one node, in that node's namespace: what passes, in either direction, comes late by as much as it is
-//! told. Bytes of one connection keep their order; those of two do not, as on a line whose delay changes.
+//! A delay proxy in front of a node's peer port, in that node's namespace. It delays traffic in both directions. Bytes keep their
+//! order within a connection but not across connections, as on a link with varying latency.
 //!
 //! ```text
 //! other node ──► called at [ relay: due = now + chance ] ──► peer port of the node
 //! ```
-//! The relay is this program in a process of its own (`chaos relay`), steered by lines: `delay LEAST MOST`, in milliseconds.
+//! The proxy runs as a separate process (`chaos relay`). It reads commands from stdin: `delay LEAST MOST`, in milliseconds.
 
 use anyhow::{Context, bail};
 use bytes::{Bytes, BytesMut};
@@ -20,13 +20,13 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::Instant;
 
-/// Connections at once; more wait to be accepted.
+/// Maximum number of concurrent connections. Further connections wait to be accepted.
 const CONNECTIONS_MAX: usize = 256;
-/// What is read at once, and how many of these wait in one direction of a connection: one megabyte.
+/// The size of one read. With `WAITING_MAX` queued reads, each direction of a connection buffers one megabyte.
 const READ_BYTES: usize = 16 << 10;
 const WAITING_MAX: usize = 64;
 
-/// Least and most.
+/// The minimum and maximum delay.
 type Late = [Duration; 2];
 
 /// Where it stands.
@@ -43,7 +43,7 @@ pub(crate) struct Serve {
     seed: u64,
 }
 
-/// Serves until its input ends.
+/// Runs the proxy until stdin closes.
 pub(crate) async fn serve(arguments: &Serve) -> anyhow::Result<ExitCode> {
     let listener =
         TcpListener::bind(arguments.listen).await.with_context(|| format!("cannot listen on {}", arguments.listen))?;
@@ -77,7 +77,7 @@ async fn accept(listener: TcpListener, to: SocketAddr, late: watch::Receiver<Lat
         let (there, back) = (Chance::of(chance.word(), 0), Chance::of(chance.word(), 1));
         let late = late.clone();
         tokio::spawn(async move {
-            // A node that is down answers nobody: the caller's connection ends.
+            // If the node is down, the proxy closes the caller's connection.
             if let Ok(node) = TcpStream::connect(to).await {
                 let _ = (caller.set_nodelay(true), node.set_nodelay(true));
                 let ((from_caller, to_caller), (from_node, to_node)) = (caller.into_split(), node.into_split());
@@ -88,7 +88,7 @@ async fn accept(listener: TcpListener, to: SocketAddr, late: watch::Receiver<Lat
     }
 }
 
-/// One direction, until its end; what was read before the end still arrives.
+/// Forwards one direction until EOF. Bytes that were read before EOF are still delivered.
 async fn pump(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
@@ -105,7 +105,7 @@ async fn pump(
                 return;
             }
             let [least, most] = *late.borrow();
-            // Never before what was read earlier.
+            // Bytes must not overtake bytes that were read earlier.
             due = due.max(Instant::now() + chance.between(least, most));
             if send.send((due, buffer.split().freeze())).await.is_err() {
                 return;
@@ -119,13 +119,13 @@ async fn pump(
                 return;
             }
         }
-        // The other end may be gone already.
+        // The peer may have closed the connection already.
         let _ = to.shutdown().await;
     };
     tokio::join!(reading, writing);
 }
 
-/// A relay that runs. Dropping it ends it, and every connection through it.
+/// A running delay proxy. Dropping it kills the process and closes every connection through it.
 #[derive(Debug)]
 pub(crate) struct Relay {
     child: Child,
@@ -134,7 +134,7 @@ pub(crate) struct Relay {
 }
 
 impl Relay {
-    /// Starts one by way of `words` (as `ip netns exec NAME`), and waits until it listens.
+    /// Starts a proxy with the command prefix `words`, such as `ip netns exec NAME`, and waits until it listens.
     pub(crate) fn start(words: &[String], listen: SocketAddr, to: SocketAddr, seed: u64) -> anyhow::Result<Self> {
         let program = std::env::current_exe().context("cannot find this program's own file")?;
         let (first, rest) = words.split_first().context("no namespace")?;
@@ -149,7 +149,7 @@ impl Relay {
         Ok(relay)
     }
 
-    /// So late is what passes from now on: at least and at most, in milliseconds.
+    /// Sets the minimum and maximum delay, in milliseconds.
     pub(crate) fn delay(&mut self, [least, most]: [u64; 2]) -> anyhow::Result<()> {
         writeln!(self.orders, "delay {least} {most}").context("a relay takes no order")?;
         self.answer("ok")
@@ -167,7 +167,7 @@ impl Relay {
 
 impl Drop for Relay {
     fn drop(&mut self) {
-        // One that has ended already has nobody else to be told to.
+        // The process may have exited already, and `drop` cannot report an error.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_order_has_two_numbers_the_smaller_one_first() {
+    fn delay_command_takes_a_minimum_and_then_a_maximum() {
         assert_eq!(parse("delay 5 20"), Some([Duration::from_millis(5), Duration::from_millis(20)]));
         for line in ["", "delay", "delay 5", "delay 20 5", "delay a b", "delay -1 5", "late 1 2"] {
             assert_eq!(parse(line), None, "{line}");
@@ -187,14 +187,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_passes_is_late_whole_and_in_order() {
+    async fn forwarded_bytes_are_delayed_complete_and_in_order() {
         let (mut one, from) = tokio::io::duplex(1 << 16);
         let (to, mut other) = tokio::io::duplex(1 << 16);
         let late = Duration::from_millis(50)..=Duration::from_millis(400);
         let (_tell, told) = watch::channel([*late.start(), *late.end()]);
         tokio::spawn(pump(from, to, told, Chance::of(7, 0)));
         let began = Instant::now();
-        // Fewer than may wait: what is read late is late for longer.
+        // Stay below `WAITING_MAX`: bytes that wait for room in the queue would be delayed for longer.
         for nth in 0..50_u8 {
             one.write_all(&[nth; 100]).await.unwrap();
             tokio::task::yield_now().await;

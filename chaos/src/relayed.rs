@@ -1,4 +1,4 @@
-//! `chaos relayed`: one image leaves a unit directly, and then through the off-site node's relay. How much slower is the second?
+//! `chaos relayed`: compares the download rate of one image directly from a unit and through the off-site node's relay.
 //!
 //! ```text
 //! direct    centro ── thin, late ──────────────────────► this program
@@ -23,9 +23,9 @@ use std::time::Instant;
 
 /// The relayed rate must be at least this share of the direct one.
 const SHARE_MIN: f64 = 0.5;
-/// The first of three ports at which the unit's public port answers late.
+/// The port of the delay proxy in front of the unit's public port.
 const LATE_PORT: u16 = 7_600;
-/// The first of three ports at which nobody listens, so that only the relay leads to the unit.
+/// A port on which nothing listens, so that the client can reach the unit only through the relay.
 const CLOSED_PORT: u16 = 7_700;
 
 /// Over which lines.
@@ -54,7 +54,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(arguments: &Relayed) -> anyhow::Result<ExitCode> {
     let standing = arguments.ground.stand()?;
     until_signal(measure(arguments, &standing)).await
@@ -102,7 +101,7 @@ async fn measure(arguments: &Relayed, standing: &Standing) -> anyhow::Result<Exi
     Ok(exit(held))
 }
 
-/// Mbit/s, including the time to connect.
+/// Downloads the image and returns the rate in Mbit/s, including the time to connect.
 async fn rate(context: &Context, image: Id) -> anyhow::Result<f64> {
     let (cluster, began) = (Cluster::open(context, &ConnectOptions::default())?, Instant::now());
     let request = ReadImageRequest { image_id: image.to_wire(), ..ReadImageRequest::default() };

@@ -1,4 +1,4 @@
-//! What is said of a seed: a line for people, a report and a history for programs, a plot for eyes.
+//! The outputs of one seed: a text summary, a JSON report, the history and a plot.
 
 use crate::checks::Findings;
 use crate::history::{self, Call, Outcome};
@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-/// Violations that a line for people shows.
+/// The text summary shows at most this many violations.
 const SHOWN_MAX: usize = 8;
 
-/// Outcomes of calls, counted.
+/// The number of calls with each outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct Outcomes {
     pub(crate) calls: u64,
@@ -25,7 +25,7 @@ pub(crate) struct Outcomes {
     pub(crate) unknown: u64,
 }
 
-/// What is said of one seed.
+/// The result of one seed.
 #[derive(Debug, Serialize)]
 pub(crate) struct Report {
     pub(crate) schema_version: u32,
@@ -33,27 +33,27 @@ pub(crate) struct Report {
     pub(crate) verdict: Verdict,
     /// Why the harness failed.
     failure: Option<String>,
-    /// Repeats it.
+    /// The command that repeats this seed.
     again: String,
     outcomes: Outcomes,
-    /// How often each kind of fault came.
+    /// How often each kind of fault was injected.
     faults: BTreeMap<&'static str, u64>,
-    /// Rows of the fault matrix that they belong to.
+    /// The rows of the fault matrix that the injected faults cover.
     rows: Vec<u8>,
-    /// Of faults that could not be made when their time came.
+    /// The number of planned faults that were skipped.
     left_out: u64,
-    /// The longest time without a confirmed write, with faults and after them.
+    /// The longest time without a confirmed write during the faults, and (below) after healing.
     silence_ms: u64,
     silence_healed_ms: u64,
     memory_bytes: u64,
-    /// What became of unsynced changes at power cuts, how many calls of disks met a fault, and how many starts were refused for it.
+    /// Counters: the fate of unsynced changes at power cuts, disk calls that hit a fault, and starts that failed because of one.
     disks: BTreeMap<String, u64>,
     without: Vec<String>,
     findings: Findings,
 }
 
 impl Report {
-    /// Of a seed that came to its end.
+    /// Builds the report of a seed that ran to its end.
     pub(crate) fn of(arguments: &Run, seed: u64, story: &Story) -> Self {
         let Course { spans, began_ns, healed_ns, ended_ns, .. } = &story.course;
         let mut rows: Vec<u8> = came(spans).flat_map(|span| span.fault.kind().rows()).copied().collect();
@@ -79,7 +79,7 @@ impl Report {
         }
     }
 
-    /// Of a seed that did not.
+    /// Builds the report of a seed in which the harness failed.
     pub(crate) fn failed(arguments: &Run, seed: u64, failure: String) -> Self {
         Self {
             schema_version: 1,
@@ -100,7 +100,7 @@ impl Report {
         }
     }
 
-    /// Says it.
+    /// Prints the text summary.
     pub(crate) fn say(&self) {
         if let Some(failure) = &self.failure {
             say(&format!("seed {}: {}: {failure}", self.seed, self.verdict.words()));
@@ -147,12 +147,12 @@ impl Report {
     }
 }
 
-/// Faults that came.
+/// Returns the faults that were injected, without the skipped ones.
 pub(crate) fn came(spans: &[Span]) -> impl Iterator<Item = &Span> {
     spans.iter().filter(|span| span.left_out.is_none())
 }
 
-/// How often each kind of fault came, by its name.
+/// Counts the injected faults by the name of their kind.
 pub(crate) fn counted(spans: &[Span]) -> BTreeMap<&'static str, u64> {
     let mut counts = BTreeMap::new();
     came(spans).for_each(|span| *counts.entry(span.fault.kind().name()).or_default() += 1);
@@ -189,7 +189,7 @@ fn silence(calls: &[Call], from_ns: u64, to_ns: u64) -> u64 {
     times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0)
 }
 
-/// Writes `report.json`, `history.jsonl`, `faults.json` and `plot.svg` into a directory, which is made if it is not there.
+/// Writes `report.json`, `history.jsonl`, `faults.json` and `plot.svg` into a directory, and creates it if necessary.
 pub(crate) fn write(directory: &Path, seed: u64, report: &impl Serialize, course: &Course) -> anyhow::Result<()> {
     put(directory, "report.json", &serde_json::to_vec_pretty(report)?)?;
     put(directory, "faults.json", &serde_json::to_vec_pretty(&course.spans)?)?;
@@ -199,7 +199,7 @@ pub(crate) fn write(directory: &Path, seed: u64, report: &impl Serialize, course
     put(directory, "history.jsonl", &history)
 }
 
-/// Writes the logs of nodes beside them.
+/// Writes each node's log file into the directory.
 pub(crate) fn write_logs(directory: &Path, logs: &[(String, Vec<u8>)]) -> anyhow::Result<()> {
     logs.iter().try_for_each(|(node, log)| put(directory, &format!("{node}.log"), log))
 }

@@ -1,4 +1,4 @@
-//! Bit rot of stored chunks, which are files named by their digest: made, and looked for.
+//! Injects and detects bit rot in stored chunks. A chunk is a file named after its digest.
 
 use plantao_chaos_common::seed::Chance;
 use plantao_node_store::crypto::chunk_seal::chunk_id;
@@ -6,7 +6,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Chunks of a directory that are in their places, in an order that does not depend on the file system.
+/// Lists the chunk files in a directory's partitions, sorted so that the order does not depend on the file system.
 pub(crate) fn chunk_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for partition in fs::read_dir(directory).into_iter().flatten() {
@@ -21,26 +21,26 @@ pub(crate) fn chunk_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Whether a file is the chunk that its name says.
+/// Whether the file's digest matches its name.
 fn is_good(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str());
     fs::read(path).is_ok_and(|bytes| Some(chunk_id(&bytes).to_string().as_str()) == name)
 }
 
-/// Files of a chunk directory whose bytes are not what their names say.
+/// Lists the chunk files whose digests do not match their names.
 pub(crate) fn rotten(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = chunk_files(directory)?;
     files.retain(|path| !is_good(path));
     Ok(files)
 }
 
-/// Whether one of these chunk directories has a good copy of the chunk that is at `place` in another one.
+/// Whether one of these chunk directories has a good copy at the relative path `place`.
 pub(crate) fn is_good_in(directories: &[PathBuf], place: &Path) -> bool {
     directories.iter().any(|directory| is_good(&directory.join(place)))
 }
 
-/// Flips a bit of a chunk below `directory` of which one of the `others` has a good copy: rot that takes the last one cannot be
-/// healed by anybody. `false`: there is no such chunk.
+/// Flips a bit in a chunk below `directory` that has a good copy in one of `others`, because nothing could repair the last copy.
+/// Returns `false` if there is no such chunk.
 pub(crate) fn flip(directory: &Path, others: &[PathBuf], chance: &mut Chance) -> io::Result<bool> {
     let mut files = chunk_files(directory)?;
     while !files.is_empty() {
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bit_flips_where_a_good_copy_is_left() {
+    fn bit_flips_only_in_a_chunk_with_a_good_copy_elsewhere() {
         let home = tempfile::tempdir().unwrap();
         let bytes = vec![7; 500];
         let name = chunk_id(&bytes).to_string();

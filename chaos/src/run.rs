@@ -1,10 +1,10 @@
-//! `chaos run`: the workload in a world, faults drawn from each seed, then none; every check; a verdict. What a world is made of
-//! is in its own folder.
+//! `chaos run`: for each seed, runs the workload under random faults, heals, runs every check and gives a verdict. The two
+//! worlds, real processes and the simulation, are in `process` and `sim`.
 //!
 //! ```text
 //! for each seed   make a network ─► programs and faults (safety) ─► heal ─► programs alone (liveness) ─► stop ─► checks ─► verdict
 //! ```
-//! A harness that failed has shown nothing: it is told apart from both a pass and a violation, in words and in the exit code.
+//! A harness failure proves nothing. The output and the exit code distinguish it from both a pass and a violation.
 
 use crate::checks::Findings;
 use crate::faults::{Fault, Kind, Profile};
@@ -63,65 +63,64 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    /// Where a seed leaves what it gave, if anywhere.
+    /// The directory for a seed's output files, if `--out` was given.
     pub(crate) fn directory(&self, seed: u64) -> Option<PathBuf> {
         self.out.as_ref().map(|out| out.join(format!("seed-{seed}")))
     }
 
-    /// The kinds that were chosen, as on a command line; empty where none were.
+    /// The `--faults` option that repeats the chosen kinds, or an empty string if none were chosen.
     pub(crate) fn only(&self) -> String {
         let names: Vec<&str> = self.faults.iter().map(|kind| kind.name()).collect();
         if names.is_empty() { String::new() } else { format!(" --faults {}", names.join(",")) }
     }
 }
 
-/// A fault as it came.
+/// A planned fault, with the times at which it actually began and ended.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Span {
     pub(crate) from_ns: u64,
     pub(crate) to_ns: u64,
     pub(crate) fault: Fault,
-    /// Positions of the nodes that it met.
+    /// Positions of the affected nodes.
     pub(crate) nodes: Vec<usize>,
-    /// Why it was left out; nothing was done then.
+    /// The reason for skipping the fault; `None` if it was injected.
     pub(crate) left_out: Option<&'static str>,
 }
 
-/// What programs did and what happened to them.
+/// The timeline of a run: the clients' calls and the faults.
 #[derive(Debug)]
 pub(crate) struct Course {
     pub(crate) calls: Vec<Call>,
     pub(crate) spans: Vec<Span>,
-    /// When programs began, when the last fault was gone, and when they stopped.
+    /// The three times are the start of the clients, the end of the last fault, and the stop of the clients.
     pub(crate) began_ns: u64,
     pub(crate) healed_ns: u64,
     pub(crate) ended_ns: u64,
 }
 
-/// What one seed gave.
+/// Everything that the run of one seed produced.
 #[derive(Debug)]
 pub(crate) struct Story {
     pub(crate) course: Course,
     pub(crate) findings: Findings,
-    /// The most memory of any node.
+    /// The peak resident memory of any node.
     pub(crate) memory_bytes: u64,
-    /// What became of unsynced changes at power cuts, how many calls of disks met a fault, and how many starts were refused for it.
+    /// Counters: the fate of unsynced changes at power cuts, disk calls that hit a fault, and starts that failed because of one.
     pub(crate) disks: BTreeMap<String, u64>,
-    /// What this world could not do here, and why.
+    /// The kinds of fault that are unavailable on this machine, each with its reason.
     pub(crate) without: Vec<String>,
-    /// The end of each node's log, by its name.
+    /// Each node's name and the tail of its log file.
     pub(crate) logs: Vec<(String, Vec<u8>)>,
 }
 
-/// What is said of one seed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Verdict {
-    /// Every check looked at something, and found nothing.
+    /// Every check had data to examine, and found no violation.
     Pass,
-    /// Something happened that must not.
+    /// At least one check failed.
     Violation,
-    /// The harness did not get to its end: nothing is shown.
+    /// The harness did not finish, so the run proves nothing.
     HarnessFailure,
 }
 
@@ -135,7 +134,6 @@ impl Verdict {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     match arguments.world {
         WorldName::Process if arguments.profile == Profile::Members => {
@@ -161,7 +159,7 @@ async fn seeds(arguments: &Run) -> anyhow::Result<ExitCode> {
     let all = reports.len();
     say(&format!("{all} seeds: {} pass, {violations} violations, {failures} harness failures", count(Verdict::Pass)));
     arguments.ground.write(&reports)?;
-    // A violation is worth more than a failure elsewhere.
+    // For the exit code, a violation takes precedence over a harness failure in another seed.
     Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT) } else { exit(violations == 0) })
 }
 

@@ -1,4 +1,4 @@
-//! `chaos run --world sim`: a process of `chaos-sim` for each seed, some at a time, and what they say.
+//! `chaos run --world sim`: runs one `chaos-sim` process per seed, several at a time, and summarises their reports.
 
 use crate::faults::Profile;
 use crate::run::Run;
@@ -13,14 +13,14 @@ use std::time::Duration;
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
-/// The real time that one seed may take; with three nodes a minute is simulated in less than one on a quiet machine.
+/// Real-time limit per simulated minute. On an idle machine, three nodes simulate a minute in less than a minute.
 pub(crate) const SEED_TIME_MAX: Duration = Duration::from_secs(900);
-/// And so much longer for each node above ten: what all of them say to each other, and look at, grows faster than their number.
+/// Extra time for each node above ten, because messages and checks grow faster than the number of nodes.
 const NODE_TIME_MAX: Duration = Duration::from_secs(180);
-/// So many seeds with all kinds of fault cut a unit off many times. If they have no provisional work, no rotation or no
-/// erasure, they prove nothing about it.
+/// This many seeds with all kinds of fault cut a unit off many times. If they include no provisional work, no rotation or no
+/// erasure, they prove nothing about that feature, which counts as a harness failure.
 const SEEDS_WITH_ALL_WORK: u64 = 10;
-/// Violations that a line for people shows.
+/// The text summary shows at most this many violations.
 const SHOWN_MAX: usize = 8;
 
 /// What only this world takes.
@@ -40,7 +40,7 @@ pub(crate) struct Settings {
     jobs: u64,
 }
 
-/// What one process said.
+/// The report of one `chaos-sim` process.
 pub(crate) struct Told {
     pub(crate) seed: u64,
     /// `pass`, `violation` or `harness-failure`.
@@ -56,7 +56,7 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
         bail!("the simulated world does not make {}; it makes {}", other.name(), made.join(", "));
     }
     let program = beside(None, "chaos-sim", "building the whole workspace")?;
-    // The first run of a seed leaves what it gave.
+    // Only the first run of a seed writes output files.
     let first = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
     let mut waiting: Vec<_> = first.map(|seed| (seed, arguments.directory(seed))).collect();
     let again: Vec<_> =
@@ -119,7 +119,7 @@ pub(crate) async fn run(arguments: &Run) -> anyhow::Result<ExitCode> {
     Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT) } else { exit(violations == 0) })
 }
 
-/// Which of `all` numbers of nodes a seed takes. Timers go by whether it is odd, so this goes by the rest of it.
+/// Picks a seed's number of nodes from `all`. The seed's lowest bit selects the timers, so this uses the other bits.
 pub(crate) fn nodes_of(all: &[u64], seed: u64) -> u64 {
     let nth = (seed / 2).checked_rem(all.len() as u64).unwrap_or(0);
     usize::try_from(nth).ok().and_then(|nth| all.get(nth)).copied().unwrap_or(3)
@@ -135,14 +135,14 @@ fn words(arguments: &Run, seed: u64, out: Option<&Path>) -> Vec<OsString> {
     words
 }
 
-/// The real time that a seed may take: what was measured of a minute, for each minute that was begun.
+/// The real-time limit of a seed: the limit for one simulated minute, times the duration in minutes, rounded up.
 fn time_max(arguments: &Run, seed: u64) -> Duration {
     let beyond = u32::try_from(nodes_of(&arguments.simulated.nodes, seed).saturating_sub(10)).unwrap_or(0);
     let minutes = u32::try_from(arguments.duration.div_ceil(60)).unwrap_or(u32::MAX);
     (SEED_TIME_MAX + NODE_TIME_MAX * beyond).saturating_mul(minutes.max(1))
 }
 
-/// Seeds whose traces are not all the same.
+/// Returns the seeds whose repeated runs gave different traces.
 fn differing(told: &[Told]) -> Vec<u64> {
     let first = |seed: u64| told.iter().find(|it| it.seed == seed);
     let mut seeds: Vec<u64> = told
@@ -154,14 +154,14 @@ fn differing(told: &[Told]) -> Vec<u64> {
     seeds
 }
 
-/// Nodes sync real files, journals above all, and nothing here depends on a disk: in memory a seed takes a tenth of the time.
+/// Creates a directory in memory if possible. Nodes sync real files, mainly journals, and a seed runs ten times faster there.
 fn in_memory() -> std::io::Result<tempfile::TempDir> {
     let mut builder = tempfile::Builder::new();
     let builder = builder.prefix("plantao-sim-");
     builder.tempdir_in("/dev/shm").or_else(|_| builder.tempdir())
 }
 
-/// One seed in a process of its own.
+/// Runs one seed in its own process.
 pub(crate) async fn one(
     program: PathBuf,
     words: Vec<impl AsRef<OsStr>>,
@@ -181,7 +181,7 @@ pub(crate) async fn one(
 }
 
 impl Told {
-    /// One of the counts of provisional work.
+    /// Reads one counter of provisional work from the report.
     fn provisional(&self, name: &str) -> u64 {
         self.report["findings"]["provisional"][name].as_u64().unwrap_or(0)
     }
@@ -258,14 +258,14 @@ mod tests {
     }
 
     #[test]
-    fn the_process_of_a_seed_is_told_which_faults_and_where_to_leave_what_it_gave() {
+    fn seed_process_receives_the_faults_and_the_output_directory() {
         let Line { run } = Line::parse_from(["", "--faults", "kill,pause", "--out", "out"]);
         let words = words(&run, 7, run.directory(7).as_deref());
         assert_eq!(words[words.len() - 4..], ["--faults", "kill,pause", "--out", "out/seed-7"]);
     }
 
     #[test]
-    fn a_seed_whose_traces_differ_is_named_once() {
+    fn seed_with_differing_traces_is_reported_once() {
         let told =
             |seed, trace: &str| Told { seed, verdict: "pass".to_owned(), trace: trace.to_owned(), report: Value::Null };
         assert_eq!(differing(&[told(1, "a"), told(2, "b"), told(1, "a")]), Vec::<u64>::new());

@@ -1,12 +1,10 @@
-//! What programs do while faults come: they write, amend and read a few records that all of them want, book, move and cancel
-//! in a few slots across units, look at agendas, lose patience and ask again, and repeat requests that were answered, at once or
-//! when their time is over. Both worlds run it; a world gives time and a way to the network, and starts each program as it starts
-//! its own tasks.
+//! The clients' workload during faults. Clients write, amend and read a few contended records; book, move and cancel in a few
+//! slots across units; and list agendas. They time out and retry, and they repeat answered requests, at once or after the
+//! deadline. Both worlds, real and simulated, run this code. A world provides time and connections, and spawns each client.
 //!
-//! Others store images and look at them ([`images`]), or stay with the node of their unit and accept provisional work ([`clerk`]).
+//! Other clients store and read images ([`images`]), or use only their unit's node and accept provisional work ([`clerk`]).
 //!
-//! Nothing here depends on the order in which tasks run, on a clock of the computer or on an order of hashing: where the world
-//! is deterministic, so is the workload.
+//! Nothing here depends on task order, the system clock or hash order, so the workload is deterministic in a deterministic world.
 
 mod clerk;
 mod clinic;
@@ -30,47 +28,47 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// So long after its time a copy is late by every clock that is right.
+/// This long after its deadline, a repeated request is expired by every correct clock.
 const LATE_MS: i64 = 1_000;
 
-/// One program of so many knows one node and no other, and asks once: what that node says first is all that it learns.
+/// One client in this many knows only one node and never retries, so it sees exactly that node's first response.
 const ALONE_EVERY: u32 = 3;
 /// Longer than any call.
 const NEVER: Duration = Duration::from_secs(3_600);
 
-/// Where programs live. Sleeping and time limits are tokio's in both worlds.
+/// The environment of the clients: real or simulated. Both use tokio for sleeps and timeouts.
 pub(crate) trait World: Clone {
-    /// Nanoseconds since the world began; never goes back, and the same for all programs.
+    /// Nanoseconds since the world began. This clock is monotonic and shared by all clients.
     fn now_ns(&self) -> u64;
 
-    /// Milliseconds since 1970 UTC by the programs' clock.
+    /// Milliseconds since 1970 UTC, by the clients' clock.
     fn unix_ms(&self) -> i64;
 
-    /// The way to the network of the program with this number: every program begins at another node.
+    /// Connects the client with this number to the cluster. Each client tries a different node first.
     fn cluster(&self, number: u32) -> Cluster;
 }
 
-/// How much, and of what kind.
+/// The size and timing of the workload.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Shape {
-    /// How many programs.
+    /// The number of clients.
     pub(crate) programs: u32,
-    /// Between two calls of a program: least and most.
+    /// The minimum and maximum pause between two calls of a client.
     pub(crate) pause: [Duration; 2],
-    /// How long a write may be applied after it was sent first.
+    /// How long after its first attempt a write may still be applied.
     pub(crate) write_life: Duration,
-    /// The same for programs in a hurry, which wait until it is over: they are told that nothing was done, or that nobody knows.
+    /// The range of lifetimes for hurried writes. Their clients wait until the deadline, and may get `NotDone` or `Unknown`.
     pub(crate) short_life: [Duration; 2],
-    /// So long do all programs book in the same day, before the next one begins.
+    /// How long all clients book in the same agenda day before they move to the next.
     pub(crate) day: Duration,
-    /// So long do all programs write the same records.
+    /// How long all clients write the same records before they move to new ones.
     pub(crate) epoch: Duration,
 }
 
 impl Shape {
-    /// With up to eight programs some hundred calls a second where nothing is slow, and about a hundred for each object: enough
-    /// to collide, few enough for the search of an order. More programs pause less and change objects sooner, for races within
-    /// a node.
+    /// Up to eight clients make a few hundred calls per second on a healthy cluster, and about a hundred per object: enough to
+    /// collide, and few enough for the linearizability search. More clients pause less and change objects sooner, to provoke
+    /// races within a node.
     pub(crate) fn of(programs: u32) -> Self {
         let is_few = programs <= 8;
         let millis = |few, many| Duration::from_millis(if is_few { few } else { many });
@@ -84,14 +82,14 @@ impl Shape {
         }
     }
 
-    /// The same work in `pace` times the time: each object has as many calls. A single call waits no longer.
+    /// Spreads the same work over `pace` times the time. The calls per object and the timeouts of single calls stay the same.
     pub(crate) fn slower(self, pace: u32) -> Self {
         let (pause, day, epoch) = (self.pause.map(|pause| pause * pace), self.day * pace, self.epoch * pace);
         Self { pause, day, epoch, ..self }
     }
 }
 
-/// A copy of a request that was answered, to be sent when its time is over: it must not be applied then.
+/// An answered request that is sent again after its deadline, when the cluster must not apply it.
 #[derive(Debug)]
 struct Copy {
     operation: Operation,
@@ -99,7 +97,7 @@ struct Copy {
     life: Life,
 }
 
-/// The way to one of the nodes only, without a second try.
+/// Returns a client that uses only one node and never retries.
 fn one_node(cluster: &Cluster, nth: u64) -> Cluster {
     let addresses = cluster.addresses();
     let nth = usize::try_from(nth % addresses.len().max(1) as u64).unwrap_or(0);
@@ -108,7 +106,7 @@ fn one_node(cluster: &Cluster, nth: u64) -> Cluster {
     one.with_policy(policy)
 }
 
-/// One program.
+/// One client of the workload.
 pub(crate) struct Program<W> {
     world: W,
     cluster: Cluster,
@@ -118,18 +116,18 @@ pub(crate) struct Program<W> {
     recorder: Recorder,
     chance: Chance,
     values: u64,
-    /// Versions of records as last seen, of this epoch.
+    /// The last seen version of each record in this epoch.
     records: BTreeMap<Id, u32>,
     epoch: u64,
-    /// Bookings as last seen, of this day.
+    /// The last seen state of each booking on this day.
     bookings: BTreeMap<Id, Booking>,
     day: u64,
-    /// In the order in which they were made.
+    /// The requests to repeat after their deadlines, oldest first.
     copies: VecDeque<Copy>,
 }
 
 impl<W: World> Program<W> {
-    /// The program `number`, from 1 on, of a seed.
+    /// Creates the client `number` for a seed. Numbers start at 1.
     pub(crate) fn new(
         world: &W,
         number: u32,
@@ -157,8 +155,7 @@ impl<W: World> Program<W> {
         }
     }
 
-    /// Works until it is told to stop; the call under way is finished, which takes at most a write's life or a read's
-    /// deadline.
+    /// Runs until `stop` is set. The call in flight is finished, which takes at most until its write or read deadline.
     pub(crate) async fn run(mut self, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
             self.turn();
@@ -179,7 +176,7 @@ impl<W: World> Program<W> {
         }
     }
 
-    /// A new day or epoch: what was seen before is of no use.
+    /// Forgets the known bookings when a new day begins, and the known records when a new epoch begins.
     fn turn(&mut self) {
         let now = self.world.now_ns();
         let nth = |span: Duration| now / nanos(span).max(1);
@@ -213,7 +210,7 @@ impl<W: World> Program<W> {
         }
     }
 
-    /// A record that every program wants now, with its patient and unit.
+    /// Picks one of the records that all clients contend for in this epoch. Returns its id, its patient and its unit.
     fn hot(&mut self) -> (Id, Id, Id) {
         let nth = self.chance.below(Clinic::HOT_RECORDS);
         self.clinic.hot_record(self.epoch, nth)
@@ -230,7 +227,7 @@ impl<W: World> Program<W> {
     fn amend(&mut self) -> Operation {
         let (record, ..) = self.hot();
         let seen = match self.records.get(&record).copied() {
-            // Now and then what another saw, or nobody.
+            // Sometimes guess the next version, which another client may or may not have written.
             Some(seen) if !self.chance.percent(10) => seen,
             Some(seen) => seen.saturating_add(1),
             None if self.chance.percent(20) => 1,
@@ -267,7 +264,7 @@ impl<W: World> Program<W> {
         Operation::ListAgenda { unit: self.clinic.unit(&mut self.chance), from_ms, to_ms, local }
     }
 
-    /// Makes a call and remembers what it says. `false`: the history is full.
+    /// Makes a call and learns from its response. Returns `false` if the history is full.
     async fn call(&mut self, operation: Operation) -> bool {
         if operation.is_read() {
             let Some(begun) = self.begin(&operation, None, false) else { return false };
@@ -279,13 +276,14 @@ impl<W: World> Program<W> {
         let sent = Some((&header, life));
         let Some(begun) = self.begin(&operation, sent, false) else { return false };
         let outcome = self.write(&operation, &header, life).await;
-        // What was refused by a look at the rows left no trace: the same request would be a new one.
+        // A refusal for an unknown object comes from a read and is not stored, so a repeat would count as a new request.
         let is_kept = match &outcome {
             Outcome::Confirmed { .. } => true,
             Outcome::Refused { code, .. } => *code != refusal::UNKNOWN,
             _ => false,
         };
-        // Nor is "too late" kept: while its life lasts, a node that finds network time ahead may still accept it.
+        // An "expired" refusal is not stored either. Before the deadline, a node that finds cluster time ahead may still accept a
+        // repeat.
         let is_expired = matches!(outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
         self.end(begun, &operation, outcome);
         let copy = Copy { operation, header, life };
@@ -297,7 +295,7 @@ impl<W: World> Program<W> {
         true
     }
 
-    /// Sends what was answered once more, as it was. Nothing is learnt from it: it may be of another day.
+    /// Repeats an answered request unchanged. The client learns nothing from the response, which may concern an earlier day.
     async fn repeat(&mut self, Copy { operation, header, life }: &Copy) -> bool {
         let Some(begun) = self.begin(operation, Some((header, *life)), true) else { return false };
         let outcome = self.write(operation, header, *life).await;
@@ -313,7 +311,7 @@ impl<W: World> Program<W> {
         (v1::RequestHeader { request_id: self.chance.id().to_wire(), not_after_ms }, Life { not_after_ms, for_ms })
     }
 
-    /// Sends it. A program that loses patience, or is started again, forgets the call and asks once more with the same id.
+    /// Sends a write. Like a client that times out or restarts, it may drop the call and retry once with the same request id.
     async fn write(&mut self, operation: &Operation, header: &v1::RequestHeader, life: Life) -> Outcome {
         let patience = self.chance.between(Duration::from_millis(200), Duration::from_secs(3));
         let first = requests::write(&self.cluster, operation, header);
@@ -324,7 +322,7 @@ impl<W: World> Program<W> {
             return outcome;
         }
         match requests::write(&self.cluster, operation, header).await {
-            // They speak of the second try only.
+            // These outcomes describe only the second attempt. The first attempt may still have been applied.
             Outcome::NotDone { .. } | Outcome::Refused { code: refusal::EXPIRED, .. } => Outcome::Unknown,
             outcome => outcome,
         }

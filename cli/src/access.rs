@@ -1,4 +1,4 @@
-//! This computer's own certificate: its name, and how a command replaces it before it ends.
+//! This computer's operator certificate: how it is named, and how a command renews it before it expires.
 
 use crate::authority::admit;
 use crate::context::{self, file_failure};
@@ -15,19 +15,19 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// The name that the first releases gave to every computer. One that has it keeps it, with its files.
+/// The certificate name that the first releases gave to every computer. A computer with a key of this name keeps the name.
 const FORMER_NAME: &str = "escritorio";
-/// Leaves room for a number.
+/// Leaves room for a numeric suffix.
 const NAME_CHARS_MAX: usize = 56;
 
-/// The certificate with which this run calls the admin plane.
+/// Returns the certificate with which this run calls the admin plane.
 pub(crate) fn own(session: &Session) -> Option<Leaf> {
     let Context { ca, cert, key, admin_cert, admin_key, .. } = context::resolve(&session.global).ok()?.context;
     let paths = CredentialsPaths { certificate: admin_cert.unwrap_or(cert), key: admin_key.unwrap_or(key), roots: ca };
     Some(Credentials::load(&paths, SystemTime::now()).ok()?.leaf().clone())
 }
 
-/// The context in use, if `setup` or `context setup` made its files and no flag replaces them.
+/// Returns the current context, if `setup` or `context setup` created its files and no flag overrides them.
 pub(crate) fn managed(session: &Session) -> Option<Context> {
     let global = &session.global;
     let is_given = global.ca.is_some() || global.cert.is_some() || global.key.is_some();
@@ -35,9 +35,9 @@ pub(crate) fn managed(session: &Session) -> Option<Context> {
     (!is_given && context.authority.is_some() && context.admin_cert.is_none()).then_some(context)
 }
 
-/// A name that no other computer has. `directory` holds this computer's keys.
+/// Chooses a certificate name that no other computer has. `directory` holds this computer's keys.
 ///
-/// On a node's machine it is the node's name, so that the key is revoked with that machine.
+/// On a node's server the name is the node's name, so that the key is revoked together with that server.
 pub(crate) fn computer_name(authority: &Authority, directory: &Path) -> Result<Slug, Failure> {
     let is_here = |name: &str| directory.join(format!("{name}.key")).exists();
     let (issued, now) = (authority.list()?, unix_seconds(SystemTime::now()));
@@ -53,7 +53,7 @@ pub(crate) fn computer_name(authority: &Authority, directory: &Path) -> Result<S
     Ok(name.expect("there are more names than certificates"))
 }
 
-/// Gives a managed context a new key and certificate of this name.
+/// Gives a managed context a new key and certificate under `name`.
 pub(crate) async fn renew(
     session: &Session,
     authority: &Authority,
@@ -76,12 +76,12 @@ pub(crate) async fn renew(
     contexts.save(&path).map_err(|error| file_failure(&error))
 }
 
-/// Where a managed context has its files.
+/// Returns the directory of a managed context's files.
 pub(crate) fn directory(context: &Context) -> &Path {
     context.cert.parent().unwrap_or(Path::new("."))
 }
 
-/// The keys of `used` and of the caller's other contexts that are not in this computer's box. `None` if it has no box.
+/// Lists the keys of `used` and of the caller's other contexts that are outside the key store. `None` if there is no key store.
 pub(crate) fn unboxed_keys(session: &Session, used: &Context) -> Option<Vec<String>> {
     let path = context::path(&session.global).unwrap_or_default();
     let saved = Contexts::load(&path).unwrap_or_default();
@@ -92,7 +92,7 @@ pub(crate) fn unboxed_keys(session: &Session, used: &Context) -> Option<Vec<Stri
     is_locked.then(|| unboxed.iter().filter(|key| key.exists()).map(|key| key.display().to_string()).collect())
 }
 
-/// Refuses to put an operator's new key on the disk of a locked computer, where it would lead a thief to all data.
+/// Refuses to write an operator's new key to the disk of a locked server, where it would give a thief access to all data.
 pub(crate) fn check_is_boxed(directory: &Path, name: &Slug) -> Result<(), Failure> {
     let key = directory.join(format!("{name}.key"));
     if !has_box() || KeyFolder::of(&key).is_some() {
@@ -105,7 +105,7 @@ pub(crate) fn check_is_boxed(directory: &Path, name: &Slug) -> Result<(), Failur
     Err(Failure::BadValue { field: "--name", why })
 }
 
-/// Only root can look into that directory.
+/// Checks only that the key store's directory exists, because only root can read it.
 fn has_box() -> bool {
     node_settings().with_file_name("lock").is_dir()
 }
@@ -121,7 +121,7 @@ fn node_name() -> Option<String> {
     Some(value.split('"').nth(1)?.to_owned())
 }
 
-/// The authority keeps `ca` and `root-…` for its own files.
+/// Turns a host name into a certificate name. The CA reserves `ca` and `root-…` for its own files.
 fn slug_of(host: &str) -> String {
     let label = host.trim().split('.').next().unwrap_or_default().to_lowercase();
     let letters = label.chars().map(|letter| if letter.is_ascii_alphanumeric() { letter } else { '-' });
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_host_name_gives_a_name_for_a_certificate() {
+    fn every_host_name_yields_a_valid_certificate_name() {
         let names = ["Notebook_TI.clinica.local\n", "", "root-1", "ca"].map(slug_of);
         assert_eq!(names, ["notebook-ti", "computador", "computador", "computador"]);
         assert!(format!("{}-100000", slug_of(&"x".repeat(253))).parse::<Slug>().is_ok());

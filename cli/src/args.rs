@@ -1,5 +1,5 @@
-//! The command line: the tree of commands, and where each leads. The English here is what `--lang en` shows; the
-//! Portuguese stands in [`plantao_text`], options that several commands have in [`crate::options`].
+//! The command tree and its dispatch. The English help here is what `--lang en` shows. The Portuguese help is in
+//! [`plantao_text`], and options that several commands share are in [`crate::options`].
 
 use crate::cause::{self, Needs};
 use crate::cmd;
@@ -154,7 +154,6 @@ pub(crate) enum Command {
 }
 
 impl Command {
-    /// Does it.
     pub(crate) async fn run(self, session: &Session) -> Result<Exit, Failure> {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
             crate::context::follow_members(&session.global).await;
@@ -193,7 +192,8 @@ impl Command {
         }
     }
 
-    /// Each command has a box of its own. One future for all would repeat their code in its state machine and its destructor.
+    /// Boxes each command's future separately. A single future would repeat every command's code in its state machine and
+    /// destructor.
     fn dispatch(self, session: &Session) -> LocalBoxFuture<'_, Result<Exit, Failure>> {
         match self {
             Self::Todo(args) => Box::pin(cmd::todo::run(args, session)),
@@ -272,10 +272,10 @@ mod tests {
         }
     }
 
-    /// This file names every command. Whatever a command uses must not name this file or a command: all of the tool would
-    /// be one circle, and nothing in it could be read or built alone.
+    /// This file imports every command, so a module that commands use must import neither this file nor a command. Otherwise the
+    /// whole CLI would be one dependency cycle, and no part could be read or built alone.
     #[test]
-    fn what_commands_use_names_neither_the_tree_nor_a_command() {
+    fn shared_modules_import_neither_the_command_tree_nor_a_command() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
         let mut files = Vec::new();
         sources(&root, &mut files);

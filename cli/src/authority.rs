@@ -29,12 +29,12 @@ impl AuthorityArgs {
         }
     }
 
-    /// Locked, which is enough to read its list. `None` if `--dir` names none.
+    /// Opens the CA without unlocking it, which is enough to list its certificates. `None` if `--dir` names no CA.
     pub(crate) fn listed(&self) -> Option<Authority> {
         Authority::open(self.dir.as_ref()?).ok()
     }
 
-    /// Ready to sign.
+    /// Opens the CA for signing, and asks for the recovery key if the CA is protected.
     pub(crate) fn open(&self, session: &Session) -> Result<Authority, Failure> {
         let directory = self.directory(session)?;
         if !directory.join("authority.json").exists() {
@@ -54,7 +54,7 @@ impl AuthorityArgs {
     }
 }
 
-/// Starts the lease of a new certificate, if it needs one. `network` was opened before the certificate replaced any file.
+/// Starts a new certificate's lease, if it needs one. Open `network` before the new certificate replaces any file.
 pub(crate) async fn admit(network: &plantao_client::Cluster, record: &IssuedRecord) -> Result<(), Failure> {
     if record.marks().leased { network.admit(record.into()).await.map_err(Failure::of_order) } else { Ok(()) }
 }

@@ -1,4 +1,4 @@
-//! Names the cause when a command cannot reach the network, once for all commands.
+//! Diagnoses why a command cannot reach the cluster, in one place for all commands. To "knock" is to probe every node once.
 //!
 //! ```text
 //! knock ─► every answer is a refusal that waiting cannot cure ─► that failure, before anything was sent
@@ -22,31 +22,31 @@ use plantao_text::say;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
-/// A node counts as hung if it takes this long, and four times as long as the quickest. A longer `--timeout` allows more.
+/// A node counts as hung if it takes this long, and four times as long as the fastest node. A longer `--timeout` allows more.
 const HUNG_AFTER: Duration = Duration::from_millis(600);
-/// A busy survivor must not look like a lost majority.
+/// Minimum wait while only a minority has answered, so that a busy node does not look like a lost majority.
 pub(crate) const MAJORITY_WAIT: Duration = Duration::from_secs(2);
 const KNOCK_TIME_MAX: Duration = Duration::from_millis(1_200);
 const SLOW_AFTER: Duration = Duration::from_millis(1_300);
 const SHUNNED_FOR: Duration = Duration::from_secs(5);
 
-/// What a command needs of the network.
+/// The part of the cluster that a command must reach.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Needs {
-    /// Nothing, or that depends on its flags.
+    /// The command needs no node, or its needs depend on its flags.
     Unknown,
     PublicPort,
     AdminPorts,
-    /// The leader's admin port: it waits for an election.
+    /// The command needs the leader's admin port, and waits for a running election.
     Leader,
 }
 
-/// What a command does about the nodes that missed its first short wait.
+/// How a command treats the nodes that missed the short timeout of its first probe.
 #[derive(Debug)]
 pub(crate) enum LateNodes {
-    /// It skips each of these addresses for a moment.
+    /// The command skips each of these addresses until the given instant.
     Hung(Vec<(String, std::time::Instant)>),
-    /// It gives all nodes more time.
+    /// The cluster has a high-latency link, so the command gives all nodes more time.
     Far,
 }
 
@@ -106,14 +106,14 @@ pub(crate) async fn run(
     })
 }
 
-/// Whether the node at this admin address reaches another one over a long line.
+/// Whether the node at this admin address reports a high-latency link to another node.
 async fn knows_far_node(session: &Session, address: &str) -> bool {
     let Ok(cluster) = session.cluster_with(|_| 1) else { return false };
     let Some(node) = cluster.admin_nodes().iter().find(|node| node.address() == address) else { return false };
     matches!(timeout(KNOCK_TIME_MAX, node.get_status()).await, Ok(Ok(status)) if far_nodes(&status).next().is_some())
 }
 
-/// `None` if some node works.
+/// Returns the failure that best explains the probe results, or `None` if some node works.
 fn cause(knocks: Vec<(String, Knock)>) -> Option<Failure> {
     let rank = |(_, knock): &(String, Knock)| match knock {
         Knock::Leads | Knock::Works => 0,
@@ -130,7 +130,7 @@ fn cause(knocks: Vec<(String, Knock)>) -> Option<Failure> {
     }
 }
 
-/// Asks all nodes at once. Empty if the context cannot be used, which the command itself reports.
+/// Probes all nodes concurrently. Returns nothing if the context is unusable, which the command itself reports.
 async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
     let Ok(cluster) = session.cluster_with(|_| 1) else { return Vec::new() };
     let cluster = if session.global.provisional { cluster.accepting_provisional() } else { cluster };
@@ -155,7 +155,7 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
             let end = began + if is_minority { patience.max(MAJORITY_WAIT) } else { patience };
             until = Some(end.min(until.unwrap_or(end)));
         }
-        // Calls go to the first address until it fails.
+        // Requests go to the first address until it fails, so the other addresses do not matter.
         if (needs, at) == (Needs::PublicPort, 0) && matches!(knock, Knock::Works) {
             return vec![(String::new(), knock)];
         }
@@ -164,7 +164,7 @@ async fn knock(needs: Needs, session: &Session) -> Vec<(String, Knock)> {
     knocks
 }
 
-/// Whether anybody accepts a connection at `address`, or why not.
+/// Tries a TCP connection to `address`, and returns the reason if it fails.
 pub(crate) async fn try_port(address: &str, patience: Duration) -> Result<(), String> {
     match timeout(patience, tokio::net::TcpStream::connect(address)).await {
         Ok(connected) => connected.map(drop).map_err(|error| chain(&error)),

@@ -1,5 +1,5 @@
-//! The cluster as commands see it: whole lists instead of pages, read options from the command line, failures that know
-//! what to tell. Only this file calls the public services of the client.
+//! The cluster API as commands use it: whole lists instead of pages, read options from the command line, and errors as failures
+//! that the CLI can explain. Only this file calls the client's public services.
 
 use crate::failure::Failure;
 use futures_util::future::join_all;
@@ -15,22 +15,21 @@ pub(crate) use plantao_proto::public::v1::find_patients_request::By as Find;
 use plantao_proto::public::v1::{self, AsOf, ReadOptions};
 use std::time::Duration;
 
-/// Most pages that one command reads: 500,000 rows. Beyond it a list for people makes no sense, and memory ends.
+/// The most pages that one command reads: 500,000 rows. A longer list is of no use to a person, and would exhaust memory.
 const PAGES_MAX: usize = 1_000;
-/// Items of a page, as large as the cluster gives.
+/// The largest page that the cluster returns.
 const PAGE_ITEMS: u32 = 500;
 
-/// A whole list and what it reflects.
+/// A complete list, and the log position that it reflects.
 type Listed<T> = Result<(Option<AsOf>, Vec<T>), Failure>;
 
-/// Header of a write: the same for each try.
+/// The header of a write. Every retry sends the same header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Header {
-    /// Of the request.
     pub(crate) request_id: Id,
-    /// Last instant at which it may be done.
+    /// The cluster does not apply the request after this instant.
     pub(crate) not_after_ms: i64,
-    /// How long this command waits, where that is less than the life of the request.
+    /// The command's timeout, set only if the caller supplied the request id. Such a request outlives the command.
     pub(crate) patience: Option<Duration>,
 }
 
@@ -40,7 +39,7 @@ impl Header {
     }
 }
 
-/// The calls that commands make, and how they read.
+/// The RPCs that commands make, with the read options that they use.
 #[derive(Clone, Debug)]
 pub(crate) struct ClusterCalls {
     cluster: Cluster,
@@ -63,7 +62,7 @@ macro_rules! lists {
                     let page = Some(v1::Page { size: PAGE_ITEMS, token });
                     let request = lists!(@request self, page, $request $fields);
                     let answer = self.cluster.$call(request).await?;
-                    // The first page is the oldest: what the whole list reflects at least.
+                    // The first page has the oldest log position, so the whole list is at least that fresh.
                     as_of = as_of.or(answer.as_of);
                     items.extend(answer.$field);
                     if answer.next_page_token.is_empty() {
@@ -81,7 +80,7 @@ macro_rules! lists {
 }
 
 impl ClusterCalls {
-    /// Heads of a patient's records, as one answer with the first page's position and gaps.
+    /// Lists the heads of a patient's records as one response, with the first page's log position and gaps.
     pub(crate) async fn records(&self, request: v1::ListRecordsRequest) -> Result<v1::ListRecordsResponse, Failure> {
         let page = |token| {
             let page = Some(v1::Page { size: PAGE_ITEMS, token });
@@ -101,7 +100,6 @@ impl ClusterCalls {
 }
 
 lists! {
-    /// All units.
     units(): list_units(ListUnitsRequest {}) -> Unit in units;
     /// All professionals, or those of a unit.
     practitioners(unit: Option<Id>):
@@ -110,15 +108,15 @@ lists! {
     rooms(unit: Option<Id>): list_rooms(ListRoomsRequest { unit_id: wire(unit) }) -> Room in rooms;
     /// All patients, ids only.
     patients(): list_patients(ListPatientsRequest {}) -> PatientSummary in patients;
-    /// Appointments that share an instant with `[from_ms, to_ms)`.
+    /// Appointments that overlap `[from_ms, to_ms)`.
     appointments(of: &v1::list_appointments_request::Of, from_ms: i64, to_ms: i64):
         list_appointments(ListAppointmentsRequest { of: Some(of.clone()), from_ms: from_ms, to_ms: to_ms })
         -> Appointment in appointments;
-    /// A patient's images, without what is sealed.
+    /// A patient's images, without their encrypted fields.
     images(patient: Id, newest_first: bool):
         list_images(ListImagesRequest { patient_id: patient.to_wire(), newest_first: newest_first })
         -> Image in images;
-    /// Documents or images, those in use or the withdrawn ones; audited.
+    /// Documents or images, either those in use or the withdrawn ones. The read is audited.
     files(of: &v1::list_files_request::Of, withdrawn: bool, newest_first: bool):
         list_files(ListFilesRequest { of: Some(of.clone()), withdrawn: withdrawn, newest_first: newest_first })
         -> File in files;
@@ -126,9 +124,9 @@ lists! {
     consents(patient: Id): list_consents(ListConsentsRequest { patient_id: patient.to_wire(), to_revoke: false }) -> Consent in consents;
     /// All erasures, the newest first.
     erasures(): list_erasures(ListErasuresRequest {}) -> Erasure in erasures;
-    /// The people whose term is over.
+    /// The patients whose retention period has ended.
     expired(): list_expired(ListExpiredRequest {}) -> Retention in expired;
-    /// All legal holds; audited.
+    /// All legal holds. The read is audited.
     holds(): list_holds(ListHoldsRequest {}) -> Hold in holds;
     /// Requests for a patient's copy, the newest first.
     copy_requests(): list_copy_requests(ListCopyRequestsRequest {}) -> CopyRequest in requests;
@@ -158,41 +156,30 @@ writes! {
     set_retention(SetRetentionRequest);
     /// Puts a patient on legal hold.
     set_hold(SetHoldRequest);
-    /// Cancels an erasure.
     cancel_erasure(CancelErasureRequest);
-    /// Lets imports bring an erased patient again.
+    /// Allows imports to register an erased patient again.
     release_patient(ReleasePatientRequest);
     /// Records that a node's disks or a copy no longer exist.
     declare_destroyed(DeclareDestroyedRequest);
-    /// Cancels a key rotation.
     cancel_rotation(CancelRotationRequest);
-    /// Adds a unit.
     register_unit(RegisterUnitRequest);
-    /// Adds a professional.
     register_practitioner(RegisterPractitionerRequest);
-    /// Adds a room.
     register_room(RegisterRoomRequest);
-    /// Sets a unit's time zone.
     set_unit_zone(SetUnitZoneRequest);
     /// Renames a unit, a professional or a room.
     rename_entry(RenameEntryRequest);
-    /// Retires one, or puts it back into use.
+    /// Retires a unit, a professional or a room, or puts it back into use.
     retire_entry(RetireEntryRequest);
-    /// Links two registrations.
+    /// Links two registrations of the same patient.
     merge_patients(MergePatientsRequest);
-    /// Registers a patient.
     register_patient(RegisterPatientRequest);
     /// Makes a new version of a patient's data.
     amend_patient(AmendPatientRequest);
-    /// Books.
     book(BookRequest);
-    /// Moves a booking.
     move_appointment(MoveAppointmentRequest);
-    /// Corrects a booking.
     amend_appointment(AmendAppointmentRequest);
-    /// Takes a booking one step on.
+    /// Moves a booking to another state.
     change_appointment_state(ChangeAppointmentStateRequest);
-    /// Adds a record.
     add_record(AddRecordRequest);
     /// Adds a version to a record.
     amend_record(AmendRecordRequest);
@@ -204,50 +191,45 @@ writes! {
     remove_file(RemoveFileRequest);
     /// Undoes a withdrawal or a removal.
     restore_file(RestoreFileRequest);
-    /// Grants a consent.
     grant_consent(GrantConsentRequest);
-    /// Revokes a consent.
     revoke_consent(RevokeConsentRequest);
     /// Applies or discards a pending item.
     resolve_pending(ResolvePendingRequest);
-    /// Makes a computer's account.
+    /// Creates the backup account of a computer.
     add_computer(AddComputerRequest);
-    /// Changes its quota or its period.
+    /// Changes a computer's quota or backup period.
     change_computer(ChangeComputerRequest);
-    /// Closes its account.
+    /// Closes a computer's backup account.
     remove_computer(RemoveComputerRequest);
-    /// Replaces the password of its account.
+    /// Replaces the password of a computer's backup account.
     renew_account(RenewAccountRequest);
-    /// Lets restic delete for a while.
+    /// Allows restic to delete data for a limited time.
     allow_pruning(AllowPruningRequest);
     /// Brings back some of what restic deleted.
     restore_deleted(RestoreDeletedRequest);
-    /// Asks for a computer's passwords.
+    /// Requests the handover of a computer's passwords.
     ask_handover(AskHandoverRequest);
-    /// Sets the limits of alerts, and the calendar of deadlines.
+    /// Sets the alert thresholds, and the calendar for deadlines.
     set_desk_settings(SetDeskSettingsRequest);
-    /// Replaces what the officer states in the inventory.
+    /// Replaces the data protection officer's statement in the inventory.
     set_statement(SetStatementRequest);
     /// Lets one clinician export one patient.
     open_copy_request(OpenCopyRequestRequest);
     /// Records the delivery of a copy, or cancels its request.
     end_copy_request(EndCopyRequestRequest);
-    /// Ends the wait of an alert.
+    /// Marks a usage alert as reviewed.
     review_alert(ReviewAlertRequest);
-    /// Opens the file of an incident.
     open_incident(OpenIncidentRequest);
-    /// Adds to the file of an incident.
     add_incident_entry(AddIncidentEntryRequest);
-    /// Records who has access now.
+    /// Records a review of who currently has access.
     sign_access_review(SignAccessReviewRequest);
-    /// Records why data may go to a country.
+    /// Records the legal basis for transferring data to a country.
     set_transfer_basis(SetTransferBasisRequest);
-    /// Confirms where a node or a copy is.
+    /// Confirms the country of a node or a backup copy.
     declare_country(DeclareCountryRequest);
 }
 
 impl ClusterCalls {
-    /// Reads through `cluster` as `read` says.
     pub(crate) fn new(cluster: Cluster, read: ReadOptions) -> Self {
         Self { cluster, read }
     }
@@ -258,7 +240,7 @@ impl ClusterCalls {
         Self { cluster: self.cluster.accepting_provisional(), read }
     }
 
-    /// The same calls, with the time that a node needs to read all patients or much of the trail.
+    /// The same calls with a longer timeout, enough for a node to read all patients or much of the audit trail.
     pub(crate) fn patiently(&self) -> Self {
         Self { cluster: self.cluster.patiently(), read: self.read }
     }
@@ -268,44 +250,43 @@ impl ClusterCalls {
         Self { cluster: self.cluster.clone(), read: LINEARIZABLE }
     }
 
-    /// The country of each node and copy, and the bases of foreign countries.
+    /// Returns the country of each node and backup copy, and the legal bases for transfers abroad.
     pub(crate) async fn residency(&self) -> Result<v1::GetResidencyResponse, Failure> {
         Ok(self.cluster.get_residency(v1::GetResidencyRequest { read: Some(self.read) }).await?)
     }
 
-    /// The client's own view, for work that the client does as a whole.
+    /// Returns the underlying client, for multi-step operations that the client library implements.
     pub(crate) fn client(&self) -> &Cluster {
         &self.cluster
     }
 
-    /// The header for another try, where only this computer's clock was why a new request was refused.
+    /// Returns a header for a retry, if the cluster refused a new request only because this computer's clock is wrong.
     fn redated(&self, header: &Header, written: &Result<Written, Failure>) -> Option<Header> {
         let Err(Failure::Rejected(refusal)) = written else { return None };
         if header.patience.is_some() {
-            // The caller brought the id: an earlier copy may have been done.
+            // The caller supplied the request id, so an earlier attempt may already have been applied.
             return None;
         }
         let next = self.cluster.redated(&header.wire()?, refusal)?;
         Some(Header { not_after_ms: next.not_after_ms, ..*header })
     }
 
-    /// How everything here is read.
     pub(crate) fn read(&self) -> ReadOptions {
         self.read
     }
 
-    /// The clinic's other computers, and the pages that serve restic.
+    /// Lists the computers that back up to the cluster, and the web app addresses that serve restic.
     pub(crate) async fn computers(&self) -> Result<v1::ListComputersResponse, Failure> {
         Ok(self.cluster.list_computers(v1::ListComputersRequest { read: Some(self.read) }).await?)
     }
 
-    /// What a restore of a computer can take.
+    /// Lists the restic snapshots from which a computer can be restored.
     pub(crate) async fn snapshots(&self, name: &str, as_of_ms: i64) -> Result<v1::ListSnapshotsResponse, Failure> {
         let request = v1::ListSnapshotsRequest { read: Some(self.read), name: name.to_owned(), as_of_ms };
         Ok(self.cluster.list_snapshots(request).await?)
     }
 
-    /// The computers as the quickest node knows them, also without a majority. Each node is asked once.
+    /// Lists the computers as the fastest node knows them, even without a majority. Each node is asked once.
     pub(crate) async fn computers_of_any_node(&self) -> Option<Vec<v1::Computer>> {
         let once =
             self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
@@ -320,12 +301,12 @@ impl ClusterCalls {
         None
     }
 
-    /// The passwords of a computer whose handover was confirmed; audited and announced.
+    /// Returns the passwords of a computer whose handover was confirmed. The read is audited and announced.
     pub(crate) async fn collect_secrets(&self, name: &str) -> Result<v1::ComputerSecrets, Failure> {
         Ok(self.cluster.collect_secrets(name.to_owned()).await?)
     }
 
-    /// The units' time zones. One page holds ten times the largest network.
+    /// Returns the units' time zones. One page has room for ten times the largest cluster.
     pub(crate) async fn zones(&self) -> Result<Vec<v1::UnitZone>, Failure> {
         let page = Some(v1::Page { size: PAGE_ITEMS, ..v1::Page::default() });
         match self.cluster.list_units(v1::ListUnitsRequest { read: Some(self.read), page }).await {
@@ -336,39 +317,39 @@ impl ClusterCalls {
         }
     }
 
-    /// The id of the patient whom a source calls `label`, registered or not.
+    /// Returns the id of the patient whom an import source calls `label`, whether or not that patient is registered.
     pub(crate) async fn patient_id(&self, label: &str) -> Result<Id, Failure> {
         let ids = self.cluster.patient_ids(&[label.to_owned()], self.read).await?;
         ids.first().copied().ok_or_else(|| Failure::BadAnswer { why: Phrase("cli-id-missing-in-answer").to_string() })
     }
 
-    /// A patient; audited.
+    /// Reads a patient. The read is audited.
     pub(crate) async fn patient(&self, id: Id, version: u32) -> Result<(Option<AsOf>, v1::Patient), Failure> {
         let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
         let answer = self.cluster.get_patient(request).await?;
         Ok((answer.as_of, present(answer.patient)?))
     }
 
-    /// Patients; audited.
+    /// Searches for patients. The search is audited.
     pub(crate) async fn find_patients(&self, by: Find) -> Result<v1::FindPatientsResponse, Failure> {
         let by = Some(by);
         Ok(self.cluster.find_patients(v1::FindPatientsRequest { read: Some(self.read), by }).await?)
     }
 
-    /// A booking; with `content` the document too, and then audited.
+    /// Reads a booking. With `content` the response includes the document, and the read is audited.
     pub(crate) async fn appointment(&self, id: Id, content: bool) -> Result<(Option<AsOf>, v1::Appointment), Failure> {
         let request = v1::GetAppointmentRequest { read: Some(self.read), appointment_id: id.to_wire(), content };
         let answer = self.cluster.get_appointment(request).await?;
         Ok((answer.as_of, present(answer.appointment)?))
     }
 
-    /// The versions of a booking; audited.
+    /// Lists the versions of a booking. The read is audited.
     pub(crate) async fn appointment_versions(&self, id: Id) -> Result<v1::ListAppointmentVersionsResponse, Failure> {
         let request = v1::ListAppointmentVersionsRequest { read: Some(self.read), appointment_id: id.to_wire() };
         Ok(self.cluster.list_appointment_versions(request).await?)
     }
 
-    /// Whom a name means, and where a scope lies.
+    /// Resolves the author that a restore's scope names, and returns the units that the scope concerns.
     pub(crate) async fn describe_restore_scope(
         &self,
         request: v1::DescribeRestoreScopeRequest,
@@ -376,12 +357,12 @@ impl ClusterCalls {
         self.cluster.describe_restore_scope(request).await.map_err(Failure::of_order)
     }
 
-    /// What a restore would do.
+    /// Returns what a restore would change.
     pub(crate) async fn plan_restore(&self, request: v1::PlanRestoreRequest) -> Result<RestorePlan, Failure> {
         self.cluster.plan_restore(request).await.map_err(Failure::of_order)
     }
 
-    /// Restores, and gives what is left.
+    /// Applies a restore, and returns the plan of what remains to be restored.
     pub(crate) async fn apply_restore(
         &self,
         request: v1::ApplyRestoreRequest,
@@ -390,27 +371,27 @@ impl ClusterCalls {
         self.cluster.apply_restore(request, on_done).await.map_err(Failure::of_order)
     }
 
-    /// A record; audited.
+    /// Reads a record. The read is audited.
     pub(crate) async fn record(&self, id: Id, version: u32) -> Result<v1::GetRecordResponse, Failure> {
         let request = v1::GetRecordRequest { read: Some(self.read), record_id: id.to_wire(), version };
         Ok(self.cluster.get_record(request).await?)
     }
 
-    /// A consent; audited.
+    /// Reads a consent. The read is audited.
     pub(crate) async fn consent(&self, id: Id) -> Result<(Option<AsOf>, v1::Consent), Failure> {
         let request = v1::GetConsentRequest { read: Some(self.read), consent_id: id.to_wire() };
         let answer = self.cluster.get_consent(request).await?;
         Ok((answer.as_of, present(answer.consent)?))
     }
 
-    /// An image, without its bytes; audited.
+    /// Reads an image's metadata. The read is audited.
     pub(crate) async fn image(&self, id: Id) -> Result<(Option<AsOf>, v1::Image), Failure> {
         let request = v1::GetImageRequest { read: Some(self.read), image_id: id.to_wire() };
         let answer = self.cluster.get_image(request).await?;
         Ok((answer.as_of, present(answer.image)?))
     }
 
-    /// An image read on a node, and proof of each copy; audited.
+    /// Has a node read an image back and obtain a proof of each copy. The read is audited.
     pub(crate) async fn verify_image(&self, id: Id) -> Result<v1::VerifyImageResponse, Failure> {
         let request = v1::VerifyImageRequest { read: Some(self.read), image_id: id.to_wire() };
         Ok(self.cluster.verify_image(request).await?)
@@ -422,15 +403,15 @@ impl ClusterCalls {
         Ok(self.cluster.pending(request).try_collect().await?)
     }
 
-    /// One open pending item; with `content` both of its sides, and then audited.
+    /// Reads an open pending item. With `content` the response includes both sides, and the read is audited.
     pub(crate) async fn pending_item(&self, id: Id, content: bool) -> Result<Option<v1::Pending>, Failure> {
         let request =
             v1::ListPendingRequest { read: Some(self.read), pending_id: id.to_wire(), content, ..Default::default() };
         Ok(self.cluster.list_pending(request).await?.items.pop())
     }
 
-    /// What became of provisional requests, in their order. Only the node that took a request knows that it still waits, so
-    /// every node is asked if the first one does not know them all.
+    /// Returns the results of provisional requests, in the order given. Only the node that accepted a request knows that it is
+    /// still waiting, so every node is asked if the first node does not know all requests.
     pub(crate) async fn results(&self, requests: &[Id]) -> Result<Vec<v1::RequestResult>, Failure> {
         let is_unknown = |result: &v1::RequestResult| result.state() == v1::ResultState::Unspecified;
         let mut results = results_at(&self.cluster, self.read, requests).await?;
@@ -449,7 +430,6 @@ impl ClusterCalls {
         Ok(results)
     }
 
-    /// One page of the audit trail.
     pub(crate) async fn audit_entries(
         &self,
         request: v1::ListEntriesRequest,
@@ -457,17 +437,17 @@ impl ClusterCalls {
         Ok(self.cluster.list_entries(v1::ListEntriesRequest { read: Some(self.read), ..request }).await?)
     }
 
-    /// The chain of the audit trail, recomputed by the node.
+    /// Has a node recompute the hash chain of the audit trail.
     pub(crate) async fn verify_trail(&self) -> Result<v1::VerifyTrailResponse, Failure> {
         Ok(self.cluster.verify_trail(v1::VerifyTrailRequest { read: Some(self.read) }).await?)
     }
 
-    /// The term of charts, the erasure list's size and the state of the keys.
+    /// Returns the retention period of charts, the erasure list's size and the state of the keys.
     pub(crate) async fn privacy(&self) -> Result<v1::GetPrivacyResponse, Failure> {
         Ok(self.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(self.read) }).await?)
     }
 
-    /// The term and the holds of one person; audited.
+    /// Returns a patient's retention period and legal holds. The read is audited.
     pub(crate) async fn retention(&self, patient: Id) -> Result<v1::GetRetentionResponse, Failure> {
         let request = v1::GetRetentionRequest { read: Some(self.read), patient_id: patient.to_wire() };
         Ok(self.cluster.get_retention(request).await?)
@@ -484,7 +464,7 @@ impl ClusterCalls {
         Ok(self.cluster.get_erasure_list(v1::GetErasureListRequest { read: Some(self.read) }).await?.list)
     }
 
-    /// Gives the network a saved erasure list; an empty one says that no newer list exists.
+    /// Uploads a saved erasure list. An empty `list` declares that no newer list exists.
     pub(crate) async fn load_erasure_list(&self, list: Vec<u8>) -> Result<v1::LoadErasureListResponse, Failure> {
         Ok(self.cluster.load_erasure_list(v1::LoadErasureListRequest { list: list.into() }).await?)
     }
@@ -508,7 +488,7 @@ fn present<T>(part: Option<T>) -> Result<T, Failure> {
     part.ok_or_else(|| Failure::BadAnswer { why: Phrase("cli-object-missing-in-answer").to_string() })
 }
 
-/// Waits for a write as long as `header` says. Giving up early leaves the outcome unknown, whatever was going on.
+/// Waits for a write up to the timeout in `header`. After a timeout the outcome is always unknown.
 async fn patiently(header: &Header, writing: impl Future<Output = Result<Written, Error>>) -> Result<Written, Failure> {
     let written = match header.patience {
         None => writing.await,

@@ -1,4 +1,5 @@
-//! Which network is meant: flag, then environment, then context file. The file's form is the client library's.
+//! Selects the cluster: flags override the environment, which overrides the contexts file. The client library defines the file's
+//! format.
 
 mod follow;
 mod known_nodes;
@@ -12,16 +13,16 @@ use std::path::PathBuf;
 pub(crate) use follow::follow_members;
 pub(crate) use moved_hub::follow_moved_hub;
 
-/// What the command line, the environment and the contexts file say together.
+/// The merged settings of the command line, the environment and the contexts file.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
-    /// Complete and checked for form.
+    /// The context is complete and syntactically valid.
     pub(crate) context: Context,
-    /// The context as the file has it, where flags have replaced its identity and relays need the operator's.
+    /// The context as stored in the file, if flags replaced its identity. Relays still need the operator's identity.
     pub(crate) operator: Option<Context>,
 }
 
-/// Where the contexts file is.
+/// Returns the path of the contexts file.
 pub(crate) fn path(global: &Global) -> Result<PathBuf, Failure> {
     match &global.config {
         Some(path) => Ok(path.clone()),
@@ -29,7 +30,7 @@ pub(crate) fn path(global: &Global) -> Result<PathBuf, Failure> {
     }
 }
 
-/// Flags and environment over the chosen context. Without any context they must be complete.
+/// Applies flags and environment on top of the chosen context. Without a context, they must supply every setting.
 pub(crate) fn resolve(global: &Global) -> Result<Settings, Failure> {
     let complete = !global.endpoint.is_empty()
         && global.cluster.is_some()
@@ -52,7 +53,7 @@ pub(crate) fn resolve(global: &Global) -> Result<Settings, Failure> {
             ..Context::default()
         },
     };
-    // An identity of the flags holds on both planes: a leftover of the context on one of them would surprise.
+    // An identity from the flags applies to both planes. Keeping the context's identity on one plane would surprise the user.
     let mut operator = None;
     if global.cert.is_some() || global.key.is_some() {
         operator = Some(context.clone()).filter(|context| !context.nodes.is_empty());
@@ -88,7 +89,7 @@ fn from_file(global: &Global) -> Result<Option<Context>, Failure> {
     }
 }
 
-/// How an error of the contexts file is told.
+/// Converts an error of the contexts file into a failure.
 pub(crate) fn file_failure(error: &Error) -> Failure {
     match error {
         Error::UnknownContext { name } => Failure::UnknownContext { name: name.clone() },

@@ -1,9 +1,9 @@
-//! What a terminal must never receive from a patient's name or a server's message: characters that move the cursor,
-//! change colours, or reorder text.
+//! Escapes the characters that a terminal must never receive from a patient's name or a server's message: those that move the
+//! cursor, change colours, or reorder text.
 
 use std::fmt::Write;
 
-/// Whether `c` acts on a terminal or on the order of text instead of being seen.
+/// Whether `c` controls a terminal or the order of text, instead of being displayed.
 fn acts(c: char) -> bool {
     c.is_control()
         || matches!(
@@ -12,7 +12,7 @@ fn acts(c: char) -> bool {
         )
 }
 
-/// `text` with every such character written out, as `\n` or `\u{1b}`.
+/// Returns `text` with every control character escaped, as `\n` or `\u{1b}`.
 pub(crate) fn shown(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -30,13 +30,13 @@ pub(crate) fn shown(text: &str) -> String {
     out
 }
 
-/// As [`shown`], for each line of a text of several.
+/// As [`shown`], but keeps the line breaks.
 pub(crate) fn lines(text: &str) -> String {
     text.split('\n').map(shown).collect::<Vec<_>>().join("\n")
 }
 
-/// Serialised JSON with the same characters as `\u001b`. In a document without line breaks they occur inside strings
-/// only, so it keeps its meaning.
+/// Escapes the same characters in serialised JSON, as `\u001b`. In a document without line breaks they occur only inside strings,
+/// so the document keeps its meaning.
 pub(crate) fn json(document: &str) -> String {
     let mut out = String::with_capacity(document.len());
     for c in document.chars() {
@@ -49,7 +49,7 @@ pub(crate) fn json(document: &str) -> String {
     out
 }
 
-/// A value as a shell takes it as one word.
+/// Quotes a value so that a shell takes it as one word.
 pub(crate) fn shell_word(text: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | ':' | '+');
     if !text.is_empty() && text.chars().all(is_plain) {
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_that_acts_gets_through() {
+    fn control_characters_are_escaped() {
         for value in 0..=0x10_ffff {
             let Some(c) = char::from_u32(value) else { continue };
             assert!(!shown(&c.to_string()).chars().any(acts), "U+{value:04X}");
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn json_keeps_its_meaning() {
+    fn escaped_json_keeps_its_meaning() {
         let value = serde_json::json!({"name": "a\u{1b}\u{7f}\u{85}\u{202e}\nb\"\\"});
         let text = json(&value.to_string());
         assert!(!text.chars().any(acts));

@@ -18,13 +18,12 @@ const MEMBERS_CHANGE: &[Exit] =
     &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Busy, Connect, Unknown, Interrupted];
 const POLICY: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
 
-/// Of one command.
+/// The examples and exit codes of one command.
 pub(crate) struct Examples {
-    /// Its words without `plantao`, joined by a space.
+    /// The command's words without `plantao`, joined by a space.
     pub(crate) path: &'static str,
-    /// Command lines.
     pub(crate) lines: [&'static str; 2],
-    /// What it can end with, besides what every command can (1, 2, 130).
+    /// The command's exit codes, besides those that every command has (1, 2, 130).
     pub(crate) exits: &'static [Exit],
 }
 
@@ -32,7 +31,6 @@ const fn of(path: &'static str, first: &'static str, second: &'static str, exits
     Examples { path, lines: [first, second], exits }
 }
 
-/// Those of every command.
 pub(crate) fn all() -> impl Iterator<Item = &'static Examples> {
     [
         clinic::EXAMPLES,

@@ -1,6 +1,6 @@
-//! What the shell learns from us: the one table of exit codes. Nothing else in this crate names a number.
+//! The table of exit codes. No other file in this crate contains an exit code's number.
 //!
-//! A code that is not in the table has to be treated as a failure by scripts.
+//! Scripts must treat a code that is not in the table as a failure.
 
 use plantao_text::warnings::{DISK_HANGS, Kind};
 use plantao_text::{Lang, say};
@@ -11,39 +11,39 @@ use std::process::ExitCode;
 pub(crate) enum Exit {
     /// Everything was done.
     Done,
-    /// Failed for a reason that the message gives.
+    /// The command failed for a reason that the message gives.
     Failed,
     /// The command line or a value is wrong, or an answer was needed and nobody could be asked.
     Usage,
     /// Some items failed.
     Partial,
-    /// `status --check`: works, but something needs attention.
+    /// From `status --check`: the cluster works, but something needs attention.
     Degraded,
     /// No quorum or no leader.
     NoLeader,
-    /// A guard said no: a stale version, another leader than expected, a used request id.
+    /// A precondition failed: a stale version, an unexpected leader, or a used request id.
     Refused,
-    /// No such thing, or more than one.
+    /// The object does not exist, or the name is ambiguous.
     NotFound,
-    /// The identity has not the right.
+    /// The caller's identity lacks the permission.
     Denied,
-    /// Copies differ or the trail is broken.
+    /// Copies differ, or the audit trail is broken.
     Integrity,
-    /// Ran, but the goal was not met.
+    /// The command ran, but its goal was not met.
     GoalNotMet,
-    /// Somebody else holds it: a slot, an id, a CPF.
+    /// A slot, an id or a CPF is already taken.
     Busy,
     /// No connection.
     Connect,
-    /// Saved in the outbox of one node, and not decided.
+    /// The write is saved in one node's outbox, and the cluster has not decided it yet.
     Provisional,
-    /// The time was over and **the outcome is unknown**: it may have been done.
+    /// The command timed out and **the outcome is unknown**: the write may have been applied.
     Unknown,
     /// Interrupted from the keyboard.
     Interrupted,
 }
 
-/// What it ends with.
+/// The exit code for a command line that cannot be parsed.
 pub(crate) const USAGE_EXIT: Exit = Exit::Usage;
 
 impl Exit {
@@ -67,7 +67,7 @@ impl Exit {
         Self::Interrupted,
     ];
 
-    /// The number. It never changes meaning.
+    /// Returns the numeric exit code. A number never changes its meaning.
     pub(crate) const fn code(self) -> u8 {
         match self {
             Self::Done => 0,
@@ -89,14 +89,14 @@ impl Exit {
         }
     }
 
-    /// What a code (`PLT-nnnn`) means for a script: what a command ends with that meets it.
+    /// Maps an error code (`PLT-nnnn`) to the exit code of a command that fails with it.
     pub(crate) fn of_code(code: u32) -> Self {
         match code {
             1001..=1003 | 1801..=1803 | 1502 => Self::Denied,
             1102 | 1203 | 1209 | 1210 | 1301 | 1302 | 1501 | 1601..=1607 | 1609 | 1620..=1627 | 1701 | 1703 | 1704 => {
                 Self::Refused
             }
-            // A planned change of leader that a check refused; out of time, nobody may lead.
+            // A check refused a switchover. Timeouts are not in this range, because there may be no leader afterwards.
             2601..=2605 | 2608..=2619 => Self::Refused,
             1721..=1723 | 1731..=1733 | 2621 | 2623 | 2624 | 2626 | 2631 | 2632 | 2641..=2644 | 2654 => Self::Refused,
             1724 | 1741 | 2622 | 9084 => Self::Busy,
@@ -104,7 +104,7 @@ impl Exit {
             1201 | 1212 | 1628 | 2655 | 9083 => Self::NotFound,
             1202 | 1204 | 1211 | 1608 | 2402 | 2403 => Self::Busy,
             2104 => Self::Unknown,
-            // The earlier warnings, and that of a bad disk, are also refusals of a request.
+            // Warnings with lower codes, and the warning of a hung disk, are excluded because they also refuse requests.
             2120.. if Kind::exists(code) && code != DISK_HANGS.code => Self::Degraded,
             1213 | 1742 | 2346 | 2681..=2687 | 1751 | 1752 | 2671..=2675 | 9082 | 9101 => Self::Refused,
             9001..=9003 | 9005 | 9007 | 9010..=9012 | 9018 | 9029 | 9033 | 9040 | 9060 => Self::Usage,
@@ -132,13 +132,13 @@ impl Exit {
             9021 | 9071..=9076 | 9091 => Self::Partial,
             9024..=9026 | 9036 | 9081 | 9086 | 9087 => Self::Integrity,
             9035 => Self::GoalNotMet,
-            // One node cannot, now: what a command ends with when no other could either.
+            // One node is temporarily unavailable. A command ends with such a code only if no other node could serve it either.
             2001..=3999 => Self::NoLeader,
             _ => Self::Failed,
         }
     }
 
-    /// One clause for help pages.
+    /// Returns the exit code's meaning as one clause, for help pages.
     pub(crate) fn meaning(self, lang: Lang) -> String {
         say!(lang, "help-exit", key = self.code())
     }
@@ -161,9 +161,9 @@ mod tests {
         }
     }
 
-    /// Scripts rely on each number; two meanings under one would be worse than none.
+    /// Scripts rely on each number, so no number may have two meanings.
     #[test]
-    fn the_numbers_are_those_of_the_table() {
+    fn exit_code_numbers_match_the_table() {
         let numbers: Vec<u8> = Exit::ALL.iter().map(|exit| exit.code()).collect();
         assert_eq!(numbers, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 124, 130]);
     }

@@ -1,6 +1,6 @@
-//! Why a command ended without doing what was asked: one variant per thing its caller can do about it.
+//! The reasons why a command fails, with one variant for each thing that the caller can do about it.
 //!
-//! [`crate::told`] words a failure by its code, and [`crate::exit`] gives the exit code.
+//! [`crate::told`] builds a failure's message from its code, and [`crate::exit`] gives the exit code.
 
 use crate::exit::Exit;
 use plantao_client::archive;
@@ -11,27 +11,23 @@ use plantao_message::{Phrase, Text, code};
 use std::io;
 use std::path::PathBuf;
 
-/// Why a command failed.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// Neither flags, nor environment, nor a context say which cluster.
+    /// No flag, environment variable or context names a cluster.
     NoContext {
         /// The first setting that is missing.
         missing: &'static str,
     },
-    /// `--context` names none of the file.
+    /// `--context` names a context that the file does not have.
     UnknownContext {
-        /// As given.
         name: String,
     },
     /// The contexts file is unreadable, or has unknown keys.
     ContextFile {
-        /// What the reader said.
         why: String,
     },
     /// A certificate, key or root file that cannot be used.
     Credentials {
-        /// What the reader said.
         why: String,
     },
     /// A confirmation is needed and there is nobody to ask.
@@ -39,109 +35,103 @@ pub(crate) enum Failure {
         /// The flag to add, with its value if that is known.
         flag: String,
     },
-    /// What moves the lead is told to whoever reads the history.
+    /// A change of leadership needs a reason, which the history will show.
     NeedsReason,
-    /// A screen that stays, and nobody to look at it.
+    /// A full-screen command was run without a terminal.
     NeedsTerminal,
-    /// The cluster checked, and refused: nothing changed.
+    /// A check of the cluster refused the request, and nothing changed.
     Guard {
         /// The number in `PLT-nnnn`.
         code: u32,
-        /// What it said.
         why: String,
-        /// What it said to do.
+        /// The cluster's advice.
         help: Option<String>,
     },
-    /// The person said no.
+    /// The user declined the confirmation.
     Declined,
-    /// Not a UUID, nor a label, nor a prefix.
+    /// The text is not a UUID, a label or an id prefix.
     BadId {
-        /// Of what.
+        /// The kind of object.
         what: Phrase,
-        /// As given.
         text: String,
     },
-    /// More than one thing begins like this.
+    /// More than one object matches the text.
     AmbiguousId {
-        /// Of what.
+        /// The kind of object.
         what: Phrase,
-        /// As given.
         text: String,
-        /// The first few of them.
+        /// The first few matches.
         matches: Vec<String>,
     },
-    /// No such thing.
+    /// No object matches the text.
     NotFound {
-        /// Which kind.
+        /// The kind of object.
         what: Phrase,
-        /// As given.
         text: String,
     },
     /// No person and no certificate has this name.
     UnknownAuthor {
-        /// As given.
         text: String,
     },
-    /// A node said that there is no such thing.
+    /// A node reported that the object does not exist.
     NotThere {
-        /// What it said.
         why: String,
     },
-    /// Not a time that has one meaning.
+    /// The text is not a valid, unambiguous time.
     BadTime {
-        /// As given.
         text: String,
     },
-    /// Not an IANA zone.
+    /// The text is not an IANA time zone.
     BadZone {
-        /// As given.
         text: String,
     },
     /// A value that was refused before anything was sent.
     BadValue {
         /// Flag or field.
         field: &'static str,
-        /// One clause.
+        /// The reason, as one clause.
         why: String,
     },
-    /// The request id is past its time: repeating it could not be told from a new request.
+    /// The request id has expired, so the cluster could not distinguish a retry from a new request.
     RequestOver {
-        /// The request.
         request_id: String,
     },
-    /// A file to be sent or imported.
+    /// A file to be sent or imported cannot be read.
     ReadFile {
-        /// Which; `-` is the standard input.
+        /// `-` is the standard input.
         path: PathBuf,
-        /// Why.
         source: io::Error,
     },
-    /// A file to be made.
+    /// A file cannot be written.
     WriteFile {
-        /// Which, or its directory; `-` is the standard output.
+        /// The file or its directory. `-` is the standard output.
         path: PathBuf,
-        /// Why.
         source: io::Error,
     },
     /// The file was copied only in part.
     ImageCutShort {
-        /// The file.
         path: PathBuf,
     },
-    /// A file that a command names is in no format of images that nodes take.
-    NoImage { path: PathBuf },
+    /// A file that the command names is not in an image format that nodes accept.
+    NoImage {
+        path: PathBuf,
+    },
     /// The DICOM headers of these two files of a folder name different patients.
-    SeveralPatients { one: PathBuf, other: PathBuf },
+    SeveralPatients {
+        one: PathBuf,
+        other: PathBuf,
+    },
     /// The DICOM header of this file names somebody who is not the patient.
-    OtherPatient { path: PathBuf },
-    /// Sent whole, and not durable on two sites within the time.
+    OtherPatient {
+        path: PathBuf,
+    },
+    /// The file was sent completely, but was not durable on two sites before the timeout.
     NotSafeYet {
-        /// What it waits for.
+        /// The step that the file still waits for.
         why: String,
     },
-    /// What was read is not what was sent once, or a copy cannot be proven.
+    /// The bytes that were read differ from those that were stored, or a copy cannot be verified.
     ImageDamaged {
-        /// What does not fit.
         why: String,
     },
     /// A copy of the archive cannot be read or written.
@@ -153,179 +143,176 @@ pub(crate) enum Failure {
     },
     /// The directory of an import holds no request.
     NoOutbox {
-        /// As given.
         path: PathBuf,
     },
     /// An import did not begin, so nothing was written.
     ImportNotBegun {
         /// The number in `PLT-nnnn`.
         code: u32,
-        /// What it is about, in the reader's language; may be empty.
+        /// The subject of the problem, in the user's language. May be empty.
         detail: String,
     },
     /// No node that answers has an archive that follows its log.
     NoArchive,
-    /// The program that replays a copy is not there, or gave no answer.
+    /// The program that replays a backup copy is missing, or gave no answer.
     NoReplay(io::Error),
-    /// Not even one endpoint answers.
+    /// No endpoint answers.
     Connect {
-        /// What the last attempt said.
+        /// The error of the last attempt.
         why: String,
     },
-    /// The cluster said: not you.
+    /// The cluster denied permission.
     Denied {
-        /// What the server said.
         why: String,
     },
-    /// The cluster said: not now. Nothing was done.
+    /// The cluster is temporarily unavailable. Nothing was applied.
     Unavailable {
-        /// What the server said.
         why: String,
     },
-    /// The cluster said: not like this.
+    /// The cluster rejected the request as invalid.
     Invalid {
-        /// What the server said.
         why: String,
     },
-    /// An answer that this version cannot read.
+    /// A response that this version cannot read.
     BadAnswer {
-        /// What is wrong with it.
         why: String,
     },
-    /// The time was over and nobody knows whether it was done.
+    /// The request timed out, and nobody knows whether it was applied.
     Unknown {
-        /// The request.
         request_id: String,
-        /// Until when it may still be applied.
+        /// The request may still be applied until this time.
         not_after_ms: i64,
-        /// What the last attempt said.
+        /// The error of the last attempt.
         why: String,
     },
-    /// A decision of the cluster: refused, nothing changed.
+    /// The cluster's rules refused the write, and nothing changed.
     Rejected(Box<Refusal>),
-    /// Kept, but another booking holds the slot.
+    /// The booking was stored, but another booking holds the slot.
     Conflict {
-        /// The booking.
+        /// The booking that holds the slot.
         holder: String,
     },
-    /// Another node leads than `--expect-leader` says.
+    /// The leader is not the node that `--expect-leader` names.
     OtherLeader {
-        /// As expected.
         expected: String,
-        /// As it is.
         actual: String,
     },
-    /// The name that was given to confirm is not that of the node.
+    /// The name that was given as confirmation is not the node's name.
     OtherName {
-        /// As it is.
         expected: String,
-        /// As given.
         actual: String,
     },
-    /// The network's name that was given to confirm is another one.
+    /// The name that was given as confirmation is not the cluster's name.
     OtherNetwork {
-        /// As it is.
         expected: String,
-        /// As given.
         actual: String,
     },
-    /// A recovery was accepted, and the node did not come back within the time.
+    /// A quorum recovery was accepted, but the node did not come back before the timeout.
     RecoveryUnderWay,
-    /// A change of members was accepted, and is not done within the time.
+    /// A membership change was accepted, but did not finish before the timeout.
     MembersUnderWay {
-        /// What it waits for.
+        /// The steps that the change still waits for.
         why: String,
     },
-    /// No node leads.
     NoLeader,
-    /// Copies at the same index differ.
+    /// The nodes' state digests differ at the same log index.
     DigestsDiffer {
-        /// At which.
         index: u64,
     },
-    /// The audit trail does not fit together.
+    /// The hash chain of the audit trail is broken.
     TrailBroken {
-        /// First entry that does not fit.
+        /// The first entry that breaks the chain.
         sequence: u64,
     },
-    /// What was read back is not what the files have.
+    /// The data that an import read back differs from its files.
     ReadBackDiffers {
-        /// How many.
         count: u64,
     },
-    /// The changes asked for are not kept any more.
+    /// The requested changes are no longer retained.
     Compacted {
-        /// List afresh, then watch from here.
+        /// The caller must list again, and then watch from this index.
         list_from_index: u64,
     },
-    /// The authority refused.
+    /// An operation of the CA failed.
     Authority {
-        /// What it said, with its cause.
+        /// The CA's error, with its cause.
         why: String,
     },
-    /// The paper passphrase does not open the authority.
+    /// The recovery key does not unlock the CA.
     WrongPaper,
-    /// Certificates are not touched while a node is away or nobody leads.
+    /// Certificates must not be changed while a node is down or there is no leader.
     NotNow {
-        /// What is in the way.
         why: String,
     },
-    /// Some nodes did not take it.
+    /// Some nodes did not accept the certificate, roots or revocation list.
     NotAllNodes {
-        /// The first of them, and why.
+        /// The first such node, and its error.
         why: String,
     },
-    /// A step of the rotation before the one that it needs.
+    /// A step of a root rotation was requested before the step that it depends on.
     NotThisStep {
-        /// What is missing.
         why: String,
     },
     /// Member units that do not answer, and for which the operator has not vouched.
-    UnitAbsent { names: String },
+    UnitAbsent {
+        names: String,
+    },
     /// Somebody cancelled the key rotation that this command waited for.
     RotationCancelled,
-    /// No key rotation is before its switch.
+    /// No key rotation is pending, or the rotation has already switched keys.
     NoRotation,
-    /// The file for the new paper passphrase is empty, and the rotation of this id has its passphrase already.
-    OtherRotation { id: String },
-    /// The time to wait is over, and the handover of a computer's passwords is still open.
+    /// The file for the new recovery key is empty, but the rotation with this id already has its recovery key.
+    OtherRotation {
+        id: String,
+    },
+    /// The wait timed out, and the handover of a computer's passwords is still open.
     HandoverWaits,
-    /// A manager declined it, another operator asked, or its day is over.
+    /// A manager declined the handover, another operator requested one, or the handover expired after its day.
     HandoverEnded,
-    /// restic would have no address. Only the pages of `nodes` serve it.
-    NoPage { nodes: Vec<String> },
+    /// The unit has no web app that serves restic. Only the web apps of `nodes` do.
+    NoPage {
+        nodes: Vec<String>,
+    },
     /// A repair would let restic delete for no reason.
     NoRepairNeeded,
     /// `computer undelete` found nothing.
     NothingDeleted,
     /// The repository has no snapshot.
     NoBackup,
-    /// A node or a copy would be abroad, and the network has no legal basis for that country.
-    NoBasis { country: String },
+    /// A node or a copy would be abroad, and the cluster has no legal basis for that country.
+    NoBasis {
+        country: String,
+    },
     /// The request for a patient's copy names somebody who could not export it.
-    NoClinician { login: String },
-    /// `explain` was asked for a code that nobody uses.
+    NoClinician {
+        login: String,
+    },
+    /// `explain` was given a code that does not exist.
     UnknownCode {
-        /// As given.
         text: String,
     },
-    /// The reader of our output has gone: not an error, but nothing more can be said.
+    /// The reader closed the output pipe. This is no error, but nothing more can be printed.
     OutputClosed,
     /// The output cannot be written, e.g. to a full disk.
     Output(io::Error),
-    /// Work of the client library that ended in an error of its own kind.
+    /// An operation of the client library failed with an error that has no variant here.
     Work {
-        /// What it said, with its cause.
+        /// The error, with its cause.
         why: String,
     },
     /// Ctrl-C.
     Interrupted,
-    /// No machine was confirmed in time.
+    /// No joining server was confirmed in time.
     InvitationOver,
     /// A certificate, ours or the nodes', is not accepted.
-    Distrusted { distrust: Distrust, why: String },
+    Distrusted {
+        distrust: Distrust,
+        why: String,
+    },
     /// Our certificate's lease has lapsed, or never began.
-    Unadmitted { help: Text },
+    Unadmitted {
+        help: Text,
+    },
 }
 
 impl std::fmt::Display for Failure {
@@ -340,16 +327,15 @@ impl std::fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 impl Failure {
-    /// What the shell gets.
     pub(crate) fn exit(&self) -> Exit {
         match self {
-            // The reader has seen what it wanted.
+            // The pipe's reader has seen all that it wanted.
             Self::OutputClosed => Exit::Done,
             _ => Exit::of_code(self.code()),
         }
     }
 
-    /// The number in `PLT-nnnn`. Refusals of the cluster keep theirs; ours begin at 9001.
+    /// Returns the number in `PLT-nnnn`. The cluster's refusals keep their numbers, and the CLI's own begin at 9001.
     pub(crate) fn code(&self) -> u32 {
         match self {
             Self::Rejected(refusal) => refusal.code,
@@ -439,7 +425,7 @@ impl Failure {
     }
 }
 
-/// What a call that changes nothing, or that was never sent, ended with.
+/// Converts the error of a call that changes nothing, or that was never sent.
 ///
 /// An unknown outcome has no time limit here: commands that write add it, see [`Failure::of_write`].
 impl From<Error> for Failure {
@@ -458,12 +444,12 @@ impl From<archive::Error> for Failure {
 }
 
 impl Failure {
-    /// What writing to the standard output ended with.
+    /// Converts an error from writing to standard output.
     pub(crate) fn of_output(error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::BrokenPipe { Self::OutputClosed } else { Self::Output(error) }
     }
 
-    /// What moving the lead ended with: a check that said no keeps its number.
+    /// Converts the error of a change of leadership. A refusal by a check keeps its code.
     pub(crate) fn of_lead(error: Error) -> Self {
         match error {
             Error::Unavailable(answer) => match answer.code {
@@ -476,7 +462,7 @@ impl Failure {
         }
     }
 
-    /// What an operator's order ended with: a refusal keeps its number, and so its exit code.
+    /// Converts the error of an admin operation. A refusal keeps its code, and so its exit code.
     pub(crate) fn of_order(error: Error) -> Self {
         let numbered = |answer: &Answer| matches!(answer.code, Some(1001..=1999 | 2104 | 2600..=2699));
         match error {
@@ -499,7 +485,7 @@ impl Failure {
         }
     }
 
-    /// What a write ended with that may be applied until `not_after_ms`.
+    /// Converts the error of a write that may be applied until `not_after_ms`.
     pub(crate) fn of_write(error: Error, not_after_ms: i64) -> Self {
         let why = |answer: &Answer| match &answer.help_text {
             Some(help) => format!("{}: {answer}; {help}", answer.endpoint),
@@ -510,13 +496,13 @@ impl Failure {
             Error::Invalid(answer) => Self::Invalid { why: why(&answer) },
             Error::Denied(answer) => Self::Denied { why: why(&answer) },
             Error::NotFound(answer) => Self::NotThere { why: why(&answer) },
-            // A node that is cut off says why it takes no provisional work.
+            // A node that is cut off says why it accepts no provisional work.
             Error::Unavailable(answer)
                 if matches!(answer.code, Some(code::NEEDS_MAJORITY..=code::CUT_OFF_TOO_LONG)) =>
             {
                 Self::of_lead(Error::Unavailable(answer))
             }
-            // A node that speaks gives a number; without one nobody was reached.
+            // A node's response always has a code, so an error without a code means that no node was reached.
             Error::Unavailable(answer) if answer.code.is_some() => Self::Unavailable { why: why(&answer) },
             Error::Unavailable(answer) => Self::Connect { why: why(&answer) },
             Error::Unknown { request_id, last } => {
@@ -528,7 +514,7 @@ impl Failure {
     }
 }
 
-/// An error with its causes, joined by colons; each is one clause and repeats none below it.
+/// Formats an error and its causes, joined by colons. Each is one clause, and does not repeat its own causes.
 pub(crate) fn chain(error: &(dyn std::error::Error + 'static)) -> String {
     plantao_message::chain(error).to_string()
 }

@@ -1,11 +1,11 @@
-//! Says that a silent unit could change what a command has answered.
+//! Warns that a command's result may be incomplete, because an unreachable unit may hold work that would change it.
 
 use crate::session::Session;
 use plantao_client::readable::gap_sentences;
 use plantao_message::Phrase;
 use plantao_proto::public::v1::Gap;
 
-/// For a count, a list or a report.
+/// Warns that a count, a list or a report may be incomplete.
 pub(crate) fn advise(session: &Session, gaps: &[Gap]) {
     advise_with(session, gaps, Phrase("cli-may-be-incomplete"));
 }
@@ -19,7 +19,7 @@ pub(crate) fn advise_with(session: &Session, gaps: &[Gap], consequence: Phrase) 
     }
 }
 
-/// For an answer that does not bring its own. The command has succeeded, so a failure here is none of it.
+/// Fetches the gaps for a response that does not include them. The command has already succeeded, so errors are ignored.
 pub(crate) async fn of_cluster(session: &Session) -> Vec<Gap> {
     let Ok(calls) = session.cluster() else { return Vec::new() };
     calls.client().get_condition(Default::default()).await.unwrap_or_default().gaps

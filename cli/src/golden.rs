@@ -1,4 +1,4 @@
-//! Golden files: what help pages, tables and documents look like, held in `tests/golden`. After a wanted change:
+//! Golden files for help pages, tables and JSON documents, stored in `tests/golden`. After an intended change, run
 //! `PLANTAO_UPDATE_GOLDEN=1 cargo test -p plantao-cli`, then read the difference.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
@@ -32,7 +32,7 @@ pub(crate) fn zone() -> Zone {
     Zone::named(ZONE_DEFAULT).unwrap()
 }
 
-/// What the samples reflect.
+/// The log position that the samples reflect.
 pub(crate) fn at() -> AsOf {
     AsOf {
         index: 918_204,
@@ -44,11 +44,11 @@ pub(crate) fn at() -> AsOf {
 }
 
 thread_local! {
-    /// Stands in for the language of the process, which the tests share.
+    /// Replaces the process's language for one thread, because all tests share the process.
     static LOCAL: std::cell::Cell<Lang> = const { std::cell::Cell::new(Lang::En) };
 }
 
-/// An error as a command holds it: already worded in the language of its process.
+/// Formats an error as a command holds it: already in the language of its process.
 pub(crate) fn local(error: impl std::fmt::Display) -> String {
     LOCAL.get().say(error)
 }
@@ -84,7 +84,7 @@ fn out(format: Format, lang: Lang, framed: bool) -> Out {
     Out { format, lang, style: Style { framed, coloured: false }, quiet: false }
 }
 
-/// A report in every format, one below the other.
+/// Renders a report in every format, one below the other.
 fn every_format(report: impl Fn(Lang) -> Report) -> String {
     let mut text = String::new();
     let kinds = [
@@ -225,7 +225,7 @@ fn reports_are_as_in_their_files() {
     check("watch.txt", &cmd::watch::samples::lines());
 }
 
-/// No report lets a control character through, in no format: they come from patients' names and servers' messages.
+/// No report prints a control character in any format. Such characters can come from patients' names and servers' messages.
 #[test]
 fn no_report_moves_the_cursor() {
     for report in [
@@ -257,7 +257,7 @@ fn no_report_moves_the_cursor() {
     }
 }
 
-/// Programs read JSON in any language of the tables.
+/// JSON is for programs, so it must not depend on the language.
 #[test]
 fn json_is_the_same_in_every_language() {
     for report in [
@@ -344,7 +344,7 @@ fn failures_are_told_as_in_their_file() {
         text.push('\n');
     }
     check("failures.txt", &text);
-    // At a terminal, with what the caller may read.
+    // The same failure at a terminal, with the names that the caller may read.
     let slot = Slot { day: "24/11/2026".into(), from: "14:45".into(), to: "15:30".into() };
     let subject = Subject { name: Some("Sala 1".into()), slot: Some(slot) };
     let taken = Failure::Rejected(Box::new(refusal(1204)));
@@ -356,7 +356,7 @@ fn failures_are_told_as_in_their_file() {
     check("failures-named.txt", &told.map(|text| crate::escape::lines(&text) + "\n").collect::<String>());
 }
 
-/// Every command from the root on, with its words.
+/// Visits every command from the root down, with its path.
 fn walk(command: &Command, path: &mut Vec<String>, visit: &mut dyn FnMut(&Command, &str)) {
     visit(command, &path.join(" "));
     for sub in command.get_subcommands() {
@@ -379,7 +379,7 @@ fn help_pages_are_as_in_their_files() {
     }
 }
 
-/// A page without examples or in the wrong language would only be noticed by the one who needs it.
+/// Otherwise a page without examples, or in the wrong language, would be noticed only by the user who needs it.
 #[test]
 fn every_command_has_examples_and_every_text_its_portuguese() {
     let english = <crate::args::Cli as clap::CommandFactory>::command();
@@ -423,7 +423,7 @@ fn a_narrow_terminal_breaks_no_example() {
     });
 }
 
-/// Commands of this tool in a page: after `$ ` at the beginning of a line, and between backquotes.
+/// Extracts the CLI's commands from a page: after `$ ` at the beginning of a line, and between backquotes.
 pub(crate) fn commands_in(page: &str) -> Vec<String> {
     let lines = page.lines().filter_map(|line| line.strip_prefix("$ "));
     let quoted = page.split('`').skip(1).step_by(2);
@@ -431,7 +431,7 @@ pub(crate) fn commands_in(page: &str) -> Vec<String> {
     ours.map(|text| text.replace("PLT-nnnn", "PLT-1204")).collect()
 }
 
-/// At three in the morning nobody repairs a command of the manual.
+/// An alert's commands must work as written, because nobody can repair them during an incident at night.
 #[test]
 fn every_command_of_an_alert_is_understood() {
     let mut count = 0;
@@ -447,7 +447,7 @@ fn every_command_of_an_alert_is_understood() {
     assert!(count > 20, "only {count} commands were looked at");
 }
 
-/// Words of a command line with simple quotes.
+/// Splits a command line into words, with simple quoting.
 pub(crate) fn shell_words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut quoted = false;

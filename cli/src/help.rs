@@ -1,5 +1,5 @@
-//! Help pages: the tree of [`crate::args`] in the reader's language, with two examples and the exit codes of each
-//! command, and what is said when a command line cannot be understood.
+//! Help pages: the command tree of [`crate::args`] in the user's language, with two examples and the exit codes of each command.
+//! This module also words usage errors.
 
 mod groups;
 
@@ -24,14 +24,14 @@ const USUAL_EXITS: [Exit; 8] = [
     Exit::Interrupted,
 ];
 
-/// The tree in a language, every option shown everywhere: for completion.
+/// Returns the command tree for shell completion, with every option visible on every command.
 pub(crate) fn command(lang: Lang) -> Command {
     dress(Cli::command(), lang, &|path, _| {
         examples::all().find(|examples| examples.path == path).map(|examples| after(examples, lang))
     })
 }
 
-/// The tree in a language; global options are on the first page only.
+/// Returns the command tree for help pages, with global options on the first page only.
 pub(crate) fn pages(lang: Lang) -> Command {
     let mut command = command(lang);
     let globals: Vec<String> =
@@ -41,7 +41,7 @@ pub(crate) fn pages(lang: Lang) -> Command {
     in_words(command.help_template(template).mut_subcommands(|sub| hide(sub, &globals)), lang)
 }
 
-/// The page of the command that a line names, as far as it names one. If it names none, the daily commands.
+/// Returns the help page of the deepest command that `arguments` name, or the daily commands if they name none.
 pub(crate) fn page_of(arguments: &[OsString], lang: Lang) -> String {
     let mut command = pages(lang);
     for word in arguments.iter().skip(1).filter_map(|argument| argument.to_str()) {
@@ -79,7 +79,7 @@ fn after(examples: &Examples, lang: Lang) -> String {
     text.trim_end().to_owned()
 }
 
-/// What is said about a command line that cannot be understood.
+/// Returns the message for a command line that cannot be parsed.
 pub(crate) fn usage_error(error: &clap::Error, lang: Lang) -> String {
     if lang == Lang::En {
         return error.render().to_string().trim_end().replacen("error:", &format!("error PLT-{}:", code::USAGE), 1);

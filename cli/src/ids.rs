@@ -1,18 +1,18 @@
-//! Ids as people type them: a UUID, a label such as `centro-prof-1`, or the beginning of an id where a list is at hand.
+//! Parses ids as people type them: a UUID, a label such as `centro-prof-1`, or an id prefix if the candidates can be listed.
 
 use crate::cluster::ClusterCalls;
 use crate::failure::Failure;
 use plantao_client::id::{Id, LabelKind, id_for_label};
 use plantao_message::Phrase;
 
-/// A prefix shorter than this says too little.
+/// A shorter prefix is too ambiguous.
 const PREFIX_CHARS_MIN: usize = 4;
-/// As long as the ids of any sender that we know of.
+/// Long enough for the ids of every known source system.
 const LABEL_CHARS_MAX: usize = 64;
 /// How many matches of an ambiguous prefix are named.
 const MATCHES_SHOWN: usize = 5;
 
-/// An id of a message as text; empty when there is none.
+/// Formats an id from a wire message. An absent id gives the empty string.
 pub(crate) fn text(bytes: &[u8]) -> String {
     if bytes.is_empty() {
         return String::new();
@@ -29,7 +29,7 @@ pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// A UUID, or a label that a file gave it; nobody is asked.
+/// Parses a UUID, or derives the id from an import's label, without asking the cluster.
 pub(crate) fn direct(what: Phrase, kind: LabelKind, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
@@ -37,12 +37,12 @@ pub(crate) fn direct(what: Phrase, kind: LabelKind, text: &str) -> Result<Id, Fa
     let label = !text.is_empty()
         && text.len() <= LABEL_CHARS_MAX
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._:".contains(&byte));
-    // Almost a UUID is a slip of the finger, not a label.
+    // A text that is almost a UUID is a typo, not a label.
     let slip = text.len() > 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
     if label && !slip { Ok(id_for_label(kind, text)) } else { Err(Failure::BadId { what, text: text.to_owned() }) }
 }
 
-/// Which of `candidates` (id and label; labels may be empty) is meant: by label, or by a prefix that only one has.
+/// Picks one of `candidates` by label or by a unique id prefix. Each candidate is an id and a label, which may be empty.
 pub(crate) fn pick(what: Phrase, kind: LabelKind, text: &str, candidates: &[(Id, String)]) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
@@ -75,7 +75,7 @@ pub(crate) fn pick(what: Phrase, kind: LabelKind, text: &str, candidates: &[(Id,
     Err(Failure::NotFound { what, text: text.to_owned() })
 }
 
-/// A unit, by id, short name or prefix.
+/// Resolves a unit by id, short name or prefix.
 pub(crate) async fn unit(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
@@ -85,7 +85,7 @@ pub(crate) async fn unit(cluster: &ClusterCalls, text: &str) -> Result<Id, Failu
     pick(Phrase("unit"), LabelKind::Unit, text, &candidates.collect::<Vec<_>>())
 }
 
-/// As [`unit`], where it may be left out.
+/// As [`unit`], for an optional argument.
 pub(crate) async fn unit_option(cluster: &ClusterCalls, text: Option<&str>) -> Result<Option<Id>, Failure> {
     match text {
         None => Ok(None),
@@ -93,7 +93,7 @@ pub(crate) async fn unit_option(cluster: &ClusterCalls, text: Option<&str>) -> R
     }
 }
 
-/// A professional, by id, label or prefix.
+/// Resolves a professional by id, label or prefix.
 pub(crate) async fn practitioner(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
@@ -103,7 +103,7 @@ pub(crate) async fn practitioner(cluster: &ClusterCalls, text: &str) -> Result<I
     pick(Phrase("practitioner"), LabelKind::Practitioner, text, &candidates.collect::<Vec<_>>())
 }
 
-/// A room, by id, label or prefix.
+/// Resolves a room by id, label or prefix.
 pub(crate) async fn room(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
@@ -113,7 +113,7 @@ pub(crate) async fn room(cluster: &ClusterCalls, text: &str) -> Result<Id, Failu
     pick(Phrase("room"), LabelKind::Room, text, &candidates.collect::<Vec<_>>())
 }
 
-/// A patient, by id, label or prefix. What a label means the network says: it derives the id with a secret key.
+/// Resolves a patient by id, label or prefix. Only the cluster can resolve a label, because it derives the id with a secret key.
 pub(crate) async fn patient(cluster: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn what_names_nothing_or_two_things_is_refused() {
+    fn unknown_or_ambiguous_id_is_refused() {
         assert!(matches!(find("875a"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
         assert!(matches!(find("875"), Err(Failure::NotFound { .. })));
         assert!(matches!(find("moema-prof-9"), Err(Failure::NotFound { .. })));

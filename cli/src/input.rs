@@ -1,4 +1,4 @@
-//! What comes from files and the standard input, bounded; and questions to a person.
+//! Reads files and standard input with size limits, and prompts the user.
 
 use crate::failure::Failure;
 use plantao_message::{Phrase, text};
@@ -6,18 +6,18 @@ use std::fs::File;
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 
-/// Largest document of a record, consent or patient, as the cluster takes it.
+/// The largest document of a record, consent or patient that the cluster accepts.
 pub(crate) const DOCUMENT_BYTES_MAX: u64 = plantao_proto::limits::DOCUMENT_BYTES_MAX as u64;
 /// Longest single value from the standard input.
 const VALUE_BYTES_MAX: u64 = 4 << 10;
 
-/// A whole file, `-` being the standard input; one longer than `bytes_max` is refused.
+/// Reads a whole file, or standard input for `-`. Refuses input that is longer than `bytes_max`.
 pub(crate) fn file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
     let fail = |source| Failure::ReadFile { path: path.to_owned(), source };
     let reader: Box<dyn Read> =
         if path == Path::new("-") { Box::new(io::stdin().lock()) } else { Box::new(File::open(path).map_err(fail)?) };
     let mut bytes = Vec::new();
-    // One byte more than allowed tells "exactly full" from "too long".
+    // Reading one extra byte distinguishes "exactly full" from "too long".
     reader.take(bytes_max + 1).read_to_end(&mut bytes).map_err(fail)?;
     if bytes.len() as u64 > bytes_max {
         return Err(Failure::ReadFile {
@@ -35,8 +35,8 @@ pub(crate) fn text_file(path: &Path, bytes_max: u64) -> Result<String, Failure> 
     Ok(text.map_or_else(|| String::from_utf8_lossy(&bytes).into_owned(), |text| text.to_string()))
 }
 
-/// A value given as a flag; `-` takes the first line of the standard input, so that it need not stand in the shell's
-/// history and in the list of processes.
+/// Returns a flag's value. `-` reads the first line of standard input instead, which keeps the value out of the shell's history
+/// and the process list.
 pub(crate) fn value(flag: String) -> Result<String, Failure> {
     if flag != "-" {
         return Ok(flag);
@@ -55,7 +55,7 @@ pub(crate) fn text(bytes_max: u64) -> Result<String, Failure> {
     Ok(text.trim_end_matches(['\r', '\n']).to_owned())
 }
 
-/// Asks on the terminal; only an explicit yes is one.
+/// Asks a question on the terminal. Only an explicit yes counts as yes.
 pub(crate) fn ask(question: &str) -> Result<bool, Failure> {
     Ok(is_yes(&line(question)?))
 }

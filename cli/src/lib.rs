@@ -1,4 +1,4 @@
-//! `plantao`, the operator's tool. It talks to a cluster through the client library and never opens a data directory.
+//! `plantao`, the operator's CLI. It talks to a cluster through the client library and never opens a data directory.
 //!
 //! ```text
 //! args ─► session (context, zone, output) ─► cmd/<noun> ─► cluster ─► client
@@ -48,7 +48,7 @@ use plantao_text::Lang;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// Does what the command line says.
+/// Parses the command line, runs the command, and returns its exit code.
 pub fn main() -> ExitCode {
     plantao_client::process::program::forbid_dumps();
     let arguments: Vec<OsString> = std::env::args_os().collect();
@@ -58,7 +58,7 @@ pub fn main() -> ExitCode {
         lang.make_local();
     }
     let parse = |arguments: &[OsString]| {
-        // Only a help page or an error needs the words of the tree.
+        // Only a help page or an error needs the command tree with its help texts.
         let worded =
             |_| help::pages(lang).try_get_matches_from(arguments).and_then(|found| Cli::from_arg_matches(&found));
         <Cli as clap::Parser>::try_parse_from(arguments).or_else(worded)
@@ -79,7 +79,7 @@ pub fn main() -> ExitCode {
     run(cli, lang).into()
 }
 
-/// Help and version go to the standard output; anything else was not understood.
+/// Prints help or the version on standard output. Any other parse error is a usage error.
 fn not_run(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
     let out =
         Out { format: output::Format::Table, lang, style: Style { framed: false, coloured: false }, quiet: false };
@@ -95,7 +95,7 @@ fn not_run(error: &clap::Error, lang: Lang, arguments: &[OsString]) -> Exit {
             out.line(&output::json::usage(error));
             USAGE_EXIT
         }
-        // Whoever names a group wants to know what is in it.
+        // A user who names only a group of commands wants to see its subcommands.
         ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand | ErrorKind::MissingSubcommand => {
             out.line(help::page_of(arguments, lang).trim_end());
             USAGE_EXIT
@@ -135,7 +135,7 @@ fn run(cli: Cli, lang: Lang) -> Exit {
         }
         ended
     });
-    // A worker that still reads a file must not hold up the end.
+    // A worker that is still reading a file must not delay the exit.
     runtime.shutdown_background();
     match ended {
         Ok(exit) => exit,

@@ -1,14 +1,14 @@
-//! Tells a node at the end of a long line from one that hangs. Both miss a command's first short wait.
+//! Distinguishes a node behind a high-latency link from a hung node. Both miss the short timeout of a command's first probe.
 
 use plantao_proto::admin::v1::GetStatusResponse;
 use std::time::Duration;
 
-/// The time limit of a connection and of one call, if the network has a long line. A relayed call takes seven round trips.
+/// The timeout of a connection and of one call, if the cluster has a high-latency link. A relayed call takes seven round trips.
 pub(crate) const ATTEMPT_TIME_MAX: Duration = Duration::from_secs(10);
-/// A clock is known to half a round trip. Above this, connecting to that node takes seconds.
+/// A peer's clock uncertainty is half the round trip to it. Above this value, connecting to that peer takes seconds.
 const SHORT_HALF_TRIP_MS: u64 = 200;
 
-/// The nodes that this one reaches over a long line.
+/// Returns the peers that the reporting node reaches over a high-latency link.
 pub(crate) fn far_nodes(status: &GetStatusResponse) -> impl Iterator<Item = u64> {
     let far = status.members.iter().filter(|other| other.clock_uncertainty_ms > Some(SHORT_HALF_TRIP_MS));
     far.map(|other| other.node_id).filter(|node| {
@@ -25,7 +25,7 @@ mod tests {
     use plantao_proto::admin::v1::{Link, Member};
 
     #[test]
-    fn neither_a_silent_node_nor_a_near_one_is_far() {
+    fn silent_and_low_latency_nodes_do_not_count_as_far() {
         let is_far = |(half_trip_ms, reachable)| {
             let status = GetStatusResponse {
                 node_id: 1,

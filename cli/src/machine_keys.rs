@@ -1,10 +1,10 @@
-//! The certificates whose keys lie on a node's machine, and their revocation when that machine leaves.
+//! The certificates whose keys are on a node's server, and their revocation when that server leaves.
 //!
 //! ```text
 //! find ─► announce ─► the operator confirms, the node leaves ─► revoke: the caller's own last
 //! ```
-//! Their names tell which they are, so no record of the installation is needed.
-//! The list is made before a new machine of the same name gets its certificates.
+//! The certificates are recognised by their names, so no record of the installation is needed.
+//! The list is made before a new server of the same name gets its certificates.
 
 use crate::failure::Failure;
 use crate::session::Session;
@@ -20,28 +20,28 @@ use std::time::{Duration, Instant, SystemTime};
 
 const CLOSING_TIME_MAX: Duration = Duration::from_secs(20);
 
-/// What leaves with some machines.
+/// The certificates on the servers that leave the cluster.
 #[derive(Default)]
 pub(crate) struct MachineKeys {
     nodes: Vec<NodeStanding>,
-    /// Not revoked yet.
+    /// The certificates that are not yet revoked.
     pub(crate) certificates: Vec<Certificate>,
-    /// Nodes whose own certificate the network cannot revoke, because it does not know it.
+    /// Nodes whose own certificate the cluster cannot revoke, because it does not know that certificate.
     unknown: Vec<u64>,
-    /// What else stops with them.
+    /// Warnings about what else stops working with these servers.
     warnings: Vec<String>,
-    /// Those that answered a moment ago.
+    /// The leaving nodes that answered a moment ago.
     running: Vec<u64>,
 }
 
-/// The identities that an installation puts on this node's machine.
+/// Returns the identities that an installation puts on this node's server.
 pub(crate) fn identities(cluster: &Slug, node: &NodeStanding) -> Vec<String> {
     let own = Identity::Node { cluster: cluster.clone(), id: node.node_id };
     let operator = node.name.parse().ok().map(|name| Request::of_operator(cluster, &name).identity);
     [own, Request::of_page(cluster, node.node_id).identity].iter().chain(&operator).map(ToString::to_string).collect()
 }
 
-/// `operator/centro` or `node/2`, as `pki revoke` takes it.
+/// Shortens an identity to the form that `pki revoke` accepts, such as `operator/centro` or `node/2`.
 pub(crate) fn short(identity: &str) -> &str {
     identity.rmatch_indices('/').nth(1).map_or(identity, |(at, _)| &identity[at + 1..])
 }
@@ -52,7 +52,8 @@ impl MachineKeys {
         self.nodes.iter().map(|node| node.node_id).collect()
     }
 
-    /// Asks the network, and reads the authority's list too if its stick is at hand: that has certificates never used yet.
+    /// Asks the cluster, and also reads the CA's list if the CA drive is present. That list includes certificates that were never
+    /// used.
     pub(crate) async fn find(
         session: &Session,
         nodes: Vec<NodeStanding>,
@@ -83,7 +84,7 @@ impl MachineKeys {
         let Ok(cluster) = status.cluster_name.parse::<Slug>() else {
             return Ok(keys);
         };
-        // A machine whose node came back under a new number still has the page's certificate of the old number.
+        // If a server's node rejoined under a new id, the server still has the web app certificate of the old id.
         let members = leader.get_members().await?.nodes;
         let earlier = members.iter().filter(|earlier| {
             earlier.standing() == Standing::Removed
@@ -110,7 +111,7 @@ impl MachineKeys {
         Ok(keys)
     }
 
-    /// Names them, before the operator confirms.
+    /// Lists the certificates, before the operator confirms.
     pub(crate) fn announce(&self, session: &Session) {
         self.warnings.iter().for_each(|warning| session.advise(warning));
         if !self.certificates.is_empty() {
@@ -118,15 +119,15 @@ impl MachineKeys {
         }
     }
 
-    /// Whether this run calls with one of them.
+    /// Whether this run authenticates with one of the certificates.
     pub(crate) fn include_own(&self, session: &Session) -> bool {
         own_among(session, &self.certificates).is_some()
     }
 
-    /// Ends them on every node, and says what remains valid. Gives the nodes that have confirmed that they have closed.
+    /// Revokes the certificates, and reports what remains valid. Returns the leaving nodes that confirmed that they have closed.
     pub(crate) async fn revoke(&self, session: &Session) -> Result<Vec<u64>, Failure> {
         let lang = session.out.lang;
-        // This run can ask nothing after its own certificate has ended.
+        // This run can make no request after its own certificate is revoked.
         let early = if self.include_own(session) { Some(self.closed(session).await?) } else { None };
         if !self.certificates.is_empty() {
             context::follow_members(&session.global).await;
@@ -149,7 +150,7 @@ impl MachineKeys {
         Ok(closed)
     }
 
-    /// Waits a little for the nodes that were running.
+    /// Waits briefly for the running nodes to confirm that they have closed, and returns the nodes that did.
     async fn closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
         let (network, until, mut closed) = (session.admin()?.0, Instant::now() + CLOSING_TIME_MAX, Vec::new());
         while !self.nodes.is_empty() {
@@ -164,7 +165,7 @@ impl MachineKeys {
         Ok(closed)
     }
 
-    /// For a command that ends before it can revoke them.
+    /// Says how to revoke the certificates, for a command that ends before it can revoke them.
     pub(crate) fn advise(&self, session: &Session) {
         for node in self.nodes.iter().filter(|_| !self.certificates.is_empty()) {
             session.out.line(&say!(session.out.lang, "member-revoke-later", name = node.name, node = node.node_id));
@@ -172,14 +173,14 @@ impl MachineKeys {
     }
 }
 
-/// Warns, also with `--quiet`, if this run calls with one of these.
+/// Warns, even with `--quiet`, if this run authenticates with one of `certificates`.
 pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
     if let Some(own) = own_among(session, certificates) {
         session.out.line(&say!(session.out.lang, "member-own-is-revoked", name = short(&own.identity)));
     }
 }
 
-/// Revokes in the network. The caller's own certificate comes last, because nothing works after it.
+/// Revokes certificates in the cluster. The caller's own certificate comes last, because no request works after its revocation.
 pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
     let (network, own) = (session.admin()?.0, own_among(session, &certificates).cloned());
     certificates.retain(|one| Some(one) != own.as_ref());
@@ -201,7 +202,7 @@ fn own_among<'a>(session: &Session, certificates: &'a [Certificate]) -> Option<&
     certificates.iter().find(|one| one.serial == own.serial)
 }
 
-/// An authority lists without its passphrase.
+/// Lists the CA's certificates, which needs no recovery key.
 fn issued(session: &Session, authority: Option<&Authority>) -> Vec<IssuedRecord> {
     let mounted = || Authority::open(&context::resolve(&session.global).ok()?.context.authority?).ok()?.list().ok();
     authority.map_or_else(mounted, |authority| authority.list().ok()).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! `plantao`, the operator's tool.
+//! `plantao`, the operator's CLI.
 
 fn main() -> std::process::ExitCode {
     plantao_cli::main()

@@ -1,8 +1,8 @@
-//! Names in the place of ids, for somebody at a terminal: of units, professionals and rooms, and of patients where the
-//! caller may read them. Programs, files and pipes get ids as ever.
+//! Shows names instead of ids to a person at a terminal: the names of units, professionals and rooms, and of patients if the
+//! caller may read them. Programs, files and pipes get ids.
 //!
-//! A patient's name costs a read of the patient, which the network writes into its audit trail: this is what it is. An
-//! identity whose role reads no patients does not ask, or the trail would fill with refusals.
+//! Showing a patient's name is a read of that patient, which the cluster records in the audit trail. A caller whose role may not
+//! read patients does not ask, or the audit trail would fill with refusals.
 
 use crate::cluster::ClusterCalls;
 use crate::context;
@@ -19,20 +19,20 @@ use plantao_client::transport::{Credentials, CredentialsPaths};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
-/// Patients whose names one command reads: a day of a large unit.
+/// The most patient names that one command reads: a day of a large unit.
 const PATIENTS_MAX: usize = 200;
-/// Names that are asked for at once.
+/// The number of concurrent requests for names.
 const AT_ONCE: usize = 8;
-/// Characters of an id that has no name: enough to find it again.
+/// An id without a name is shortened to this many characters, which are enough to find it again.
 const SHORT_CHARACTERS: usize = 8;
-/// A refusal is told after this, with names or without.
+/// The timeout for looking up a refusal's names. After it, the refusal is reported without them.
 const REFUSAL_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Names by id.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Names {
     known: BTreeMap<Vec<u8>, String>,
-    /// Somebody reads them: an id without a name is cut short.
+    /// A person reads the output, so an id without a name is shortened.
     for_people: bool,
 }
 
@@ -44,12 +44,12 @@ impl Names {
         Self { known, for_people: true }
     }
 
-    /// Labels where nobody reads names.
+    /// Uses labels instead of names, for output that a program reads.
     pub(crate) fn labels(known: BTreeMap<Vec<u8>, String>) -> Self {
         Self { known, for_people: false }
     }
 
-    /// Of units, professionals and rooms; none where a program reads. A table without them is still a table.
+    /// Loads the names of units, professionals and rooms, unless a program reads the output. Errors only leave names out.
     pub(crate) async fn of_directory(session: &Session, calls: &ClusterCalls) -> Self {
         if !wanted(session) {
             return Self::default();
@@ -68,7 +68,7 @@ impl Names {
         Self { known, for_people: true }
     }
 
-    /// Adds those of patients, where the caller reads patients.
+    /// Adds the names of patients, if the caller may read patients.
     pub(crate) async fn and_patients<'a>(
         mut self,
         session: &Session,
@@ -91,7 +91,7 @@ impl Names {
                         self.known.insert(id.as_bytes().to_vec(), name);
                     }
                 }
-                // It will be the same for the next one.
+                // The next request would fail in the same way.
                 Err(Failure::Denied { .. } | Failure::Connect { .. } | Failure::Unavailable { .. }) => break,
                 Err(_) => {}
             }
@@ -122,8 +122,8 @@ fn wanted(session: &Session) -> bool {
     session.out.style.framed && matches!(session.out.format, Format::Table | Format::Wide)
 }
 
-/// Whether the role in the caller's certificate reads patients. The network decides; this only keeps pointless questions
-/// out of its audit trail.
+/// Whether the role in the caller's certificate may read patients. The cluster enforces this; the check here only keeps pointless
+/// requests out of the audit trail.
 fn reads_patients(session: &Session) -> bool {
     matches!(own_role(session), Some(Kind::Reception | Kind::Clinician | Kind::Manager | Kind::Dpo | Kind::Integration))
 }
@@ -139,17 +139,17 @@ pub(crate) fn own_role(session: &Session) -> Option<Kind> {
     }
 }
 
-/// What a refusal is about, as people call it.
+/// The human-readable subject of a refusal.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subject {
-    /// Who or what is taken, or who is registered already.
+    /// The name of the professional or room that is taken, or of the patient who is already registered.
     pub(crate) name: Option<String>,
-    /// When the booking is that has taken it.
+    /// The time of the booking that holds the slot.
     pub(crate) slot: Option<Slot>,
 }
 
 impl Subject {
-    /// Of this failure; nothing where a program reads, or where the network does not answer soon.
+    /// Looks up the subject of a failure. Empty if a program reads the output, or if the cluster does not answer in time.
     pub(crate) async fn of(session: &Session, failure: &Failure) -> Self {
         let asking = async {
             let Failure::Rejected(refusal) = failure else { return None };

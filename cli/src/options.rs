@@ -1,5 +1,5 @@
-//! Options that several commands share. Nothing here knows a command, so that commands and what they use may name these
-//! types without a circle.
+//! Options that several commands share. This module imports no command, so that commands and their helpers can use these types
+//! without a dependency cycle.
 
 use crate::output::{Colour, Format};
 use clap::builder::{PossibleValuesParser, TypedValueParser};

@@ -1,4 +1,4 @@
-//! Where staff open the units' pages. Behind NAT or a VPN, that is not where this tool calls the nodes.
+//! The addresses at which staff open the units' web apps. Behind NAT or a VPN, they differ from the addresses that the CLI uses.
 
 use futures_util::future::join_all;
 use plantao_client::Cluster;
@@ -7,10 +7,10 @@ use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// A node that is down must not hold up a link.
+/// A node that is down must not delay printing a link.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// The page beside one node.
+/// The web app beside one node.
 pub(crate) struct PageAddress {
     /// The node's name, which is usually that of its unit. Empty if the address is a guess.
     pub(crate) node: String,
@@ -18,7 +18,7 @@ pub(crate) struct PageAddress {
     pub(crate) address: String,
 }
 
-/// The pages that the nodes of the context know. If they know none, the usual port of the first node stands in.
+/// Returns the web apps that the context's nodes know. If they know none, guesses the default port on the first node's host.
 pub(crate) async fn ask(cluster: &Cluster) -> Vec<PageAddress> {
     let nodes = cluster.addresses();
     let ask_node = async |address: &str| {

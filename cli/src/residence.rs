@@ -1,4 +1,4 @@
-//! The country of a node that is invited, or of a copy that is attached.
+//! The country of a newly invited node, or of a new backup copy.
 //!
 //! ```text
 //! flag or question ─► abroad? its basis is recorded, or the command ends ─► the command's own work ─► confirm
@@ -30,7 +30,7 @@ pub(crate) struct CountryArgs {
     basis: Option<Basis>,
 }
 
-/// What happens without `--country`.
+/// Whether to prompt for the country if `--country` is not given.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Question {
     Ask,
@@ -42,7 +42,7 @@ impl CountryArgs {
         self.country.is_some()
     }
 
-    /// The country of `place`, which has its basis when this returns. `None`: the place stays unconfirmed.
+    /// Determines the country of `place`, and ensures that it has a legal basis. `None` leaves the place unconfirmed.
     pub(crate) async fn choose(
         &self,
         place: &str,
@@ -62,7 +62,7 @@ impl CountryArgs {
     }
 }
 
-/// Records `basis`. Without one, a foreign country must have one already, or a person types it.
+/// Records `basis`. If none is given, a foreign country must already have a legal basis, or the user is asked for one.
 pub(crate) async fn ensure_basis(country: &Country, basis: Option<&Basis>, session: &Session) -> Result<(), Failure> {
     if basis.is_none() && !country.is_abroad() {
         return Ok(());
@@ -101,7 +101,7 @@ pub(crate) async fn declare(place: Place, country: &Country, session: &Session) 
     session.operator_cluster()?.declare_country(&session.header(&Write::default())?, request).await
 }
 
-/// As [`declare`], after the node has joined or the copy was written. That work stands, so a failure only leaves a remark.
+/// As [`declare`], after the node has joined or the copy was written. That work is done, so a failure only prints a remark.
 pub(crate) async fn confirm(place: Place, country: &Country, session: &Session) {
     if let Err(failure) = declare(place.clone(), country, session).await {
         session.advise(&told(&failure, session.out.lang, &Subject::default()));
@@ -124,10 +124,10 @@ pub(crate) fn declare_command(place: &Place, country: &str) -> String {
     }
 }
 
-/// Asks until the answer can be read. `None`: the answer was empty.
+/// Prompts until the answer can be parsed. Returns `None` for an empty answer.
 async fn ask<T: FromStr<Err: Display>>(question: String, session: &Session) -> Result<Option<T>, Failure> {
     loop {
-        // On a thread of its own, so that Ctrl-C still ends the command.
+        // The prompt runs on its own thread, so that Ctrl-C still ends the command.
         let question = question.clone();
         let typed = tokio::task::spawn_blocking(move || input::line(&question)).await;
         let typed = typed.map_err(|_| Failure::Interrupted)??;

@@ -1,5 +1,4 @@
-//! What one run of the tool has: its output, its clock's zone, the settings of the network, and the ways to change
-//! something safely.
+//! The state of one run of the CLI: its output, time zone and cluster settings, with helpers for safe writes and confirmations.
 
 use crate::cause::LateNodes;
 use crate::cluster::{ClusterCalls, Header};
@@ -26,33 +25,30 @@ use serde_json::{Map, json};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// Life of a request that a script may repeat. The cluster grants ten minutes; the rest is for clocks that differ.
+/// The lifetime of a request that a script may repeat. The cluster allows ten minutes, and the rest is a margin for clock skew.
 const REPEATABLE_MS: i64 = 5 * 60 * 1_000;
 
-/// One run.
 #[derive(Debug)]
 pub(crate) struct Session {
-    /// Where results go.
     pub(crate) out: Out,
-    /// For times shown and given.
+    /// The time zone for displaying and parsing times.
     pub(crate) zone: Zone,
-    /// As given on the command line and in the environment.
+    /// The global options from the command line and the environment.
     pub(crate) global: Global,
     pub(crate) late: OnceLock<LateNodes>,
 }
 
-/// What a write was about.
+/// The action and the object of a write.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Change {
     /// Noun and verb, as `agenda.book`.
     pub(crate) action: &'static str,
-    /// The object.
     pub(crate) object: Id,
 }
 
 impl Header {
-    /// Id of an object that this request makes: the caller's, or one that follows from the request id, so that a
-    /// repetition means the same object.
+    /// Returns the id of the object that this request creates: the caller's id, or else an id derived from the request id, so
+    /// that a repeated request means the same object.
     pub(crate) fn new_object(&self, what: Phrase, kind: LabelKind, given: Option<&str>) -> Result<Id, Failure> {
         match given {
             Some(text) => ids::direct(what, kind, text),
@@ -61,7 +57,7 @@ impl Header {
     }
 }
 
-/// What has a name that the operator types before it changes for good.
+/// The kind of object whose name the operator must type to confirm an irreversible change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Named {
     Node,
@@ -75,7 +71,7 @@ impl Session {
         Ok(if self.global.provisional { calls.accepting_provisional() } else { calls })
     }
 
-    /// As [`Self::cluster`], for a command that knows no provisional work and so ignores `--provisional`.
+    /// As [`Self::cluster`], for a command that does not support provisional work and so ignores `--provisional`.
     pub(crate) fn decided_cluster(&self) -> Result<ClusterCalls, Failure> {
         self.calls(&context::resolve(&self.global)?)
     }
@@ -100,7 +96,7 @@ impl Session {
         Ok(ClusterCalls::new(cluster, read))
     }
 
-    /// The cluster with as many connections to each endpoint as `connections` says for their count.
+    /// Opens the cluster. `connections` maps the number of endpoints to the number of connections for each endpoint.
     pub(crate) fn cluster_with(&self, connections: impl FnOnce(usize) -> usize) -> Result<Cluster, Failure> {
         let settings = context::resolve(&self.global)?;
         let connections = connections(settings.context.endpoints.len());
@@ -121,7 +117,7 @@ impl Session {
         Ok((open(&settings, &self.options())?, label))
     }
 
-    /// The nodes to ask, each for itself.
+    /// Returns the admin endpoints, for requests that must go to each node separately.
     pub(crate) fn nodes(cluster: &Cluster) -> Vec<AdminNode> {
         cluster.admin_nodes().to_vec()
     }
@@ -147,13 +143,13 @@ impl Session {
         options
     }
 
-    /// The zone of times, which knows each unit's own unless `--zone` names one for all.
+    /// Returns the time zone with each unit's own zone added, unless `--zone` sets one zone for all.
     pub(crate) async fn unit_zones(&self, cluster: &ClusterCalls) -> Result<Zone, Failure> {
         Ok(self.zone.with_units(&if self.global.zone.is_none() { cluster.zones().await? } else { Vec::new() }))
     }
 
-    /// The header of a write. Without a given id the request lives as long as this command waits, so that afterwards
-    /// a look at the object is the whole truth; with one it lives longer, so that it can be repeated.
+    /// Builds the header of a write. Without a given request id, the request expires with this command's timeout, so that reading
+    /// the object afterwards shows the final outcome. With a given id, the request lives longer, so that it can be repeated.
     pub(crate) fn header(&self, write: &Write) -> Result<Header, Failure> {
         let now_ms = when::now_ms();
         let patience = self.patience();
@@ -197,7 +193,7 @@ impl Session {
         Ok(Exit::Done)
     }
 
-    /// A remark for people. A program finds the same fact in its document.
+    /// Prints a remark for people only. A program finds the same fact in the JSON document.
     pub(crate) fn advise(&self, text: &str) {
         if !self.out.format.is_json() {
             self.out.remark(text);
@@ -210,7 +206,7 @@ impl Session {
         Exit::Provisional
     }
 
-    /// Prints what became of a write. A program gets a document for a refusal too; a person the message alone.
+    /// Prints the outcome of a write. For a refusal, a program also gets a document, and a person only the message.
     pub(crate) fn written(
         &self,
         change: Change,
@@ -274,7 +270,7 @@ impl Session {
         !self.global.no_input && input::interactive()
     }
 
-    /// Goes on only with a yes: from `--yes`, or from a person at a terminal.
+    /// Requires a confirmation: from `--yes`, or from a person at a terminal.
     pub(crate) fn confirm(&self, yes: bool, question: &Text) -> Result<(), Failure> {
         self.confirm_text(yes, &self.out.lang.say(question))
     }
@@ -289,7 +285,7 @@ impl Session {
         if input::ask(question)? { Ok(()) } else { Err(Failure::Declined) }
     }
 
-    /// For what cannot be undone: `--confirm` with the name of what changes, or the name typed at a terminal.
+    /// Confirms an irreversible change. The object's name must be given with `--confirm`, or typed at a terminal.
     pub(crate) fn confirm_name(&self, given: Option<&str>, of: Named, name: &str, label: &str) -> Result<(), Failure> {
         let typed = match given {
             Some(given) => given.to_owned(),
@@ -327,7 +323,7 @@ fn open(settings: &context::Settings, options: &ConnectOptions) -> Result<Cluste
     })
 }
 
-/// When a version 7 UUID was made: its first 48 bits are milliseconds. A script that repeats it needs no second value.
+/// Returns the creation time in a version 7 UUID's first 48 bits. A script can thus repeat a request with its id alone.
 fn made_ms(id: Id) -> Option<i64> {
     let bytes = id.as_bytes();
     (bytes[6] >> 4 == 7 && bytes[8] >> 6 == 2).then(|| bytes[..6].iter().fold(0, |ms, byte| ms << 8 | i64::from(*byte)))
@@ -392,16 +388,16 @@ fn written_view(session: &Session, change: Change, header: &Header, written: &Re
 mod tests {
     use super::*;
 
-    /// A script repeats with the id alone: the time limit, part of the header, must come out the same each time.
+    /// A script repeats a request with the id alone, so the expiry time in the header must be the same each time.
     #[test]
-    fn a_version_7_uuid_brings_its_own_time() {
+    fn creation_time_is_read_from_a_version_7_uuid() {
         let id: Id = "019abb1e-7400-7abc-8def-0123456789ab".parse().unwrap();
         assert_eq!(made_ms(id), Some(0x019a_bb1e_7400));
         assert_eq!(made_ms("875ac127-ec8a-41b8-bb68-0c2161c61913".parse().unwrap()), None);
     }
 
     #[test]
-    fn the_object_follows_from_the_request() {
+    fn new_object_id_is_derived_from_the_request_id() {
         let header = |id: &str| Header { request_id: id.parse().unwrap(), not_after_ms: 0, patience: None };
         let one = header("019abb1e-7400-7abc-8def-0123456789ab");
         let object = |header: &Header| header.new_object(Phrase("record"), LabelKind::Record, None).unwrap();

@@ -1,5 +1,5 @@
-//! How a failure is told to people: what happened, why, and what to do. The sentences are those of its code; what is known
-//! of this case is put into them here.
+//! Builds a failure's message for people: what happened, why, and what to do. The failure's code selects the sentences, and this
+//! module fills in the details of the case.
 
 use crate::failure::Failure;
 use crate::names::Subject;
@@ -10,23 +10,23 @@ use plantao_message::{Phrase, Text, text};
 use plantao_proto::public::v1::ResourceKind;
 use plantao_text::{Lang, codes, say};
 
-/// How a failure is told: what, why, what now.
+/// The three parts of a failure's message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Told {
     /// What happened.
     pub(crate) what: String,
-    /// Why, when it is known.
+    /// The cause, if it is known.
     pub(crate) why: Option<String>,
     /// What to do: a command or a setting.
     pub(crate) now: String,
 }
 
 impl Told {
-    /// The failure: what its code says, with what is known of this case.
+    /// Builds the message from the failure's code and details.
     pub(crate) fn of(failure: &Failure, lang: Lang, subject: &Subject) -> Self {
         let (mut what, mut now) = match codes::find(failure.code()) {
             Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
-            // A refusal of a newer cluster: it brings its own words.
+            // A newer cluster's refusal has an unknown code, so its own text is used.
             None => (failure.to_string(), say!(lang, "cli-see-status")),
         };
         let mut why = None;
@@ -146,7 +146,7 @@ impl Told {
     }
 }
 
-/// What a refusal names: who holds the slot, which version there is.
+/// Describes the details of a refusal, such as who holds the slot or which version is current.
 fn names(refusal: &Refusal, lang: Lang, subject: &Subject) -> Option<String> {
     let named = |id: Id| subject.name.clone().unwrap_or_else(|| id.to_string());
     if let Some(held) = refusal.held {
@@ -161,7 +161,7 @@ fn names(refusal: &Refusal, lang: Lang, subject: &Subject) -> Option<String> {
             None => say!(lang, "cli-held-by", holder = held.holder),
         };
         let name = named(held.id);
-        // A room is mostly called a room.
+        // A room's name usually begins with the word for room, which must not appear twice.
         let kind = if name.to_lowercase().starts_with(kind) { String::new() } else { format!("{kind} ") };
         return Some(format!("{kind}{name}: {holder}"));
     }

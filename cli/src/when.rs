@@ -1,4 +1,4 @@
-//! Times as people write and read them. The cluster knows milliseconds UTC; zones are for display and input only.
+//! Parses and formats times. The cluster uses milliseconds in UTC, and time zones are for display and input only.
 
 use crate::failure::Failure;
 use jiff::civil::Date;
@@ -11,17 +11,17 @@ use std::collections::BTreeMap;
 
 pub(crate) use plantao_client::time::ZONE_DEFAULT;
 
-/// The first year that the network knows.
+/// The earliest year that the cluster accepts.
 const YEAR_MIN: i16 = 1900;
 
-/// Where a person's clock stands.
+/// The user's time zone, and the units' own zones if they were loaded.
 #[derive(Clone, Debug)]
 pub(crate) struct Zone {
     own: TimeZone,
     units: BTreeMap<Vec<u8>, TimeZone>,
 }
 
-/// When a booking is, as the reader writes times.
+/// A booking's day and times, formatted for the user.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Slot {
     pub(crate) day: String,
@@ -42,12 +42,12 @@ impl Zone {
         Self { own: self.own.clone(), units: units.collect() }
     }
 
-    /// That of a unit, if it has its own.
+    /// Returns a unit's own zone, or this zone if the unit has none.
     pub(crate) fn of_unit(&self, unit: &[u8]) -> Self {
         Self { own: self.units.get(unit).unwrap_or(&self.own).clone(), units: BTreeMap::new() }
     }
 
-    /// The zone that all of these units share; this one if they share none.
+    /// Returns the zone that all of these units share, or this zone if they differ.
     pub(crate) fn shared_by(&self, units: &[impl AsRef<[u8]>]) -> Self {
         let mut zones = units.iter().map(|unit| self.of_unit(unit.as_ref()));
         let shared = zones.next().filter(|first| zones.all(|other| other.name() == first.name()));
@@ -58,7 +58,7 @@ impl Zone {
         self.own.iana_name().unwrap_or_default()
     }
 
-    /// `21/11/2026 14:32` (or `2026-11-21 14:32`); a time that no calendar has is shown as its number.
+    /// Formats a time as `21/11/2026 14:32` or `2026-11-21 14:32`. A time outside the calendar is shown as its number.
     pub(crate) fn minute(&self, ms: i64, lang: Lang) -> String {
         self.with(ms, if lang == Lang::PtBr { "%d/%m/%Y %H:%M" } else { "%Y-%m-%d %H:%M" })
     }
@@ -84,7 +84,6 @@ impl Zone {
         self.with(ms, format)
     }
 
-    /// When a booking is.
     pub(crate) fn slot(&self, start_ms: i64, end_ms: i64, lang: Lang) -> Slot {
         let day = if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" };
         Slot { day: self.with(start_ms, day), from: self.with(start_ms, "%H:%M"), to: self.with(end_ms, "%H:%M") }
@@ -97,12 +96,12 @@ impl Zone {
         }
     }
 
-    /// RFC 3339 with an offset, or `2026-11-24 14:45`, `2026-11-24T14:45`, `24/11/2026 14:45` on this zone's clock.
+    /// Parses RFC 3339 with an offset, or `2026-11-24 14:45`, `2026-11-24T14:45` or `24/11/2026 14:45` in this zone.
     pub(crate) fn parse(&self, text: &str) -> Result<i64, Failure> {
         plantao_client::time::parse_in_zone(text, &self.own).ok_or_else(|| Failure::BadTime { text: text.to_owned() })
     }
 
-    /// When this zone's clocks showed this. Of an hour that they repeat, it is the first.
+    /// Converts a wall-clock time in this zone to an instant. In a repeated hour, the first occurrence wins.
     pub(crate) fn instant(&self, shown: jiff::civil::DateTime) -> Option<i64> {
         self.own.to_timestamp(shown).ok().map(Timestamp::as_millisecond)
     }
@@ -117,7 +116,7 @@ impl Zone {
         span_ms(text).map_or_else(|| self.parse(text), |span| Ok(now_ms().saturating_sub(span)))
     }
 
-    /// A whole day on this zone's clock, `[from, to)`: `2026-11-24` or `24/11/2026`.
+    /// Parses `2026-11-24` or `24/11/2026` into that whole day in this zone, `[from, to)`.
     pub(crate) fn day(&self, text: &str) -> Result<(i64, i64), Failure> {
         let bad = || Failure::BadTime { text: text.to_owned() };
         let date = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok());
@@ -148,13 +147,13 @@ pub(crate) fn span_ms(text: &str) -> Option<i64> {
     text[..digits].parse::<i64>().ok()?.checked_mul(unit_ms)
 }
 
-/// A date of birth as the network has it, `1980-02-29`, from that or from `29/02/1980`. What is neither is the network's to
-/// refuse.
+/// Converts a date of birth such as `29/02/1980` to the cluster's format, `1980-02-29`. Any other text is passed on unchanged,
+/// for the cluster to validate.
 pub(crate) fn birth_date(text: &str) -> String {
     Date::strptime("%d/%m/%Y", text).map_or_else(|_| text.to_owned(), |date| date.to_string())
 }
 
-/// A date of birth as its reader writes it.
+/// Formats a date of birth in the user's language.
 pub(crate) fn birth_date_told(text: &str, lang: Lang) -> String {
     match Date::strptime("%Y-%m-%d", text) {
         Ok(date) if lang == Lang::PtBr => date.strftime("%d/%m/%Y").to_string(),
@@ -162,8 +161,8 @@ pub(crate) fn birth_date_told(text: &str, lang: Lang) -> String {
     }
 }
 
-/// RFC 3339 in UTC with three digits of a second, as every JSON document of ours has it: times sort as their text does. A
-/// time that no calendar has gives `null`.
+/// Formats a time for JSON: RFC 3339 in UTC with three decimals, so that text order is time order. A time outside the calendar
+/// gives `null`.
 pub(crate) fn rfc3339(ms: i64) -> Option<String> {
     Timestamp::from_millisecond(ms).ok().map(|at| format!("{at:.3}"))
 }
@@ -173,7 +172,7 @@ pub(crate) fn rfc3339_if_set(ms: i64) -> Option<String> {
     if ms == 0 { None } else { rfc3339(ms) }
 }
 
-/// Milliseconds UTC now, by this machine's clock.
+/// Returns the current time in milliseconds UTC, by this computer's clock.
 pub(crate) fn now_ms() -> i64 {
     Timestamp::now().as_millisecond()
 }
@@ -184,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_without_offset_is_the_units() {
+    fn time_without_offset_is_parsed_in_the_units_zone() {
         let zone = Zone::named(ZONE_DEFAULT).unwrap();
         let at = zone.parse("2026-11-24 14:45").unwrap();
         assert_eq!(at, zone.parse("2026-11-24T14:45-03:00").unwrap());
@@ -197,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_instant_is_refused() {
+    fn invalid_or_nonexistent_times_are_refused() {
         let zone = Zone::named(ZONE_DEFAULT).unwrap();
         for text in ["", "amanhã", "2026-02-30 10:00", "2026-11-31", "14:45", "2026-11-24 25:00"] {
             assert!(zone.parse(text).is_err(), "{text}");
@@ -208,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_is_as_long_as_the_zone_says() {
+    fn day_length_follows_the_time_zone() {
         let zone = Zone::named(ZONE_DEFAULT).unwrap();
         let (from, to) = zone.day("2026-11-24").unwrap();
         assert_eq!(to - from, 24 * 3_600_000);
@@ -244,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_date_of_birth_is_written_as_its_reader_does() {
+    fn date_of_birth_is_formatted_in_the_users_language() {
         assert_eq!(
             (birth_date("29/02/1980").as_str(), birth_date("1980-02-29").as_str()),
             ("1980-02-29", "1980-02-29")

@@ -1,5 +1,5 @@
-//! The tool as a shell sees it: exit codes, what goes to which output, languages, and files that it writes. Networks
-//! that answer are in the workspace's own tests; here nobody listens.
+//! Tests the CLI as a shell sees it: exit codes, output streams, languages, and the files that it writes. No node is running
+//! here. Tests against a live cluster are in the workspace's own tests.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use std::io::Read;
@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use tempfile::TempDir;
 
-/// The tool in a Brazilian locale and an otherwise empty environment: what is set on the machine that tests must not matter.
+/// Returns the CLI with a Brazilian locale and an otherwise empty environment, so that the test machine's settings do not matter.
 fn plantao(home: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_plantao"));
     command.env_clear().env("LANG", "pt_BR.UTF-8").env("HOME", home).stdin(Stdio::null()).current_dir(home);
@@ -36,12 +36,12 @@ fn json(output: &Output) -> serde_json::Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// A port that was free a moment ago: nobody listens there.
+/// Returns an address whose port was free a moment ago, so that nothing listens there.
 fn deaf() -> String {
     TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
 }
 
-/// An authority, an operator's certificate and a context `demo` whose nodes do not answer.
+/// Creates a CA, an operator's certificate and a context `demo` whose nodes do not answer.
 fn network() -> TempDir {
     let home = tempfile::tempdir().unwrap();
     let at = home.path();
@@ -107,7 +107,7 @@ fn a_wrong_command_line_is_exit_2_and_says_nothing_on_the_standard_output() {
 }
 
 #[test]
-fn help_and_version_are_results() {
+fn help_and_version_go_to_the_standard_output() {
     let home = tempfile::tempdir().unwrap();
     let help = run(home.path(), &["agenda", "book", "--help"]);
     assert_eq!(code(&help), 0);
@@ -139,9 +139,9 @@ fn the_flag_wins_over_the_environment_which_wins_over_the_context() {
     assert!(err(&elsewhere).contains("PLT-9001"), "{}", err(&elsewhere));
 }
 
-/// Before a byte is sent: nobody listens there, and that is not what is told.
+/// Nothing listens at the endpoint, so the error must be about the certificate and not about the connection.
 #[test]
-fn a_certificate_of_another_network_is_refused_before_anybody_is_asked() {
+fn certificate_of_another_cluster_is_refused_before_connecting() {
     let home = network();
     let made = |arguments: &[&str]| {
         let output = run(home.path(), arguments);
@@ -159,7 +159,7 @@ fn a_certificate_of_another_network_is_refused_before_anybody_is_asked() {
 }
 
 #[test]
-fn contexts_are_kept_in_a_file_of_the_owner() {
+fn contexts_are_stored_in_a_private_file() {
     let home = network();
     let path = home.path().join(".config/plantao/config.toml");
     assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
@@ -178,7 +178,7 @@ fn contexts_are_kept_in_a_file_of_the_owner() {
 }
 
 #[test]
-fn without_a_network_every_command_says_so_with_exit_12() {
+fn unreachable_cluster_makes_every_command_exit_with_12() {
     let home = network();
     let commands: [&[&str]; 11] = [
         &["status"],
@@ -196,8 +196,8 @@ fn without_a_network_every_command_says_so_with_exit_12() {
     for arguments in commands {
         let once = || plantao(home.path()).env("PLANTAO_TIMEOUT", "1").args(arguments).output().unwrap();
         let mut output = once();
-        // A try that its deadline cuts off, as on a machine that stands still, may have been done: 124. Not each of
-        // many is cut off.
+        // On a stalled machine an attempt can hit its deadline, which is an unknown outcome (exit 124). That does not happen to
+        // every one of many attempts, so retry.
         for _ in 0..20 {
             if code(&output) != 124 {
                 break;
@@ -214,9 +214,9 @@ fn without_a_network_every_command_says_so_with_exit_12() {
     assert_eq!(error["exit_code"], 12);
 }
 
-/// A repetition after its time could not be told from a new request, so it is not sent.
+/// The cluster could not distinguish a retry of an expired request from a new request, so the CLI does not send it.
 #[test]
-fn a_request_that_is_over_is_not_sent_again() {
+fn expired_request_is_not_sent_again() {
     let home = network();
     let made_long_ago = "018f0000-0000-7000-8000-000000000000";
     let cancel = ["agenda", "cancel", "consulta-17", "--seen-version", "1", "--request-id", made_long_ago];
@@ -226,7 +226,7 @@ fn a_request_that_is_over_is_not_sent_again() {
 }
 
 #[test]
-fn a_confirmation_that_nobody_can_give_names_the_flag() {
+fn confirmation_without_a_terminal_names_the_missing_flag() {
     let home = network();
     let output = run(home.path(), &["token", "create"]);
     assert_eq!(code(&output), 2);
@@ -259,7 +259,7 @@ fn ids_and_times_are_checked_before_anything_is_sent() {
 }
 
 #[test]
-fn the_authority_lists_what_it_issued_and_refuses_to_begin_again() {
+fn ca_lists_its_certificates_and_refuses_a_second_init() {
     let home = network();
     let node =
         ["pki", "issue", "--dir", "ca", "--out", "n1", "--node", "1", "--host", "127.0.0.1", "--host", "localhost"];
@@ -323,7 +323,7 @@ fn nothing_is_coloured_unless_it_is_asked_for() {
 }
 
 #[test]
-fn the_columns_of_a_table_are_printed_and_corrected_without_a_network() {
+fn table_columns_are_printed_and_corrected_without_a_cluster() {
     let home = tempfile::tempdir().unwrap();
     let at = home.path();
     std::fs::write(at.join("pacientes.csv"), "Nome;Zap da família\nAna Souza;11 98888-0101\n").unwrap();

@@ -1,5 +1,4 @@
-//! `plantao top` as a terminal sees it: what it draws though no node answers, and that the terminal is as it was
-//! afterwards, however it ends.
+//! Tests `plantao top` in a terminal: what it draws when no node answers, and that it restores the terminal however it ends.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use rustix::fs::{Mode, OFlags};
@@ -39,7 +38,7 @@ fn network() -> TempDir {
     home
 }
 
-/// The tool in a terminal of 100 by 30.
+/// The CLI running in a terminal of 100 columns by 30 rows.
 struct Shown {
     child: Child,
     keys: File,
@@ -87,7 +86,7 @@ impl Shown {
         }
     }
 
-    /// Waits for the end and holds the terminal against how it was.
+    /// Waits for the exit, and checks that the terminal is as it was before.
     fn ends(mut self, code: i32) {
         let until = Instant::now() + PATIENCE;
         let ended = loop {
@@ -115,12 +114,12 @@ impl Drop for Shown {
 }
 
 #[test]
-fn the_terminal_is_given_back_however_it_ends() {
+fn terminal_is_restored_however_top_ends() {
     let home = network();
     let quit = |end: &dyn Fn(&mut Shown), code| {
         let mut shown = Shown::start(home.path());
         shown.sees("\u{1b}[?1049h");
-        // Nobody answers there: that is drawn, and keys are heard all the same.
+        // No node answers. `top` shows that, and still responds to keys.
         shown.sees("situation");
         shown.sees("127.0.0.1");
         end(&mut shown);
@@ -136,7 +135,7 @@ fn the_terminal_is_given_back_however_it_ends() {
 }
 
 #[test]
-fn without_a_terminal_it_says_what_to_use_instead() {
+fn top_without_a_terminal_suggests_an_alternative() {
     let home = network();
     let output = plantao(home.path()).args(["top", "--lang", "en"]).output().unwrap();
     let said = String::from_utf8(output.stderr).unwrap();

@@ -1,4 +1,4 @@
-//! Whose exam a DICOM file is. The CLI, the web app and `/fhir` ask here before they store one.
+//! Checks whether a DICOM file belongs to a patient. The CLI, the web app and `/fhir` call this before they store such a file.
 //!
 //! A header is typed at the device, often abbreviated or replaced by a code. So only a full name or a CPF proves that an exam is
 //! another person's.
@@ -7,24 +7,24 @@ use crate::images::ImageSource;
 use crate::import::intake::{self, Who, values};
 use plantao_proto::public::v1::Demographics;
 
-/// They stand between the names of almost everybody.
+/// Name particles, which are no evidence because almost every name has them.
 const PARTICLES: [&str; 6] = ["da", "das", "de", "do", "dos", "e"];
-/// The patient stands before the pixels.
+/// Only this much of a file is read, because the patient comes before the pixels.
 const HEAD_BYTES_MAX: u64 = 2 << 20;
 
-/// What a header says about a person.
+/// How well a DICOM header matches a person.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Likeness {
-    /// It names them.
+    /// The header names this person.
     Same,
-    /// It neither proves nor excludes that.
+    /// The header neither confirms nor excludes this person.
     Unconfirmed,
-    /// It names somebody else.
+    /// The header names somebody else.
     Other,
 }
 
 impl Likeness {
-    /// By the patient's civil or social name, whichever fits better.
+    /// Compares a header with the patient's civil and social names, and returns the better match.
     pub fn of(header: &Who, patient: &Demographics) -> Self {
         let (cpf, birth_date) = (values::cpf(&patient.cpf).unwrap_or_default(), &patient.birth_date);
         let called = |name: &str| Who {
@@ -38,7 +38,7 @@ impl Likeness {
     }
 }
 
-/// Whom the header names, if the file is DICOM and names anybody. Blocks.
+/// Returns the patient in the header, if the file is DICOM and names anybody. Uses blocking I/O.
 pub fn patient_in(source: &dyn ImageSource) -> Option<Who> {
     let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
     let is_dicom = crate::images::guess(&head) == Some(plantao_proto::public::v1::MediaType::Dicom);
@@ -51,7 +51,7 @@ pub fn likeness(header: &Who, person: &Who) -> Likeness {
     if has_cpfs && header.cpf != person.cpf {
         return Likeness::Other;
     }
-    // Children are often registered under their mother's CPF, so a name decides where there is one.
+    // Children are often registered under their mother's CPF, so the name decides if the header has one.
     if has_cpfs && header.name.is_empty() {
         return Likeness::Same;
     }
@@ -78,7 +78,7 @@ pub fn likeness(header: &Who, person: &Who) -> Likeness {
     }
 }
 
-/// A name may be spelt in two ways, but a code may not.
+/// Whether two headers name different codes. Two full names do not count, because a name may be spelt in two ways.
 pub fn is_other_code(one: &Who, other: &Who) -> bool {
     let (one, other) = (values::key(&one.name), values::key(&other.name));
     let are_names = is_full_name(&words(&one)) && is_full_name(&words(&other));
@@ -89,7 +89,7 @@ fn words(key: &str) -> Vec<&str> {
     key.split_whitespace().filter(|word| !PARTICLES.contains(word)).collect()
 }
 
-/// At least two words that are no initials, and no number.
+/// Whether there are at least two words that are not initials, and no digits.
 fn is_full_name(words: &[&str]) -> bool {
     words.iter().filter(|word| word.len() > 1).count() > 1
         && words.iter().all(|word| word.chars().all(char::is_alphabetic))

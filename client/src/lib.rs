@@ -1,7 +1,8 @@
 //! The library for programs that talk to the cluster. It re-exports `plantao-client-core` (connections, retries, typed calls),
-//! and adds the tools on top of it: import and export of FHIR, the patient's copy, read-back, load, and invented clinics.
+//! and adds tools on top of it: FHIR import and export, the patient's copy, read-back, load generation, and synthetic clinics.
 //!
 //! Nothing here decides a rule of the clinic, opens a data directory, or prints: callers get values and errors.
+#![warn(missing_docs)]
 
 pub mod bench;
 pub mod desk;

@@ -1,8 +1,8 @@
-//! What the page and the command line both say about a patient.
+//! Helpers for displaying a patient, shared by the web app and the CLI.
 
 use plantao_proto::public::v1::{Appointment, AppointmentState, Demographics, Patient};
 
-/// What to show of a patient: after a merge, the identifiers of all registrations.
+/// Returns the demographics to display. After a merge, they have the identifiers of all registrations.
 #[must_use]
 pub fn shown(patient: &Patient) -> Demographics {
     let own = patient.demographics.clone().unwrap_or_default();
@@ -18,14 +18,14 @@ pub fn called(who: &Demographics) -> &str {
     who.social_name.as_deref().filter(|name| !name.is_empty()).unwrap_or(&who.name)
 }
 
-/// The day of death as exact as it is known, or `unknown`.
+/// Returns the day of death as precisely as it is known, or `unknown`.
 #[must_use]
 pub fn death(who: &Demographics) -> Option<String> {
     crate::clinical::death(who.death.as_deref(), &who.document)
 }
 
-/// Whether the patient is expected at two of these bookings at once, and `one` is among the two.
-/// The rules refuse that, but a merge can join two registrations that were booked for one time.
+/// Whether `one` overlaps another of the patient's open bookings.
+/// The rules refuse such an overlap, but a merge can join two registrations that were booked for the same time.
 #[must_use]
 pub fn overlaps_another(one: &Appointment, all: &[Appointment]) -> bool {
     let expected = |booking: &Appointment| {

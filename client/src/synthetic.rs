@@ -1,6 +1,6 @@
-//! A small clinic network that nobody has: three units with professionals, rooms, patients, records, bookings, and
-//! bookings that must be refused. The same seed and first day give the same files to the bit. Names are drawn from
-//! common Brazilian ones, CPF are valid but drawn by chance, telephone numbers lie in a range of tests.
+//! Generates a small fictitious clinic: three units with professionals, rooms, patients, records, bookings, and bookings that
+//! must be refused. The same seed and first day give bit-identical files. Names are common Brazilian names, CPFs are valid but
+//! random, and telephone numbers are in a test range.
 
 use serde_json::{Value, json};
 use std::fs;
@@ -10,7 +10,7 @@ use std::path::Path;
 const UNITS: [(&str, &str); 3] =
     [("centro", "Unidade Centro"), ("jardins", "Unidade Jardins"), ("moema", "Unidade Moema")];
 const PRACTITIONERS_PER_UNIT: u64 = 4;
-/// Of each unit. The demonstration gives a login to the first of Centro and of Jardins.
+/// The professionals of each unit. The demo gives a login to the first professional of Centro and of Jardins.
 const PRACTITIONERS: [[&str; PRACTITIONERS_PER_UNIT as usize]; UNITS.len()] = [
     ["Eduardo Rocha", "Camila Duarte", "Paula Nunes", "Rafael Moraes"],
     ["Helena Almeida", "Bruno Tanaka", "Lívia Campos", "Tiago Barreto"],
@@ -39,18 +39,18 @@ const SERVICES: [(&str, u64); 4] = [("Avaliação", 30), ("Toxina botulínica", 
 const FINDINGS: [&str; 4] =
     ["Pele íntegra, sem eritema", "Leve edema, orientada a usar compressa fria", "Boa evolução", "Retorno em 15 dias"];
 
-/// How much is made.
+/// The size and the seed of a synthetic clinic.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SyntheticOptions {
-    /// Decides everything but the dates.
+    /// The seed, which determines everything but the dates.
     pub seed: u64,
-    /// First day of bookings, milliseconds since 1970 UTC at 03:00 (midnight in São Paulo); others follow from it.
+    /// The first day of bookings, in milliseconds since 1970, at 03:00 UTC (midnight in São Paulo). Other dates follow from it.
     pub first_day_ms: i64,
     /// Patients.
     pub patients: u32,
     /// Records, consents included.
     pub records: u32,
-    /// Bookings at most; there are fewer when the weeks are full.
+    /// The maximum number of bookings. There are fewer if the weeks are full.
     pub appointments: u32,
     /// Bookings that must be refused.
     pub conflicting: u32,
@@ -70,7 +70,7 @@ impl Default for SyntheticOptions {
     }
 }
 
-/// What was made.
+/// The numbers of generated items.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
 pub struct SyntheticCounts {
     /// Units.
@@ -92,7 +92,7 @@ pub struct SyntheticCounts {
 /// Name of the file with bookings that must be refused.
 pub const CONFLICTING_FILE: &str = "appointments-conflicting.ndjson";
 
-/// SplitMix64: small, and the same for ever.
+/// The SplitMix64 generator, which is small and whose output never changes.
 struct Chance(u64);
 
 impl Chance {
@@ -120,7 +120,7 @@ impl Chance {
     }
 }
 
-/// Eleven digits with their check digits, from nine.
+/// Builds an eleven-digit CPF from nine digits by appending the check digits.
 pub fn cpf(nine: u32) -> String {
     let mut digits: Vec<u32> =
         format!("{:09}", nine % 1_000_000_000).bytes().map(|byte| u32::from(byte - b'0')).collect();
@@ -155,7 +155,7 @@ fn local(ms: i64) -> String {
     format!("{}-03:00", text.trim_end_matches('Z'))
 }
 
-/// Writes the files of a clinic into `directory`, which is made when it is not there. Blocks.
+/// Writes the files of a clinic into `directory`, and creates it if necessary. Uses blocking I/O.
 pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<SyntheticCounts> {
     fs::create_dir_all(directory)?;
     let mut chance = Chance(options.seed);
@@ -183,7 +183,7 @@ pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<Synthet
     for nth in 0..options.patients {
         let id = chance.uuid();
         let (given, family) = (*chance.pick(&GIVEN), *chance.pick(&FAMILY));
-        // Apart by their number, so that no two share one.
+        // The patient's index is part of the CPF, so that no two patients share a CPF.
         let nine = (chance.below(100_000) as u32) * 10_000 + nth % 10_000;
         let phone = format!("11 9{:04}-{:04}", 5_000 + nth / 10_000 % 5_000, nth % 10_000);
         patients.push(json!({
@@ -235,7 +235,7 @@ fn records(chance: &mut Chance, options: &SyntheticOptions, patients: &[String])
         let id = chance.uuid();
         let patient = &patients[nth as usize % patients.len()];
         let at = local(options.first_day_ms - (chance.below(700 * 24) as i64 + 24) * 3_600_000);
-        // Each patient's first is a consent.
+        // Each patient's first record is a consent.
         if (nth as usize) < patients.len() {
             records.push(json!({
                 "resourceType": "Consent", "id": id, "status": "active", "dateTime": at,
@@ -312,7 +312,7 @@ fn agenda(chance: &mut Chance, options: &SyntheticOptions, patients: &[String]) 
     (booked, refused)
 }
 
-/// Some time between 8 and 18 o'clock, within six weeks of five days.
+/// Draws a booking between 8 and 18 o'clock, within six weeks of five days.
 fn draw(chance: &mut Chance, options: &SyntheticOptions, patients: usize) -> Booking {
     let day = chance.below(6) * 7 + chance.below(5);
     let minute = 8 * 60 + chance.below(4 * 9) * 15;
@@ -339,7 +339,7 @@ mod tests {
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// What a booking holds, and when.
+    /// Returns the resources that a booking occupies, and its start and end.
     fn held(appointment: &Value) -> ([String; 3], i64, i64) {
         let time = |key: &str| crate::time::parse_rfc3339(appointment[key].as_str().unwrap()).unwrap();
         let actor = |at: usize| appointment["participant"][at]["actor"]["reference"].as_str().unwrap().to_owned();

@@ -1,6 +1,6 @@
-//! Who may do what: one table of role × area × deed, and how far each right reaches. Each area has its part of it in
-//! `rights.rs`. Denied unless the table says otherwise. The node that takes a request asks here before it serves a read;
-//! `apply` asks again for every write. `domain/tests/access.golden` prints the whole table: a right that changes shows there.
+//! Access control: one table of role × module × action gives the scope of each right. Each module keeps its part of the table in
+//! its `rights.rs`, and anything not listed is denied. A node checks the table before it serves a read, and `apply` checks it
+//! again for every write. `domain/tests/access.golden` prints the whole table, so a changed right shows up there.
 
 use crate::id::UnitId;
 use crate::terms::{Actor, Role};
@@ -9,22 +9,20 @@ use crate::{agenda, audit, consents, directory, images, keys, members, patients,
 
 pub use crate::rule::Scope;
 
-/// The answer to an actor who wants to do something.
+/// The result of an access check.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Decision {
-    /// The table grants it.
     Allowed,
-    /// It does not.
     Denied,
 }
 
-/// Whether `actor` may do this to an object of `unit`. `None` is what belongs to no unit, or a list over all units:
-/// then a right in the own unit is enough only for an identity of the whole network.
+/// Checks whether `actor` may perform `action` on an object of `unit`. `None` means an object without a unit, or a list over all
+/// units. In that case an own-unit right is enough only for an actor who is bound to no unit.
 pub fn decide(actor: &Actor, module: Module, action: Action, unit: Option<UnitId>) -> Decision {
     if scope(actor.role, module, action).covers(actor, unit) { Decision::Allowed } else { Decision::Denied }
 }
 
-/// How far a right reaches.
+/// Looks up the units in which `role` may perform `action`.
 pub const fn scope(role: Role, module: Module, action: Action) -> Scope {
     match module {
         Module::Directory => directory::scope(role, action),
@@ -133,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_right_in_the_own_unit_ends_at_its_door() {
+    fn own_unit_right_does_not_cover_other_units() {
         let (own, other) = (UnitId::from_bytes([1; 16]), UnitId::from_bytes([2; 16]));
         for role in ROLES {
             for module in MODULES {

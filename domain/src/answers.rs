@@ -1,5 +1,5 @@
-//! Answers that are kept, so that a repeated request gets the one that was given. When they are kept and deleted is
-//! decided by `apply`.
+//! Stored outcomes, which let a retried request get the same response as the first attempt. `apply` decides when they are stored
+//! and deleted.
 //!
 //! ```text
 //! 60 request[16]                      StoredOutcome
@@ -14,36 +14,34 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// An answer, kept for those who ask again.
+/// The outcome of a request, stored for retries.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StoredOutcome {
-    /// Which content the request had.
+    /// Identifies the request's content, to tell a retry from a reused request id.
     #[n(0)]
     pub content_tag: Tag,
-    /// Until when it is kept at least.
+    /// The outcome is kept at least until this time.
     #[n(1)]
     pub not_after: ClusterTime,
-    /// The answer.
     #[n(2)]
     pub outcome: Outcome,
 }
 
-/// Key of a stored answer.
 pub fn outcome_key(request: RequestId) -> Vec<u8> {
     key(prefix::OUTCOME, &[request.as_bytes()])
 }
 
-/// The answer that a request got, while it is kept.
+/// Returns the stored outcome of a request, unless it has been purged.
 pub fn outcome(view: &dyn View, request: RequestId) -> Result<Option<StoredOutcome>, ViewFault> {
     read(view, &outcome_key(request))
 }
 
-/// Key of the mark by which outdated answers are found.
+/// Key of the index row that orders stored outcomes by expiry.
 pub fn outcome_expiry_key(not_after: ClusterTime, request: RequestId) -> Vec<u8> {
     key(prefix::OUTCOME_EXPIRY, &[&not_after.to_key(), request.as_bytes()])
 }
 
-/// Answers with `not_after < now` beyond a place, in order, at most `limit`.
+/// Lists up to `limit` stored outcomes with `not_after < now`, in expiry order, after the position `beyond`.
 pub(crate) fn outdated_outcomes(
     view: &dyn View,
     beyond: Option<(ClusterTime, RequestId)>,

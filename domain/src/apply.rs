@@ -1,4 +1,4 @@
-//! The one function. What is decided, in this order; the first that refuses answers:
+//! The state machine's transition function. It runs these checks in order, and the first rejection is the outcome:
 //!
 //! ```text
 //! 1 cluster    nothing but CreateCluster before there is one      not audited, not kept
@@ -10,7 +10,7 @@
 //! 6 access     role × area × deed × unit                          audited, kept
 //! 7 level, bounds, rule                                           audited, kept
 //! ```
-//! A kept answer is deleted once no copy of its request can be applied any more.
+//! A stored ("kept") outcome is deleted once no retry of its request can be applied any more.
 
 mod batch;
 
@@ -31,27 +31,26 @@ use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Object};
 use crate::view::{Changes, Overlay, View, ViewFault, merge};
 
-/// Kept answers that one entry deletes at most: twice as many as come between two such entries.
+/// The most stored outcomes that one purge deletes: twice as many as are added between two purges.
 const PURGED_MAX: usize = 64;
-/// Every so many log indexes: a search costs as much as several rows.
+/// Outcomes are purged once per this many log entries, because the search costs as much as several row reads.
 const PURGE_EVERY: u64 = 32;
 
-/// What applying one envelope comes to.
+/// The result of applying one envelope.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Applied {
-    /// The answer.
     pub outcome: Outcome,
-    /// What to write; includes the audit entry, the stored outcome and the trail's head.
+    /// The rows to write, including the audit entry, the stored outcome and the audit trail's head.
     pub changes: Changes,
-    /// The entries that were added to the trail, in order; for watchers.
+    /// The new audit entries in order, for watchers.
     pub audit: Vec<AuditEntry>,
 }
 
-/// Decides and describes; writes nothing. `log_id.index` must grow from call to call, and `view` must show the changes
-/// of all calls before.
+/// Computes the outcome and the row changes of one log entry, without writing anything. `log_id.index` must grow from call to
+/// call, and `view` must include the changes of all earlier calls.
 ///
 /// # Errors
-/// The rows cannot be read or trusted: there is no answer then, and the node must stop applying.
+/// The rows cannot be read or trusted. There is no outcome then, and the node must stop applying.
 pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Applied, ViewFault> {
     let exists = view.get(&members::rows::cluster_key())?.is_some();
     if !exists && !matches!(envelope.command, Command::CreateCluster { .. }) {
@@ -83,7 +82,7 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
     }
     let requests = if let Command::Batch(batch) = &envelope.command { batch.requests() } else { 0 };
     if log_id.index.is_multiple_of(PURGE_EVERY) || requests > 0 {
-        // A part may just have kept an outdated answer for longer.
+        // The purge must see this entry's changes: a part of a batch may just have extended an expired outcome.
         let mut rows = Overlay::new(view);
         rows.write(changes);
         rows.write(purge(&rows, at, &mut trail, PURGED_MAX + 2 * requests)?);
@@ -106,7 +105,7 @@ enum Admission {
     Refused(Rejection),
 }
 
-/// Steps 2 to 5.
+/// Runs steps 2 to 5 of the module comment: request validity, expiry, lifetime and retry detection.
 fn admit(view: &dyn View, at: ClusterTime, envelope: &Envelope) -> Result<Admission, ViewFault> {
     let Envelope { request_id, content_tag, not_after, .. } = envelope;
     let ahead = not_after.millis().saturating_sub(at.millis());
@@ -128,8 +127,8 @@ fn admit(view: &dyn View, at: ClusterTime, envelope: &Envelope) -> Result<Admiss
     })
 }
 
-/// The answer that was given. A copy that may live longer than the first keeps it longer: otherwise that copy, sent
-/// again after the first one's limit, would be applied anew.
+/// Returns the stored outcome to a retry. A retry with a later `not_after` extends the outcome's life. Otherwise that retry, sent
+/// again after the original expiry, would be applied a second time.
 fn repeat(envelope: &Envelope, stored: StoredOutcome) -> Applied {
     let outcome = stored.outcome.clone();
     let mut changes = Changes::new();
@@ -150,12 +149,12 @@ fn store(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
     mark(changes, answers::outcome_expiry_key(*not_after, *request_id));
 }
 
-/// Deletes answers whose requests are refused as expired from now on. The head remembers how far that went: searching
-/// from the start would pass over everything deleted so far.
+/// Deletes the outcomes of requests that have expired. The audit trail's head stores how far the purge got, because a search from
+/// the start would have to skip everything deleted so far.
 fn purge(view: &dyn View, at: ClusterTime, trail: &mut Trail, limit: usize) -> Result<Changes, ViewFault> {
     let (head, mut changes) = (trail.head(), Changes::new());
     let (at, beyond) = match planted(Bug::OutcomePurgedEarly) {
-        // Ahead of their time, and again from the start: what others that live longer were passed over for is met, too.
+        // The planted bug purges too early, and always searches from the start so that it also finds outcomes behind the cursor.
         true => (ClusterTime::saturating_from_millis(at.millis().saturating_add(Envelope::LIFETIME_MS)), None),
         false => (at, head.purged_time.zip(head.purged_request)),
     };
@@ -168,7 +167,7 @@ fn purge(view: &dyn View, at: ClusterTime, trail: &mut Trail, limit: usize) -> R
     Ok(changes)
 }
 
-/// Steps 6 and 7.
+/// Runs steps 6 and 7 (access, format level, limits and the command's rule), and adds the audit entries.
 fn rule(
     view: &dyn View,
     at: ClusterTime,
@@ -199,7 +198,7 @@ fn rule(
                 Some(reads) => reads.into_iter().for_each(|entry| trail.add(changes, entry)),
                 None if about.is_empty() => {
                     trail.add(changes, done.clone());
-                    // Both units' screens must learn of a booking that left the one for the other.
+                    // When a booking moves between units, the screens of both units must be notified.
                     if let Some(also) = right.also.filter(|also| Some(*also) != right.unit) {
                         trail.add(changes, AuditEntry { unit: Some(also), ..done });
                     }
@@ -239,7 +238,7 @@ fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
     envelope.command.made_at().map(|made_at| made_at.min(at))
 }
 
-/// Steps 2 to 5 at the envelope's own time: the answer of a request that does not reach its rule.
+/// Runs steps 2 to 5 at the envelope's own time. Returns the outcome if the request is a retry or is rejected before its rule.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -251,7 +250,7 @@ pub fn early_answer(view: &dyn View, envelope: &Envelope) -> Result<Option<Outco
     })
 }
 
-/// Steps 6 and 7 at the envelope's own time, for a forecast: the answer and the rows of the object, without a trail.
+/// Predicts steps 6 and 7 at the envelope's own time. Returns the outcome and the row changes, without audit entries.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -266,7 +265,7 @@ pub fn foresee(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes
     }
 }
 
-/// Whether a command touches nothing that another unit keeps. Patients belong to all units.
+/// Whether a command touches no data that belongs to another unit. Patients belong to all units.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -284,17 +283,18 @@ pub fn is_allowed(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFaul
     has(view, &envelope.actor, &envelope.command.right(view)?)
 }
 
-/// What is not known is nowhere: whoever has the right at all learns that from the rule, nobody else learns it.
+/// Checks the actor's right. An unknown object has no unit and is checked against the actor's own, so only an actor who has the
+/// right learns from the rule that the object does not exist.
 fn has(view: &dyn View, actor: &Actor, right: &Right) -> Result<bool, ViewFault> {
     let allowed = |unit: Option<UnitId>| decide(actor, right.module, right.action, unit) == Decision::Allowed;
     let is_revocation = (right.module, right.action) == (crate::trail::Module::Consents, Action::Revoke);
-    // A patient may walk into any unit, so whoever may do this in their own unit may do it for all.
+    // A patient may walk into any unit, so for an `is_for_any_unit` right, the actor's own unit is enough.
     Ok(allowed(right.unit.filter(|_| !right.is_for_any_unit).or(actor.unit))
         && (right.also.is_none() || allowed(right.also))
         || is_revocation && crate::consents::takes_revocations(view, actor)?)
 }
 
-/// What the trail says of a command; its place in the chain is filled in there.
+/// Builds the audit entry of a command. `Trail::add` fills in its position in the chain.
 fn entry(right: &Right, envelope: &Envelope, at: ClusterTime, result: Result<u32, &Rejection>) -> AuditEntry {
     AuditEntry {
         sequence: 0,

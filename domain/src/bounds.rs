@@ -1,43 +1,44 @@
-//! Limits and alphabets that several areas share, and how a value outside of them is refused. Nothing here reads a row.
+//! Limits and character sets that several modules share, with the checks that enforce them. Nothing here reads a row.
 
 use crate::outcome::{Field, Rejection};
 use crate::terms::{Sealed, Tag};
 use crate::time::ClusterTime;
 
-/// A sealed content is at most this long, so that it fits into an entry with its structure.
+/// Limits encrypted content so that it fits into one log entry together with the rest of its command.
 pub const CONTENT_BYTES_MAX: usize = 60 * 1024;
-/// Members at one time, those of 2 to 50 units and their off-site copies: a recovery names no more, and a node remembers no more.
+/// The most members at one time, enough for 50 units and their off-site nodes. It also bounds a recovery's list and a node's
+/// peers.
 pub const MEMBERS_MAX: usize = 64;
-/// A reason in clear, in bytes. It is for operators: no name of a person belongs there.
+/// Limits a plaintext reason. Such a reason is for operators, and must not contain a person's name.
 pub const REASON_BYTES_MAX: usize = 200;
 
 const NAME_BYTES_MAX: usize = 32;
 const KIND_BYTES_MAX: usize = 64;
 
-/// A token slot that stands for "none": it is never looked up and never unique.
+/// The placeholder for an absent search token. It is never looked up, and never checked for uniqueness.
 pub const NO_TOKEN: Tag = Tag([0; 32]);
 
 pub(crate) fn hold(condition: bool, field: Field) -> Result<(), Rejection> {
     if condition { Ok(()) } else { Err(Rejection::Invalid { field }) }
 }
 
-/// Lowercase letters, digits and hyphens, 1 to 32.
+/// Whether `text` consists of 1 to 32 lowercase letters, digits and hyphens.
 pub(crate) fn is_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
 }
 
-/// Letters and digits, 1 to 64.
+/// Whether `text` consists of 1 to 64 letters and digits.
 pub(crate) fn is_kind(text: &str) -> bool {
     (1..=KIND_BYTES_MAX).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_alphanumeric())
 }
 
-/// Refuses a sealed content that is too long.
+/// Rejects encrypted content that is too long.
 pub(crate) fn contents(contents: &[&Sealed]) -> Result<(), Rejection> {
     hold(contents.iter().all(|content| content.0.len() <= CONTENT_BYTES_MAX), Field::Content)
 }
 
-/// Refuses if one of the ids is nil.
+/// Rejects the command if any of its ids is nil.
 pub(crate) fn ids(nil: &[bool]) -> Result<(), Rejection> {
     hold(!nil.contains(&true), Field::Id)
 }
@@ -46,12 +47,12 @@ pub(crate) fn times(times: &[ClusterTime]) -> Result<(), Rejection> {
     if times.iter().all(|time| time.is_valid()) { Ok(()) } else { Err(Rejection::TimeOutOfRange) }
 }
 
-/// Words for operators: shown on screens as they are.
+/// Checks an operator's free-text reason. Control characters are rejected, because screens show the text as it is.
 pub(crate) fn reason(text: &str) -> Result<(), Rejection> {
     hold(text.len() <= REASON_BYTES_MAX && !text.chars().any(char::is_control), Field::Reason)
 }
 
-/// As [`reason`], and it must be given.
+/// Like [`reason`], but also rejects a blank text.
 pub(crate) fn operators_reason(text: &str) -> Result<(), Rejection> {
     if text.trim().is_empty() { Err(Rejection::ReasonMissing) } else { reason(text) }
 }

@@ -1,45 +1,45 @@
-//! How single values are encoded: a version byte, then CBOR. Decoders are total: damaged or hostile bytes become a
-//! [`DecodeError`], never a panic and never an allocation larger than the input. Which values there are is not known here.
+//! Encodes single values of any type as a version byte followed by CBOR. Damaged or hostile bytes yield a [`DecodeError`], never
+//! a panic or an allocation larger than the input.
 
 use minicbor::{Decode, Encode};
 use plantao_message::text;
 
-/// A row's value is at most this long: one sealed content of an entry, and structure around it.
+/// Limits a row's value. It leaves room for one encrypted content and the fields around it.
 pub const ROW_BYTES_MAX: usize = 128 * 1024;
 
 const ROW_VERSION: u8 = 1;
 
-/// What is encoded without growing its buffer: a vector that begins with one byte grows six times for a row, and each of
-/// a write's rows is encoded on every node.
+/// The initial capacity of a row's buffer. A vector that starts with one byte would grow six times for a typical row, and every
+/// node encodes every row of a write.
 const ROW_BYTES_USUAL: usize = 256;
 
-/// Why bytes are not what they should be. Says nothing of their content.
+/// The reason why bytes could not be decoded. The error never reveals their content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// It ends before it should.
+    /// The input ends too early.
     #[error("the bytes end too early")]
     Truncated,
-    /// Written by another version of this format.
+    /// The input has another format version.
     #[error("{}", text!("rule-decode-version", value = _0))]
     Version(u8),
-    /// Longer than its bound.
+    /// The input exceeds its size limit.
     #[error("{bytes} bytes are more than the bound allows")]
     TooLong {
-        /// How many there are.
+        /// The actual length.
         bytes: usize,
     },
     /// A time outside the years 1900 to 9999.
     #[error("a time lies outside the years 1900 to 9999")]
     Time,
-    /// Not the CBOR that was expected.
+    /// The CBOR does not have the expected structure.
     #[error("the bytes are malformed")]
     Malformed,
-    /// Something follows what was expected.
+    /// Extra bytes follow the value.
     #[error("bytes follow the end")]
     Trailing,
 }
 
-/// Most pieces of CBOR are one byte. minicbor's own writer for vectors calls `memcpy` for each.
+/// A faster writer for vectors. Most CBOR writes are a single byte, and minicbor's own writer calls `memcpy` for each.
 struct Appender(Vec<u8>);
 
 impl minicbor::encode::Write for Appender {
@@ -69,7 +69,7 @@ pub(crate) fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Decode
     if decoder.position() == bytes.len() { Ok(value) } else { Err(DecodeError::Trailing) }
 }
 
-/// What follows the version byte.
+/// Checks the length and the version byte, and returns the bytes after the version.
 pub(crate) fn versioned(bytes: &[u8], version: u8, bytes_max: usize) -> Result<&[u8], DecodeError> {
     if bytes.len() > bytes_max {
         return Err(DecodeError::TooLong { bytes: bytes.len() });
@@ -81,17 +81,17 @@ pub(crate) fn versioned(bytes: &[u8], version: u8, bytes_max: usize) -> Result<&
     }
 }
 
-/// The value of a row.
+/// Encodes the value of a row.
 pub fn encode_row<T: Encode<()>>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ROW_BYTES_USUAL);
     bytes.push(ROW_VERSION);
     append(bytes, value)
 }
 
-/// Reads the value of a row.
+/// Decodes the value of a row.
 ///
 /// # Errors
-/// Anything but a whole value of at most [`ROW_BYTES_MAX`] with nothing after it.
+/// The input is not exactly one complete value of at most [`ROW_BYTES_MAX`].
 pub fn decode_row<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
     parse(versioned(bytes, ROW_VERSION, ROW_BYTES_MAX)?)
 }

@@ -1,4 +1,4 @@
-//! The command that keeps [the time of day](crate::time_of_day) while network time stands still.
+//! The command that tracks [the time of day](crate::time_of_day) while cluster time is ahead of it and stands still.
 
 use crate::level::LEVEL_6;
 use crate::outcome::Rejection;
@@ -16,7 +16,7 @@ use minicbor::{Decode, Encode};
 pub struct NoteTimeOfDay(#[n(0)] pub ClusterTime);
 
 impl NoteTimeOfDay {
-    /// Whether clocks that show this may be right. A date before the network began comes from empty clock batteries.
+    /// Whether the reported time can be right. A date before the cluster was created comes from dead clock batteries.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -44,7 +44,7 @@ impl Rule for NoteTimeOfDay {
             return Err(Rejection::TimeOutOfRange.into());
         }
         put(&mut changes, row_key(), &TimeOfDayRow { network: case.at, day });
-        // A lockout or a session that began by the wrong clocks would last until the calendar reaches them.
+        // A lockout or session that began while the clocks were ahead would otherwise last until the real date catches up.
         for mut person in people::rows::people(case.view)? {
             let access = person.access.clone().begun_by(day);
             if access != person.access {
@@ -52,7 +52,8 @@ impl Rule for NoteTimeOfDay {
                 put(&mut changes, people::rows::person_key(person.id), &person);
             }
         }
-        // A join token ends by network time, so it loses the time that has passed since the last note.
+        // A join token expires by cluster time, which stands still. So its expiry moves back by the real time since the last
+        // report.
         let passed_ms = day.millis().saturating_sub(time_of_day(case.view, case.at)?.millis());
         if passed_ms > 0 {
             for mut row in members::rows::join_tokens(case.view, members::TOKENS_MAX)? {

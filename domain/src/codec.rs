@@ -1,14 +1,14 @@
-//! Bytes of what is replicated: envelopes in the log, outcomes, values of rows. Every decoder here is total: damaged
-//! or hostile bytes become a [`DecodeError`], never a panic and never an allocation larger than the input. What a
-//! value *means* is never checked here, except that times lie within the years that [`ClusterTime`] promises.
+//! Encodes replicated data: envelopes in the log, outcomes and row values. Damaged or hostile bytes yield a [`DecodeError`],
+//! never a panic or an allocation larger than the input. Decoders do not validate values, except that times lie within the range
+//! of [`ClusterTime`].
 //!
 //! ```text
 //! envelope = version u8 (1) | proposed_at i64 BE | CBOR array: request_id, content_tag, actor, via, not_after, command
 //! outcome  = version u8 (1) | CBOR of Outcome
 //! row      = version u8 (1) | CBOR of the row's struct; a row that is only a key has the version byte alone
 //! ```
-//! The time stands outside of the CBOR at a fixed place, so that the leader stamps a forwarded envelope by writing
-//! eight bytes instead of decoding and encoding it (docs/decisions/storage.md).
+//! The timestamp is at a fixed offset outside the CBOR, so the leader stamps a forwarded envelope by writing eight bytes instead
+//! of decoding and encoding it (docs/decisions/storage.md).
 
 use crate::cbor::{append, parse, versioned};
 use crate::command::{Command, Envelope};
@@ -27,7 +27,7 @@ const ENVELOPE_VERSION: u8 = 1;
 const OUTCOME_VERSION: u8 = 1;
 const STAMP_BYTES: usize = 8;
 
-/// What is encoded without growing its buffer.
+/// The initial buffer capacity, so that a typical envelope is encoded without reallocation.
 const ENVELOPE_BYTES_USUAL: usize = 1024;
 const OUTCOME_BYTES_USUAL: usize = 64;
 
@@ -63,8 +63,8 @@ struct Rest {
     command: Command,
 }
 
-/// The bytes of a log entry. Whoever proposes it checks that they are at most [`ENTRY_BYTES_MAX`]: a longer one would
-/// be refused by every decoder.
+/// Encodes an envelope as a log entry. The proposer must check the length against [`ENTRY_BYTES_MAX`], because every decoder
+/// rejects a longer entry.
 pub fn encode_envelope(envelope: &Envelope) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ENVELOPE_BYTES_USUAL);
     bytes.push(ENVELOPE_VERSION);
@@ -96,7 +96,7 @@ pub fn stamp(envelope: &mut [u8], at: ClusterTime) -> Result<(), DecodeError> {
     }
 }
 
-/// The time in an encoded envelope, without decoding the rest.
+/// Reads the timestamp of an encoded envelope without decoding the rest.
 ///
 /// # Errors
 /// The bytes are too short, too long, of another version, or the time lies outside of 1900 to 9999.
@@ -111,27 +111,27 @@ fn split_stamp(bytes: &[u8]) -> Result<(ClusterTime, &[u8]), DecodeError> {
     Ok((at, rest))
 }
 
-/// Reads a log entry.
+/// Decodes a log entry.
 ///
 /// # Errors
-/// Anything but a whole envelope of at most [`ENTRY_BYTES_MAX`] with nothing after it.
+/// The input is not exactly one complete envelope of at most [`ENTRY_BYTES_MAX`].
 pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
     let (proposed_at, rest) = split_stamp(bytes)?;
     let Rest { request_id, content_tag, actor, via, not_after, command } = parse(rest)?;
     Ok(Envelope { request_id, content_tag, actor, via, not_after, proposed_at, command })
 }
 
-/// The bytes of an answer, as they travel and enter the digest chain.
+/// Encodes an outcome, as it is sent between nodes and hashed into the digest chain.
 pub fn encode_outcome(outcome: &Outcome) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(OUTCOME_BYTES_USUAL);
     bytes.push(OUTCOME_VERSION);
     append(bytes, outcome)
 }
 
-/// Reads an answer.
+/// Decodes an outcome.
 ///
 /// # Errors
-/// Anything but a whole outcome with nothing after it.
+/// The input is not exactly one complete outcome.
 pub fn decode_outcome(bytes: &[u8]) -> Result<Outcome, DecodeError> {
     parse(versioned(bytes, OUTCOME_VERSION, ENTRY_BYTES_MAX)?)
 }

@@ -1,8 +1,8 @@
-//! What the log carries: an envelope around one command.
+//! The content of a log entry: an envelope around one command.
 //!
-//! Structure is in clear, because rules need it: ids, times, states, kinds. Everything that names or describes a person
-//! is [`Sealed`], and no rule opens it. The CBOR indexes below are a replicated format (`docs/formats.md`): a number is
-//! never reused, a new field is optional.
+//! Ids, times, states and kinds are in plaintext, because the rules need them. Everything that names or describes a person is
+//! [`Sealed`], and no rule decrypts it. The CBOR indexes below are a replicated format (`docs/formats.md`): never reuse a number,
+//! and make each new field optional.
 
 mod areas;
 mod batch;
@@ -38,31 +38,29 @@ pub use crate::terms::{Actor, AppointmentState, Role, Sealed, Tag, Through};
 /// Everything that changes the replicated state.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Command {
-    /// The first command of a cluster; refused ever after.
+    /// Creates the cluster. It is accepted only as the first command.
     #[n(0)]
     CreateCluster {
-        /// Its id, also in every certificate context and frame.
+        /// The id is also part of every certificate context and encrypted frame.
         #[n(0)]
         cluster_id: ClusterId,
-        /// Its name: lowercase letters, digits and hyphens, 1 to 32.
+        /// 1 to 32 lowercase letters, digits and hyphens.
         #[n(1)]
         name: String,
-        /// The root key wrapped by the paper passphrase, replicated to every node.
+        /// The root key wrapped by the recovery key, replicated to every node.
         #[n(2)]
         recovery_slot: Sealed,
         /// The first epoch's key-encryption key, wrapped by the root key.
         #[n(3)]
         epoch_key: Sealed,
-        /// The search key.
         #[n(4)]
         search_key: WrappedKey,
-        /// The tag key.
         #[n(5)]
         tag_key: WrappedKey,
         /// The node that runs `init`; it gets id 1.
         #[n(6)]
         first_node: NodeDescription,
-        /// The format level that the network begins at, from 3 on; `None` is the first.
+        /// The cluster's initial format level, 3 or higher. `None` means the first level.
         #[n(7)]
         level: Option<u32>,
     },
@@ -72,466 +70,429 @@ pub enum Command {
         /// BLAKE3 of the token.
         #[n(0)]
         token: Tag,
-        /// Last instant of use.
+        /// The last instant at which the token can be used.
         #[n(1)]
         not_after: ClusterTime,
-        /// Whether the node is to hold the root key (a unit) or not (off-site).
+        /// Whether the node will hold the root key. A unit's node does, and an off-site node does not.
         #[n(2)]
         keyed: bool,
-        /// Whether it becomes a voter once it has caught up.
+        /// Whether the node becomes a voter once it has caught up.
         #[n(3)]
         voter: bool,
     },
-    /// Spends a token: the node gets the next id.
+    /// Uses up a join token, and gives the joining node the next node id.
     #[n(2)]
     RedeemJoinToken {
         /// BLAKE3 of the token.
         #[n(0)]
         token: Tag,
-        /// The node that joins.
         #[n(1)]
         node: NodeDescription,
-        /// The newest level that its program reads; told from level 2 on ([`crate::upgrade`]).
+        /// The newest format level that the node's release reads. Sent from level 2 on ([`crate::upgrade`]).
         #[n(2)]
         level: Option<u32>,
     },
-    /// The root key was handed to this node: it never is again.
+    /// Records that a node received the root key, so that the key is never handed to that node again.
     #[n(3)]
     NoteRootHanded {
-        /// Who got it.
         #[n(0)]
         node: NodeId,
     },
-    /// A clinic. Registering the same content again changes nothing.
+    /// Registers a unit (one clinic site). Repeating the registration changes nothing.
     #[n(4)]
     RegisterUnit {
-        /// Its id.
         #[n(0)]
         unit: UnitId,
-        /// Lowercase letters, digits and hyphens, 1 to 32; unique. Not personal: it appears in certificates.
+        /// A unique name of 1 to 32 lowercase letters, digits and hyphens. It appears in certificates, so it must hold no
+        /// personal data.
         #[n(1)]
         slug: String,
         /// The unit's data key.
         #[n(2)]
         key: WrappedKey,
-        /// Name, address and what else describes it.
+        /// The unit's name, address and other details.
         #[n(3)]
         content: Sealed,
     },
-    /// A professional.
     #[n(5)]
     RegisterPractitioner {
-        /// Their id.
         #[n(0)]
         practitioner: PractitionerId,
-        /// Where they mainly work.
+        /// The unit in which the professional mainly works.
         #[n(1)]
         unit: UnitId,
-        /// Name, council number.
+        /// The professional's name and council number.
         #[n(2)]
         content: Sealed,
     },
-    /// A room.
     #[n(6)]
     RegisterRoom {
-        /// Its id.
         #[n(0)]
         room: RoomId,
-        /// Where it is.
         #[n(1)]
         unit: UnitId,
-        /// Its name.
+        /// The room's name.
         #[n(2)]
         content: Sealed,
     },
-    /// A new patient, with a key of their own.
+    /// Registers a patient, who gets a data key of their own.
     #[n(7)]
     RegisterPatient {
-        /// Their id.
         #[n(0)]
         patient: PatientId,
-        /// Who registered them.
+        /// The unit that registered the patient.
         #[n(1)]
         unit: UnitId,
         /// The patient's data key.
         #[n(2)]
         key: WrappedKey,
-        /// Tokens of CPF and telephone numbers, at most 16.
+        /// Up to 16 search tokens of the CPF and telephone numbers.
         #[n(3)]
         tokens: Vec<Tag>,
         /// Demographics.
         #[n(4)]
         content: Sealed,
     },
-    /// New demographics: a new version, the old one stays.
+    /// Adds a new version of a patient's demographics. The old version stays.
     #[n(8)]
     AmendPatient {
-        /// Whose.
         #[n(0)]
         patient: PatientId,
         /// The version that the author saw.
         #[n(1)]
         seen_version: u32,
-        /// Replaces the tokens.
+        /// Replaces the patient's search tokens.
         #[n(2)]
         tokens: Vec<Tag>,
         /// Demographics.
         #[n(3)]
         content: Sealed,
-        /// Why, sealed under the patient's key; from level 3 on.
+        /// Encrypted under the patient's key. Set from format level 3 on.
         #[n(4)]
         reason: Option<Sealed>,
     },
-    /// A booking.
+    /// Creates a booking.
     #[n(9)]
     Book {
-        /// Its id.
         #[n(0)]
         appointment: AppointmentId,
-        /// For whom.
         #[n(1)]
         patient: PatientId,
-        /// Where and when.
         #[n(2)]
         slot: Slot,
-        /// Whether it may overlap.
         #[n(3)]
         overlap: Overlap,
-        /// Service, remarks; sealed under the patient's key.
+        /// The service and remarks, encrypted under the patient's key.
         #[n(4)]
         content: Sealed,
-        /// Of the identifiers in the content.
+        /// Search tokens of the identifiers in `content`.
         #[n(5)]
         tokens: crate::identifiers::Tokens,
     },
-    /// Another time, room or professional for a booking.
+    /// Moves a booking to another time, room or professional.
     #[n(10)]
     MoveAppointment {
-        /// Which.
         #[n(0)]
         appointment: AppointmentId,
         /// The version that the caller saw.
         #[n(1)]
         seen_version: u32,
-        /// The new place and time.
         #[n(2)]
         slot: Slot,
-        /// Whether it may overlap.
         #[n(3)]
         overlap: Overlap,
     },
-    /// The next state of a booking.
     #[n(11)]
     ChangeAppointmentState {
-        /// Which.
         #[n(0)]
         appointment: AppointmentId,
         /// The version that the caller saw.
         #[n(1)]
         seen_version: u32,
-        /// What it becomes.
+        /// The new state.
         #[n(2)]
         state: AppointmentState,
-        /// Why, sealed under the patient's key; may be empty.
+        /// Encrypted under the patient's key. May be empty.
         #[n(3)]
         reason: Sealed,
     },
-    /// A document about a patient.
+    /// Adds a record to a patient's chart.
     #[n(12)]
     AddRecord {
-        /// Its id.
         #[n(0)]
         record: RecordId,
-        /// About whom.
         #[n(1)]
         patient: PatientId,
-        /// Who keeps it.
+        /// The unit that owns the record.
         #[n(2)]
         unit: UnitId,
         /// The kind of document, e.g. `Observation`: letters and digits, 1 to 64.
         #[n(3)]
         kind: String,
-        /// When it was written or observed, as its author says.
+        /// When the record was written or observed, according to its author.
         #[n(4)]
         authored_at: ClusterTime,
-        /// The sender's bytes.
+        /// The document as the client sent it, encrypted.
         #[n(5)]
         content: Sealed,
     },
-    /// A correction: a new version with author and reason; the old one stays.
+    /// Corrects a record by adding a version with its author and reason. The old version stays.
     #[n(13)]
     AmendRecord {
-        /// Which.
         #[n(0)]
         record: RecordId,
         /// The version that the author saw.
         #[n(1)]
         seen_version: u32,
-        /// Why. Must not be empty.
+        /// Must not be empty.
         #[n(2)]
         reason: Sealed,
-        /// The sender's bytes.
+        /// The document as the client sent it, encrypted.
         #[n(3)]
         content: Sealed,
-        /// Another date; needs format level 7.
+        /// A corrected date. Needs format level 7.
         #[n(4)]
         authored_at: Option<ClusterTime>,
     },
-    /// A record leaves the chart with a reason, or returns to it.
+    /// Withdraws a record from the chart with a reason, or reinstates it.
     #[n(70)]
     WithdrawRecord(#[n(0)] crate::records::Withdraw),
-    /// A patient agrees.
+    /// Records a patient's consent.
     #[n(14)]
     GrantConsent {
-        /// Its id.
         #[n(0)]
         consent: ConsentId,
-        /// Who agrees.
         #[n(1)]
         patient: PatientId,
-        /// Who asked.
+        /// The unit that obtained the consent.
         #[n(2)]
         unit: UnitId,
-        /// To what; at least one.
+        /// Must not be empty.
         #[n(3)]
         purposes: Vec<Purpose>,
-        /// Since when.
         #[n(4)]
         valid_from: ClusterTime,
-        /// Until when, if limited.
+        /// `None` if the consent does not expire.
         #[n(5)]
         valid_until: Option<ClusterTime>,
         /// The signed document.
         #[n(6)]
         content: Sealed,
     },
-    /// A patient takes a consent back. Never undone: a new consent is a new one.
+    /// Revokes a consent. A revocation is final: to consent again, the patient gives a new consent.
     #[n(15)]
     RevokeConsent {
-        /// Which.
         #[n(0)]
         consent: ConsentId,
         /// The version that the caller saw.
         #[n(1)]
         seen_version: u32,
-        /// Why, as the patient put it; may be empty.
+        /// The reason in the patient's words. May be empty.
         #[n(2)]
         reason: Sealed,
     },
-    /// Reads that a node served, from its synced journal, in order; what was sent before is skipped.
+    /// Adds reads from a node's synced journal to the audit trail, in order. Reads that were already reported are skipped.
     #[n(16)]
     NoteReads {
-        /// The node.
+        /// The node that served the reads.
         #[n(0)]
         node: NodeId,
-        /// Its journal.
         #[n(1)]
         journal: JournalId,
         /// At most 256.
         #[n(2)]
         reads: Vec<ReadNote>,
     },
-    /// The chunk directory of a node, before it gives receipts. Another incarnation than before means that the
-    /// directory before is lost: its receipts count no more, and it is never registered again.
+    /// Registers a node's chunk directory, which must happen before the node issues receipts. A new incarnation means that the
+    /// previous directory is lost: its receipts no longer count, and it can never be registered again.
     #[n(17)]
     RegisterStore {
-        /// Whose; the node that sends this.
+        /// Must be the node that sends this command.
         #[n(0)]
         node: NodeId,
-        /// Which directory.
+        /// Identifies the directory.
         #[n(1)]
         incarnation: StoreIncarnation,
-        /// The disk below it.
+        /// The disk that holds the directory.
         #[n(2)]
         disk: DiskId,
-        /// What the disk is, e.g. `ssd`: lowercase letters, digits and hyphens, 1 to 32.
+        /// The kind of disk, such as `ssd`: 1 to 32 lowercase letters, digits and hyphens.
         #[n(3)]
         medium: String,
     },
-    /// A chunk directory is gone for good, or its node was removed: its receipts count no more.
+    /// Retires a chunk directory that is lost or whose node was removed. Its receipts no longer count.
     #[n(18)]
     RetireStore {
-        /// Whose.
         #[n(0)]
         node: NodeId,
-        /// Which directory; so that a later one is not retired by mistake.
+        /// Identifies the directory, so that a newer one is not retired by mistake.
         #[n(1)]
         incarnation: StoreIncarnation,
     },
-    /// The intent to bring an image in. It is not visible before [`Command::CommitUpload`].
+    /// Declares the intent to upload an image. The image is not visible before [`Command::CommitUpload`].
     #[n(19)]
     OpenUpload {
-        /// This try; never used again.
+        /// Identifies this attempt, and is never reused.
         #[n(0)]
         upload: UploadId,
-        /// The image that it is to become.
         #[n(1)]
         image: NewImage,
-        /// The nodes that are to hold it: 2 to 16 with registered stores, on two sites at least.
+        /// The nodes that should hold the image: 2 to 16 nodes with registered stores, on at least two sites.
         #[n(2)]
         placement: Vec<NodeId>,
         /// How long the intent lives without a renewal: 10,000 (ten seconds) to 3,600,000 (an hour).
         #[n(3)]
         lease_ms: u32,
     },
-    /// The upload makes progress: its lease ends this long after now.
+    /// Extends the lease of an upload that is making progress to `lease_ms` from now.
     #[n(20)]
     RenewIntent {
-        /// Which.
         #[n(0)]
         upload: UploadId,
         /// As in [`Command::OpenUpload`].
         #[n(1)]
         lease_ms: u32,
     },
-    /// Other nodes are to hold it, before the commit or after it.
+    /// Changes which nodes should hold an upload, before or after its commit.
     #[n(21)]
     RePlace {
-        /// Which.
         #[n(0)]
         upload: UploadId,
-        /// As in [`Command::OpenUpload`]; replaces the placement before.
+        /// As in [`Command::OpenUpload`], but from format level 8 on, one site is enough for a committed upload.
         #[n(1)]
         placement: Vec<NodeId>,
     },
-    /// A part of the manifest of an open upload. The same again changes nothing.
+    /// Adds a part to an open upload's manifest. Repeating the command changes nothing.
     #[n(22)]
     PutManifestPart {
-        /// Of which upload.
         #[n(0)]
         upload: UploadId,
         /// From 0, or [`crate::images::PART_OF_THUMBNAIL`].
         #[n(1)]
         part: u32,
-        /// In order, as many and as long as the image's size says (`images::fits`).
+        /// The part's chunks in order. Their number and lengths must match the image's size (`images::fits`).
         #[n(2)]
         chunks: Vec<ChunkEntry>,
     },
-    /// Parts are durable on nodes: for a commit, and after it for repaired and further copies. Those that do not count
-    /// any more are passed over; where none counts, the first one's reason is the answer.
+    /// Records that parts are durable on nodes: before a commit, and later for repaired and additional copies. Invalid receipts
+    /// are skipped. If none is valid, the command is rejected with the first receipt's reason.
     #[n(23)]
     PutReceipts {
         /// 1 to 256.
         #[n(0)]
         receipts: Vec<Receipt>,
     },
-    /// The image is there from now on, on two sites at least. What a commit needs may come with it, so that a small
-    /// image takes one entry after its intent: `parts` and then `receipts` are taken as if they had been sent before. A
-    /// commit that is refused leaves nothing of them.
+    /// Makes the image visible, once each part is on at least two sites. The command may carry `parts` and `receipts`, which are
+    /// applied first in that order, so that a small image needs only one entry after its intent. A rejected commit stores
+    /// neither.
     #[n(24)]
     CommitUpload {
-        /// Which.
         #[n(0)]
         upload: UploadId,
-        /// What the node found while it read the bytes, sealed under the patient's key, at most 4 KiB.
+        /// Metadata that the node extracted from the bytes, encrypted under the patient's key. At most 4 KiB.
         #[n(1)]
         found: Option<Sealed>,
         /// Parts as in [`Command::PutManifestPart`]: at most 8, of at most 512 chunks together.
         #[n(2)]
         parts: Vec<ManifestPart>,
-        /// As in [`Command::PutReceipts`], of this upload; there may be none.
+        /// Receipts of this upload, as in [`Command::PutReceipts`]. May be empty.
         #[n(3)]
         receipts: Vec<Receipt>,
     },
-    /// The sender gave up.
+    /// Closes an upload that its sender gave up.
     #[n(25)]
     AbandonUpload {
-        /// Which.
         #[n(0)]
         upload: UploadId,
     },
-    /// Ends intents whose lease is over, at most 32 at a time, the longest over first. Proposed by the leader.
+    /// Closes up to 32 uploads whose lease has expired, earliest expiry first. The leader proposes it.
     #[n(26)]
     ExpireIntents,
-    /// Forgets a part of an upload that was abandoned or expired; chunks that nothing else names get tombstones.
+    /// Deletes a part of an abandoned or expired upload. Chunks that no other part references get tombstones.
     #[n(27)]
     DropPart {
-        /// Of which upload.
         #[n(0)]
         upload: UploadId,
-        /// Which part.
         #[n(1)]
         part: u32,
     },
-    /// A node has chunks that no part names and that are older than any upload may last.
+    /// Creates tombstones for chunks on a node that no part references and that are older than any upload may last.
     #[n(28)]
     PutTombstones {
         /// The node that sends this.
         #[n(0)]
         node: NodeId,
-        /// 1 to 512; each with the epoch of the tombstone that the node saw, 0 for none. Those that a part names, or
-        /// whose tombstone is another one, are passed over.
+        /// 1 to 512 chunks, each with the epoch of the tombstone that the node saw (0 for none). A chunk is skipped if a part
+        /// references it, or if its tombstone has another epoch.
         #[n(1)]
         chunks: Vec<ChunkEpoch>,
     },
-    /// A node unlinked chunks under these tombstones, or never had them.
+    /// Reports that a node has unlinked these tombstoned chunks, or never had them.
     #[n(29)]
     FinishGc {
         /// The node that sends this.
         #[n(0)]
         node: NodeId,
-        /// 1 to 512; those whose tombstone is another one, or none, are passed over.
+        /// 1 to 512 chunks. A chunk is skipped if it has no tombstone of the given epoch.
         #[n(1)]
         chunks: Vec<ChunkEpoch>,
     },
     /// Takes an image or a document out of use.
     #[n(62)]
     WithdrawFile(#[n(0)] Withdraw),
-    /// Brings it back.
+    /// Reinstates a withdrawn image or document.
     #[n(63)]
     ReinstateFile(#[n(0)] Reinstate),
-    /// A leader tells how it came to lead. Once for each term; the same again changes nothing.
+    /// Records how a leader came to lead, once per term. Repeating the command changes nothing.
     #[n(30)]
     NoteLeadership(#[n(0)] Leadership),
-    /// The leader is about to hand over: who asked for it and why, before it happens.
+    /// Records who asked for a leadership transfer and why, before the transfer happens.
     #[n(31)]
     BeginHandover {
-        /// To whom; known and not drained.
+        /// The next leader, which must be a known node that is not drained.
         #[n(0)]
         to: NodeId,
         /// The term of the leader that hands over.
         #[n(1)]
         term: u64,
-        /// Why.
         #[n(2)]
         cause: LeadCause,
-        /// In words: at most 200 bytes, no control characters, no name of a person. May be empty.
+        /// Free text of at most 200 bytes, without control characters or a person's name. May be empty.
         #[n(3)]
         reason: String,
     },
-    /// What automation is to do about the lead.
+    /// Changes the policy for automatic leadership transfers.
     #[n(32)]
     SetLead {
-        /// What changes.
         #[n(0)]
         change: LeadChange,
         /// As in [`Command::BeginHandover`].
         #[n(1)]
         reason: String,
     },
-    /// Nodes are to vote, only to replicate, or to go for good. The leader makes Raft's membership so, one step at a time.
+    /// Makes nodes voters or learners, or removes them. The leader then adjusts Raft's membership one step at a time.
     #[n(34)]
     ChangeMembers {
-        /// At most 50, by any order; none: what is staged.
+        /// At most 50 changes, in any order. An empty list applies the staged changes.
         #[n(0)]
         changes: Vec<MemberChange>,
-        /// The layout's version that the operator saw; 0 with a list: any.
+        /// The layout version that the operator saw. With an explicit list of changes, 0 matches any version.
         #[n(1)]
         version: u32,
-        /// Why, in clear, 1 to 200 bytes.
+        /// Plaintext of 1 to 200 bytes.
         #[n(2)]
         reason: String,
         /// Whether fewer than three voters may be left.
         #[n(3)]
         allow_fewer_voters: bool,
     },
-    /// Changes of members to be looked at before they are applied.
+    /// Stages membership changes, so that they can be reviewed before they are applied.
     #[n(35)]
     StageLayout {
         /// The layout's version that the operator saw.
         #[n(0)]
         seen_version: u32,
-        /// Beside those that are staged, at most 50 together; none takes all back.
+        /// Added to the staged changes, up to 50 in total. An empty list discards all staged changes.
         #[n(1)]
         changes: Vec<MemberChange>,
     },
@@ -541,97 +502,95 @@ pub enum Command {
         /// BLAKE3 of the token.
         #[n(0)]
         token: Tag,
-        /// Last instant of use.
+        /// The last instant at which the token can be used.
         #[n(1)]
         not_after: ClusterTime,
-        /// Whose place.
+        /// The node to replace.
         #[n(2)]
         node: NodeId,
-        /// Why, in clear, 1 to 200 bytes.
+        /// Plaintext of 1 to 200 bytes.
         #[n(3)]
         reason: String,
     },
     /// A node that has caught up takes the place of another. Proposed by the leader.
     #[n(37)]
     SucceedMember {
-        /// Who goes.
         #[n(0)]
         old: NodeId,
-        /// Who comes.
         #[n(1)]
         new: NodeId,
-        /// Whether the old one stays, without a vote.
+        /// Whether the old node stays as a learner.
         #[n(2)]
         keep_old: bool,
     },
-    /// A lost majority was given up: the network goes on with what the kept nodes have. Written into the log by the
-    /// offline tool, under the name of a kept node; nobody proposes it (docs/decisions/replication.md).
+    /// Records a quorum recovery: the cluster continues with the data of the kept nodes. No node proposes it. The offline
+    /// recovery command writes it into the log in the name of a kept node (docs/decisions/replication.md).
     #[n(38)]
     NoteRecovery {
-        /// What was decided.
         #[n(0)]
         recovery: Recovery,
     },
-    /// Log and rows may be written in a newer format from here on, for good: no older program reads them.
+    /// Raises the format level permanently. Older releases cannot read the log and rows afterwards.
     #[n(39)]
     RaiseLevel {
         /// The level that the operator saw.
         #[n(0)]
         seen: u32,
-        /// The new one.
+        /// The new level.
         #[n(1)]
         to: u32,
-        /// What was found of every node: at most [`PROGRAMS_MAX`](crate::upgrade::PROGRAMS_MAX).
+        /// The formats that each node's release supports: at most [`PROGRAMS_MAX`](crate::upgrade::PROGRAMS_MAX) entries.
         #[n(2)]
         programs: Vec<Capability>,
-        /// Why, in clear, 1 to 200 bytes.
+        /// Plaintext of 1 to 200 bytes.
         #[n(3)]
         reason: String,
     },
-    /// Bookings go back to how they were, all of them or none. Final states can be left, and an *encaixe* comes back as one.
+    /// Restores bookings to earlier versions, all or none. A booking may leave a final state, and an *encaixe* is restored as
+    /// one.
     #[n(40)]
     ReturnAppointments {
-        /// The restore that this is a part of; the same in all its entries.
+        /// Identifies the restore, which may span several log entries.
         #[n(0)]
         restore: RestoreId,
-        /// The unit whose key seals the reason.
+        /// The unit whose key encrypts the reason.
         #[n(1)]
         unit: UnitId,
-        /// Why. Must not be empty. The first entry of a restore says it for all.
+        /// Must not be empty. Only the reason in a restore's first entry is stored.
         #[n(2)]
         reason: Sealed,
-        /// The time that is restored.
+        /// The point in time that the bookings are restored to.
         #[n(3)]
         at: ClusterTime,
         /// 1 to [`RETURNED_MAX`](crate::agenda::RETURNED_MAX), each booking once.
         #[n(4)]
         items: Vec<Returned>,
     },
-    /// A disk or a bucket was brought up to date, or taken out of use.
+    /// Records that a backup copy on a disk or in a bucket was updated or taken out of use.
     #[n(41)]
     NoteCopy(#[n(0)] archive::NoteCopy),
-    /// A recovery drill begins.
+    /// Starts a restore drill.
     #[n(42)]
     BeginDrill(#[n(0)] archive::BeginDrill),
-    /// It ends.
+    /// Records a drill's result.
     #[n(43)]
     EndDrill(#[n(0)] archive::EndDrill),
     /// An operator admits a certificate.
     #[n(44)]
     AdmitCertificate(#[n(0)] certificates::Admit),
-    /// An operator ends certificates for good.
+    /// An operator revokes certificates permanently.
     #[n(45)]
     RevokeCertificates(#[n(0)] certificates::Revoke),
     /// A node reports certificates that are in use.
     #[n(46)]
     NoteCertificateUse(#[n(0)] certificates::NoteUse),
-    /// A node reports a time in which it could not confirm reads.
+    /// A node reports a period in which it could not confirm reads.
     #[n(47)]
     NoteOutage(#[n(0)] notices::Outage),
-    /// An operator says where notices go.
+    /// An operator configures where e-mail notices go.
     #[n(48)]
     SetMail(#[n(0)] notices::Mail),
-    /// An incident began or ended.
+    /// Queues a notice that an incident began or ended.
     #[n(49)]
     QueueNotice(#[n(0)] notices::QueueNotice),
     /// The mail server accepted a notice.
@@ -640,16 +599,15 @@ pub enum Command {
     /// The mail server accepted a notice for some of its recipients.
     #[n(60)]
     NoteServed(#[n(0)] notices::NoteServed),
-    /// Two registrations are one person, or are not after all.
+    /// Merges two registrations of the same person, or undoes the merge.
     #[n(51)]
     MergePatients(#[n(0)] patients::Merge),
-    /// A unit's time zone.
     #[n(52)]
     SetUnitZone(#[n(0)] directory::SetUnitZone),
-    /// Another name for a unit, a professional or a room.
+    /// Renames a unit, a professional or a room.
     #[n(80)]
     Rename(#[n(0)] directory::Rename),
-    /// A unit, a professional or a room goes out of use, or comes back.
+    /// Retires or reactivates a unit, a professional or a room.
     #[n(81)]
     Retire(#[n(0)] retirement::Retire),
     /// Changes a person's name, duties or column in the agenda.
@@ -658,63 +616,62 @@ pub enum Command {
     /// Confirms or declines the duties that were proposed for a person.
     #[n(83)]
     SettleDuties(#[n(0)] people::Settle),
-    /// A new person.
+    /// Invites a new user.
     #[n(53)]
     InvitePerson(#[n(0)] people::Invite),
     /// Confirms, resets, keeps or ends a person's access.
     #[n(54)]
     ManagePerson(#[n(0)] people::Manage),
-    /// A node has checked what a person typed.
+    /// Records the result of a node's check of a person's credentials.
     #[n(55)]
     Authenticate(#[n(0)] people::Authenticate),
-    /// The name of a person whom a program named.
+    /// Stores the name of a person whom a client program acted for.
     #[n(56)]
     NoteName(#[n(0)] people::NoteName),
     /// Emergency access to a chart.
     #[n(57)]
     BreakGlass(#[n(0)] people::BreakGlass),
-    /// Somebody has looked at an emergency access.
+    /// Records that somebody has reviewed an emergency access.
     #[n(58)]
     ReviewEmergency(#[n(0)] people::ReviewEmergency),
-    /// Takes time of a professional or room out of the agenda, or gives it back.
+    /// Blocks or unblocks time in the agenda of a professional or room.
     #[n(59)]
     BlockTime(#[n(0)] agenda::BlockTime),
-    /// Corrects a booking's service, or notes that its patient has confirmed.
+    /// Corrects a booking's service or document, or records whether the patient has confirmed.
     #[n(75)]
     AmendAppointment(#[n(0)] agenda::AmendAppointment),
-    /// Says what happened to a copy of the archive.
+    /// Reports an event of a backup copy.
     #[n(61)]
     ReportCopy(#[n(0)] archive::ReportCopy),
-    /// A command that a unit took while it was cut off.
+    /// Delivers a command that a unit accepted while it was cut off.
     #[n(95)]
     Deliver {
-        /// Where and when.
+        /// Where and when the command was accepted.
         #[n(0)]
         origin: Origin,
-        /// Sealed at its delivery, and never a delivery itself.
+        /// Encrypted at delivery time. Never itself a delivery.
         #[n(1)]
         #[cbor(decode_with = "provisional::decode_carried")]
         command: Box<Command>,
     },
-    /// The result of such a command that changed nothing, or a pending item for it.
+    /// Records the result of a provisional write that changed nothing, or opens a pending item for it.
     #[n(96)]
     NoteDelivery(#[n(0)] NoteDelivery),
     /// A person closes a pending item.
     #[n(97)]
     ResolvePending(#[n(0)] Resolve),
-    /// A node says whose provisional work it takes.
+    /// A node declares the unit whose provisional writes it accepts.
     #[n(98)]
     ServeUnit(#[n(0)] ServeUnit),
-    /// A command of an import, or of its undo.
+    /// Wraps a command that belongs to an import or to its undo.
     #[n(100)]
     Import {
-        /// Which import.
         #[n(0)]
         import: ImportId,
-        /// What the command is to it.
+        /// The command's role in the import.
         #[n(1)]
         deed: imports::Deed,
-        /// It carries no further command.
+        /// Must not wrap a further command.
         #[n(2)]
         #[cbor(decode_with = "provisional::decode_carried")]
         command: Box<Command>,
@@ -722,107 +679,106 @@ pub enum Command {
     /// An import begins or ends.
     #[n(101)]
     NoteImport(#[n(0)] imports::NoteImport),
-    /// A booking as a source has it.
+    /// Sets a booking to match an import's source.
     #[n(102)]
     PutAppointment(#[n(0)] agenda::PutAppointment),
-    /// A patient's photographs need a consent.
+    /// Records that a patient's photographs need a consent, even in imports.
     #[n(103)]
     NoteObjection(#[n(0)] consents::NoteObjection),
     /// The undo of an import begins.
     #[n(104)]
     BeginUndo(#[n(0)] imports::BeginUndo),
-    /// An undo takes a new patient out of use.
+    /// The undo of an import withdraws a patient whom that import created.
     #[n(105)]
     WithdrawPatient(#[n(0)] imports::WithdrawPatient),
-    /// An import leads a label to another registration than its own.
+    /// An import maps a source's patient label to a registration other than the label's own.
     #[n(106)]
     NoteLabel(#[n(0)] imports::NoteLabel),
-    /// An operator asks for new keys.
+    /// An operator proposes a key rotation.
     #[n(110)]
     ProposeRotation(#[n(0)] rotation::Propose),
-    /// An operator has typed a paper passphrase.
+    /// Records that an operator has entered a working recovery key.
     #[n(111)]
     NotePaper(#[n(0)] rotation::NotePaper),
-    /// A manager agrees to new keys.
+    /// A manager confirms a key rotation.
     #[n(112)]
     ConfirmRotation(#[n(0)] rotation::Confirm),
-    /// Somebody stops a rotation before its switch.
+    /// Cancels a key rotation before the keys are switched.
     #[n(113)]
     CancelRotation(#[n(0)] rotation::Cancel),
     /// A unit holds the new root key.
     #[n(114)]
     NoteRoot(#[n(0)] rotation::NoteRoot),
-    /// The new root key, epoch and paper passphrase come into use.
+    /// Activates the new root key, key epoch and recovery key.
     #[n(115)]
     SwitchKeys(#[n(0)] Box<rotation::Switch>),
-    /// Data keys move to the new epoch.
+    /// Rewraps data keys under the new key epoch.
     #[n(116)]
     RewrapKeys(#[n(0)] rotation::Rewrap),
-    /// A node has rewritten its files.
+    /// A node reports that it has rewritten its files to purge deleted data.
     #[n(117)]
     NotePurged(#[n(0)] purge::NotePurged),
-    /// The leader advances the clock of waits.
+    /// The leader advances the clock that measures waiting periods.
     #[n(118)]
     CountMinutes(#[n(0)] privacy::CountMinutes),
-    /// The officer sets the term of charts.
+    /// The data protection officer sets the retention period of charts.
     #[n(119)]
     SetRetention(#[n(0)] privacy::SetRetention),
     /// A legal hold begins.
     #[n(120)]
     SetHold(#[n(0)] privacy::SetHold),
-    /// One of two people lifts it.
+    /// Records one of the two approvals that lift a legal hold.
     #[n(121)]
     LiftHold(#[n(0)] privacy::LiftHold),
-    /// The officer asks for an erasure.
+    /// The data protection officer requests an erasure.
     #[n(122)]
     RequestErasure(#[n(0)] privacy::Request),
-    /// A manager agrees to it.
+    /// A manager confirms an erasure.
     #[n(123)]
     ConfirmErasure(#[n(0)] privacy::Confirm),
-    /// Somebody stops it.
     #[n(124)]
     CancelErasure(#[n(0)] privacy::Cancel),
-    /// A unit has no provisional work.
+    /// A unit reports that it has no provisional writes left.
     #[n(125)]
     NoteDrained(#[n(0)] privacy::NoteDrained),
-    /// The patients' keys are destroyed.
+    /// Destroys the keys of an erasure's patients.
     #[n(126)]
     Erase(#[n(0)] privacy::Erase),
-    /// Some of their rows are deleted.
+    /// Deletes the next batch of an erasure's rows.
     #[n(127)]
     Sweep(#[n(0)] privacy::Sweep),
     /// A unit has signed the erasure list.
     #[n(128)]
     SignErasureList(#[n(0)] privacy::SignList),
-    /// The officer loads a list after a restore.
+    /// The data protection officer loads an erasure list after a restore.
     #[n(129)]
     LoadErasureList(#[n(0)] privacy::LoadList),
-    /// Imports may bring an erased patient's label again.
+    /// Lets imports bring an erased patient's label again.
     #[n(130)]
     ReleasePatient(#[n(0)] privacy::Release),
-    /// An operator has destroyed a node's disks or a copy.
+    /// An operator declares that a node's disks or a backup copy were destroyed.
     #[n(131)]
     DeclareDestroyed(#[n(0)] privacy::DeclareDestroyed),
 
-    /// A computer gets an account for restic.
+    /// Creates a restic account for a computer.
     #[n(140)]
     AddComputer(#[n(0)] computers::Add),
-    /// Its quota or its period changes.
+    /// Changes a computer's quota or expected backup interval.
     #[n(141)]
     ChangeComputer(#[n(0)] computers::Change),
-    /// Its account gets another password.
+    /// Gives a computer's account a new password.
     #[n(142)]
     RenewAccount(#[n(0)] computers::Renew),
-    /// Its account is closed.
+    /// Closes a computer's account.
     #[n(143)]
     RemoveComputer(#[n(0)] computers::Remove),
-    /// An operator asks for its passwords.
+    /// An operator requests a computer's passwords.
     #[n(144)]
     AskHandover(#[n(0)] computers::AskHandover),
-    /// Somebody confirms or declines that.
+    /// Confirms or declines a request for a computer's passwords.
     #[n(145)]
     DecideHandover(#[n(0)] computers::DecideHandover),
-    /// The operator gets them.
+    /// The requesting operator collects a computer's passwords.
     #[n(146)]
     CollectSecrets(#[n(0)] computers::CollectSecrets),
     /// restic adds a file.
@@ -831,153 +787,153 @@ pub enum Command {
     /// restic deletes a file.
     #[n(148)]
     DeleteBackupFile(#[n(0)] computers::DeleteFile),
-    /// A computer's script has failed.
+    /// A computer's backup script reports a failure.
     #[n(149)]
     ReportBackupFailure(#[n(0)] computers::ReportFailure),
-    /// An operator lets restic delete.
+    /// An operator allows restic to delete files for a limited time.
     #[n(150)]
     AllowPruning(#[n(0)] computers::AllowPruning),
     /// An operator undoes deletions.
     #[n(151)]
     RestoreDeleted(#[n(0)] computers::RestoreDeleted),
-    /// Deleted files go for good.
+    /// Permanently drops deleted backup files after their 30 days.
     #[n(152)]
     ExpireBackupFiles(#[n(0)] computers::ExpireFiles),
-    /// More of a repository may be at two sites.
+    /// Recounts how much of a repository is stored at two sites.
     #[n(153)]
     NoteBackupCopied(#[n(0)] computers::NoteCopied),
-    /// No site has these files.
+    /// Records that no site has these backup files any more.
     #[n(154)]
     NoteBackupLost(#[n(0)] computers::NoteLost),
-    /// A page serves restic.
+    /// Records the address at which a node's web app serves restic.
     #[n(155)]
     NoteBackupServer(#[n(0)] computers::NoteServer),
 
-    /// Many commands in one entry.
+    /// Carries many commands in one log entry.
     #[n(160)]
     Batch(#[n(0)] Batch),
     /// The images that a restore left on the backup have arrived.
     #[n(161)]
     EndImageWait(#[n(0)] archive::EndImageWait),
 
-    /// The officer sets the limits of alerts, and the calendar.
+    /// The data protection officer sets the alert thresholds and the calendar.
     #[n(170)]
     SetDeskSettings(#[n(0)] oversight::SetSettings),
-    /// The officer fills in the inventory.
+    /// The data protection officer fills in the data inventory.
     #[n(171)]
     SetStatement(#[n(0)] oversight::SetStatement),
-    /// The officer lets a clinician export a patient's copy.
+    /// The data protection officer lets a clinician export a copy of a patient's data.
     #[n(172)]
     OpenCopy(#[n(0)] oversight::OpenCopy),
-    /// The clinician has that copy.
+    /// Records that the clinician has exported the patient's copy.
     #[n(173)]
     NoteExported(#[n(0)] oversight::NoteExported),
-    /// It was delivered, or is not wanted.
+    /// Closes a request for a patient's copy, as delivered or no longer wanted.
     #[n(174)]
     EndCopy(#[n(0)] oversight::EndCopy),
-    /// The leader has read the trail, and may raise an alert.
+    /// The leader reports what it has read in the audit trail, which may raise an alert.
     #[n(175)]
     NoteUse(#[n(0)] oversight::NoteUse),
     /// A person explains an alert.
     #[n(176)]
     ReviewAlert(#[n(0)] oversight::ReviewAlert),
-    /// The officer opens the file of an incident.
+    /// The data protection officer opens the file of an incident.
     #[n(177)]
     OpenIncident(#[n(0)] oversight::OpenIncident),
-    /// The officer adds to it.
+    /// The data protection officer adds an entry to an incident's file.
     #[n(178)]
     AddIncidentEntry(#[n(0)] oversight::AddEntry),
-    /// A person signs the review of access.
+    /// A person signs the review of access rights.
     #[n(179)]
     SignReview(#[n(0)] oversight::SignReview),
-    /// Data may go to a country.
+    /// Records the legal basis for transferring data to a country.
     #[n(180)]
     SetTransferBasis(#[n(0)] oversight::SetBasis),
-    /// A node or a copy is in a country.
+    /// Declares the country in which a node or a backup copy is.
     #[n(181)]
     DeclareCountry(#[n(0)] oversight::DeclareCountry),
 
-    /// Network time is ahead, and this is the time of day.
+    /// Reports the real time of day while cluster time is ahead of it.
     #[n(182)]
     NoteTimeOfDay(#[n(0)] clock_ahead::NoteTimeOfDay),
 
     /// An import leaves an item for a person to decide.
     #[n(183)]
     HoldItem(#[n(0)] imports::HoldItem),
-    /// A held item is taken back, dismissed or approved.
+    /// Retracts, dismisses or approves an item that an import held for a decision.
     #[n(184)]
     SettleHeld(#[n(0)] imports::SettleHeld),
-    /// What is remembered of a source changes.
+    /// Updates the stored state of an import's source.
     #[n(185)]
     NoteSource(#[n(0)] imports::NoteSource),
 
-    /// A computer's script vouches for one of its snapshots.
+    /// A computer's backup script reports that a snapshot is complete.
     #[n(186)]
     ReportBackupComplete(#[n(0)] computers::ReportComplete),
-    /// Chunks that no copy has are accepted as lost.
+    /// Accepts the loss of chunks that no node or backup copy has.
     #[n(187)]
     GiveUpChunks(#[n(0)] archive::GiveUpChunks),
-    /// A removed node or a forgotten copy was stolen.
+    /// Declares that a removed node or a forgotten backup copy was stolen.
     #[n(188)]
     DeclareStolen(#[n(0)] privacy::DeclareStolen),
-    /// An item has come from a source by way of another network.
+    /// Records the original source of an item that was imported through another cluster.
     #[n(189)]
     NoteOrigin(#[n(0)] imports::NoteOrigin),
-    /// Another network has erased the patient of a label.
+    /// Records that another cluster has erased the patient with this label.
     #[n(190)]
     NoteErasedLabel(#[n(0)] imports::NoteErasedLabel),
-    /// Opens, changes or closes the door.
+    /// Opens, changes or closes the gateway.
     #[n(191)]
     SetDoor(#[n(0)] door::Door),
-    /// Replaces the door's certificate.
+    /// Replaces the gateway's certificate.
     #[n(192)]
     RenewDoor(#[n(0)] door::RenewDoor),
-    /// Makes a browser known.
+    /// Registers a browser in which somebody has signed in inside the clinic.
     #[n(193)]
     NoteBrowser(#[n(0)] door::NoteBrowser),
-    /// Records that a browser comes through the door.
+    /// Records that a browser has used the gateway.
     #[n(194)]
     NoteDoorUse(#[n(0)] door::NoteDoorUse),
-    /// Ends browsers, or lifts their suspension.
+    /// Revokes browsers, or lifts their suspension.
     #[n(195)]
     JudgeBrowsers(#[n(0)] door::JudgeBrowsers),
     /// A unit reports whether it is locked.
     #[n(196)]
     NoteLock(#[n(0)] lock::NoteLock),
-    /// Blocks a locked computer, or ends its block.
+    /// Blocks or allows the automatic unlocking of a locked server.
     #[n(197)]
     OrderLock(#[n(0)] lock::OrderLock),
     /// An operator accepts a risk, or ticks off a step.
     #[n(198)]
     SettleTodo(#[n(0)] crate::todo::SettleTodo),
-    /// A person registers, confirms, changes or ends a program.
+    /// Registers, confirms, changes or ends a client program's access.
     #[n(200)]
     ManageProgram(#[n(0)] crate::people::programs::ManageProgram),
-    /// A program signs in.
+    /// A client program exchanges its secret for a token.
     #[n(201)]
     IssueToken(#[n(0)] crate::people::programs::IssueToken),
-    /// A person works with a device inside the clinic.
+    /// Records that a person used a device inside the clinic.
     #[n(202)]
     NoteDevice(#[n(0)] door::devices::NoteDevice),
-    /// A page has a new address or root.
+    /// Records that a node's web app has a new address or root certificate.
     #[n(203)]
     NotePageMark(#[n(0)] door::devices::NotePageMark),
-    /// A manager says whether an outage needs a device.
+    /// A manager declares whether a device is needed during an outage.
     #[n(204)]
     ExcuseDevice(#[n(0)] door::devices::ExcuseDevice),
-    /// Two similar registrations are two people.
+    /// Records that two similar registrations are different people.
     #[n(205)]
     TellApart(#[n(0)] patients::TellApart),
-    /// How to recognise a patient after the erasure.
+    /// Stores the tokens by which a patient is recognised after erasure.
     #[n(206)]
     NoteErasureTokens(#[n(0)] privacy::NoteErasureTokens),
     /// Removes a member that is leaving, once other nodes have its files.
     #[n(207)]
     ReleaseMember(#[n(0)] crate::members::layout::ReleaseMember),
-    /// How to recognise the patients whom another cluster has erased.
+    /// Stores the tokens that recognise patients whom another cluster has erased.
     #[n(208)]
     NoteForeignTokens(#[n(0)] privacy::NoteForeignTokens),
-    /// Which installation of a computer's script makes its backups.
+    /// Records which installation of the backup script makes a computer's backups.
     #[n(209)]
     NoteInstallation(#[n(0)] computers::NoteInstallation),
 }

@@ -1,14 +1,14 @@
-//! Digests: the chain of applied entries, by which replicas compare what they did, and the digest of an audit entry.
-//! No keyed digest lives here: tokens and tags are made where the keys are.
+//! Unkeyed digests: the chain of applied log entries, which replicas compare to detect divergence, and the digest of an audit
+//! entry. Keyed digests (tokens and tags) are computed in the crates that hold the keys.
 
 use crate::id::LogId;
 
-/// The chain before the first entry.
+/// The chain's value before the first entry.
 pub const CHAIN_START: [u8; 32] = [0; 32];
 
-/// The chain after one more entry: BLAKE3 over `previous | term u64 BE | index u64 BE | payload length u64 BE | payload
-/// | outcome length u64 BE | outcome`. `payload` is the entry as it stands in the log and `outcome` its encoded answer;
-/// either is empty where there is none (blank and membership entries).
+/// Extends the chain by one entry: BLAKE3 over
+/// `previous | term u64 BE | index u64 BE | payload length u64 BE | payload | outcome length u64 BE | outcome`.
+/// `payload` is the entry's bytes in the log and `outcome` its encoded outcome. Blank and membership entries leave them empty.
 pub fn chain(previous: &[u8; 32], log_id: LogId, payload: &[u8], outcome: &[u8]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(previous);
@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_part_of_an_entry_enters_the_chain() {
+    fn chain_digest_depends_on_every_field_of_an_entry() {
         let at = LogId { term: 1, index: 2 };
         let base = chain(&CHAIN_START, at, b"ab", b"c");
         assert_eq!(base, chain(&CHAIN_START, at, b"ab", b"c"));

@@ -1,4 +1,4 @@
-//! Rows of retention and erasure. None names a person. They stand below `privacy`, because imports read them too.
+//! Rows of retention and erasure. No row names a person. They are in a module below `privacy`, because imports read them too.
 //!
 //! ```text
 //! e0 patient[16]      HoldRow             e4 node u64           Drained
@@ -14,10 +14,10 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The least term of a chart, by Lei 13.787/2018, art. 6.
+/// The minimum retention period of a chart, by Lei 13.787/2018, art. 6.
 pub const CHART_YEARS_MIN: u16 = 20;
 
-/// What every write must know of erasures, in one small row.
+/// The erasure state that every write must check, kept in one small row.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PrivacyHead {
     /// The number of the newest erasure.
@@ -26,19 +26,19 @@ pub struct PrivacyHead {
     /// The erasures that are undecided, or whose rows are being deleted.
     #[n(1)]
     pub open: Vec<u32>,
-    /// Those of them that hide their patients.
+    /// The open erasures that hide their patients.
     #[n(2)]
     pub hiding: Vec<u32>,
-    /// The clinic's own term for charts.
+    /// The clinic's own retention period for charts.
     #[n(3)]
     pub chart_years: Option<u16>,
     /// The length of the erasure list.
     #[n(4)]
     pub listed: u64,
-    /// The newest signature of that list.
+    /// The newest signature of the erasure list.
     #[n(5)]
     pub signature: Option<ListSignature>,
-    /// The incarnation in which the officer last said that no newer list exists.
+    /// The cluster incarnation in which the data protection officer last confirmed that no newer erasure list exists.
     #[n(6)]
     pub list_checked_in: u32,
 }
@@ -56,10 +56,10 @@ pub struct ListSignature {
     /// The length of the list that was signed.
     #[n(0)]
     pub listed: u64,
-    /// The time up to which the list says that it is complete.
+    /// The time up to which the list claims to be complete.
     #[n(1)]
     pub until: ClusterTime,
-    /// The key that verifies it.
+    /// The cluster's public key that verifies the signature.
     #[n(2)]
     pub network_key: Tag,
     /// Ed25519.
@@ -70,16 +70,15 @@ pub struct ListSignature {
 /// A legal hold. It blocks the erasure of every registration of the person.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HoldRow {
-    /// When it was set.
     #[n(0)]
     pub at: ClusterTime,
-    /// The officer.
+    /// The data protection officer who set the hold.
     #[n(1)]
     pub by: Actor,
-    /// Sealed under the patient's key.
+    /// Encrypted under the patient's key.
     #[n(2)]
     pub reason: Sealed,
-    /// The first of the two people who lift it. `privacy::first_lifter` says whether that agreement still counts.
+    /// The first of the two people needed to lift the hold. `privacy::first_lifter` says whether that approval still counts.
     #[n(3)]
     pub lifted_by: Option<Actor>,
 }
@@ -88,16 +87,16 @@ pub struct HoldRow {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Basis {
-    /// Their term is over.
+    /// The patients' retention period is over.
     #[n(0)]
     Expired,
-    /// They asked for it (LGPD, art. 18). That shortens only the term of people without a chart.
+    /// The patients asked for erasure (LGPD, art. 18). A request shortens the retention period only for people without a chart.
     #[n(1)]
     Request,
-    /// The network's own list says that they were erased before a restore.
+    /// The cluster's own erasure list says that the patients were erased before a restore.
     #[n(2)]
     Listed,
-    /// A list that the network cannot verify says so. They are hidden until two people decide.
+    /// A list that the cluster cannot verify says that the patients were erased. They are hidden until two people decide.
     #[n(3)]
     Doubted,
 }
@@ -105,45 +104,44 @@ pub enum Basis {
 /// One registration in an erasure.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Chosen {
-    /// Which.
     #[n(0)]
     pub patient: PatientId,
     /// Whether the person has a chart.
     #[n(1)]
     pub has_chart: bool,
-    /// The time from which the term counts.
+    /// The time from which the retention period counts.
     #[n(2)]
     pub last_entry: ClusterTime,
 }
 
-/// What cancelled an erasure.
+/// The reason why an erasure was cancelled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Interruption {
-    /// A person.
+    /// A person cancelled the erasure.
     #[n(0)]
     Person,
-    /// A legal hold.
+    /// A legal hold was set.
     #[n(1)]
     Hold,
-    /// Somebody wrote about one of its patients, or the term no longer allows it.
+    /// Somebody wrote data about one of the patients, or the retention period no longer allows the erasure.
     #[n(2)]
     PatientChanged,
-    /// One of the two people lost their access, or had it reset.
+    /// The requester or the confirming manager lost their access, or had it reset.
     #[n(3)]
     AccessChanged,
-    /// The network was restored.
+    /// The cluster was restored.
     #[n(4)]
     Restore,
 }
 
-/// How far an erasure is.
+/// The progress of an erasure.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Stage {
-    /// It waits for a manager.
+    /// The erasure waits for a manager's confirmation.
     #[n(0)]
     Requested,
-    /// It is confirmed, and waits for this minute of the wait clock.
+    /// The erasure is confirmed, and waits until the wait clock reaches this minute.
     #[n(1)]
     Waiting(#[n(0)] u64),
     /// Nothing was erased.
@@ -152,10 +150,9 @@ pub enum Stage {
     /// The keys are destroyed.
     #[n(3)]
     Erased {
-        /// When.
         #[n(0)]
         at: ClusterTime,
-        /// Set once the rows are deleted too: the purge that removes both from the nodes' files.
+        /// Set once the rows are deleted too. It is the number of the purge that removes keys and rows from the nodes' files.
         #[n(1)]
         purge: Option<u64>,
     },
@@ -164,37 +161,34 @@ pub enum Stage {
 /// One erasure. The row stays for ever, because the report is made from it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ErasureRow {
-    /// Counts the network's erasures, from 1.
+    /// The cluster's erasures are numbered from 1.
     #[n(0)]
     pub number: u32,
-    /// Why.
     #[n(1)]
     pub basis: Basis,
-    /// Every registration of its people.
+    /// Every registration of the people to erase.
     #[n(2)]
     pub patients: Vec<Chosen>,
-    /// When it was opened.
     #[n(3)]
     pub opened_at: ClusterTime,
-    /// The officer; `None` until one takes up a doubted erasure.
+    /// The data protection officer who requested the erasure. `None` for a doubted erasure that no officer has taken up.
     #[n(4)]
     pub requested_by: Option<Actor>,
-    /// The manager, and when.
+    /// The manager who confirmed the erasure, and when.
     #[n(5)]
     pub confirmed: Option<(Actor, ClusterTime)>,
-    /// The person who cancelled it, or the first of the two who cancel a doubted one.
+    /// The person who cancelled the erasure, or the first of the two people needed to cancel a doubted one.
     #[n(6)]
     pub cancelled_by: Option<Actor>,
-    /// How far it is.
     #[n(7)]
     pub stage: Stage,
-    /// The names of the sources from which imports brought its patients. An unnamed source is an empty text.
+    /// The names of the sources that the patients were imported from. An unnamed source is an empty string.
     #[n(8)]
     pub sources: Vec<String>,
 }
 
 impl ErasureRow {
-    /// Whether it can still be cancelled.
+    /// Whether the erasure can still be cancelled.
     pub const fn is_undecided(&self) -> bool {
         matches!(self.stage, Stage::Requested | Stage::Waiting(_))
     }
@@ -218,7 +212,7 @@ impl ErasureRow {
         })
     }
 
-    /// Writes the row, and keeps the head and the patients' marks in step with its stage.
+    /// Writes the row, and updates `PrivacyHead` and the index by patient to match the erasure's stage.
     pub(crate) fn save(&self, edit: &mut Edit<'_>) -> Result<(), ViewFault> {
         let mut head = privacy_head(edit)?;
         head.last = head.last.max(self.number);
@@ -242,21 +236,21 @@ impl ErasureRow {
     }
 }
 
-/// A unit's word that it had no provisional work.
+/// A unit's report that it had no provisional writes left.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Drained {
-    /// The minute of the wait clock that it had applied before it looked.
+    /// The wait clock's minute that the unit had applied before it checked.
     #[n(0)]
     pub minute: u64,
-    /// When it said so.
+    /// The time of the report.
     #[n(1)]
     pub at: ClusterTime,
 }
 
-/// Something that holds a copy of the patients' keys.
+/// A server or backup that holds a copy of the patients' keys.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Holder {
-    /// A computer.
+    /// A node's server.
     #[n(0)]
     Node(#[n(0)] NodeId),
     /// A disk, a folder or a bucket.
@@ -268,7 +262,7 @@ pub(crate) fn privacy_head_key() -> Vec<u8> {
     key(prefix::PRIVACY_HEAD, &[])
 }
 
-/// The area's small row; the default in a network that never used it.
+/// Returns the default if the cluster has never stored this row.
 pub fn privacy_head(view: &dyn View) -> Result<PrivacyHead, ViewFault> {
     Ok(read(view, &privacy_head_key())?.unwrap_or_default())
 }
@@ -292,7 +286,6 @@ fn erasure_key(number: u32) -> Vec<u8> {
     key(prefix::ERASURE, &[&number.to_be_bytes()])
 }
 
-/// One erasure.
 pub fn erasure(view: &dyn View, number: u32) -> Result<Option<ErasureRow>, ViewFault> {
     read(view, &erasure_key(number))
 }
@@ -327,7 +320,7 @@ pub(crate) fn drained_key(node: NodeId) -> Vec<u8> {
     key(prefix::DRAINED, &[&node.0.to_be_bytes()])
 }
 
-/// When a unit last said that it had no provisional work.
+/// Returns a unit's last report that it had no provisional writes left.
 pub fn drained(view: &dyn View, node: NodeId) -> Result<Option<Drained>, ViewFault> {
     read(view, &drained_key(node))
 }
@@ -360,12 +353,12 @@ pub(crate) fn stolen_key(holder: Holder) -> Vec<u8> {
     }
 }
 
-/// When an operator declared that a node's computer or a copy was stolen or lost.
+/// Returns when an operator declared a node's server or a backup copy stolen or lost.
 pub fn stolen_at(view: &dyn View, holder: Holder) -> Result<Option<ClusterTime>, ViewFault> {
     read(view, &stolen_key(holder))
 }
 
-/// When an operator declared that a node's disks or a copy were destroyed.
+/// Returns when an operator declared a node's disks or a backup copy destroyed.
 pub fn destroyed_at(view: &dyn View, holder: Holder) -> Result<Option<ClusterTime>, ViewFault> {
     read(view, &destroyed_key(holder))
 }

@@ -1,11 +1,11 @@
-//! Finds bookings and files by the numbers that other programs gave them.
+//! Finds bookings and files by the identifiers that other systems gave them.
 //!
 //! ```text
 //! 46 token[32] | object[16]                  mark
 //! 47 patient[16] | token[32] | object[16]    mark, by which an erasure finds the first
 //! ```
-//! A token is a keyed digest. Only an erasure deletes a mark, so that an undo needs none restored. A reader therefore opens each
-//! object that it finds, and compares.
+//! A token is a keyed digest of an identifier. Only an erasure deletes index rows, so an undo never has to restore any. The index
+//! may therefore be stale, and a reader must decrypt each object that it finds and compare the identifier.
 
 use crate::bounds::hold;
 use crate::id::PatientId;
@@ -15,10 +15,10 @@ use crate::row::{Edit, KeyRange, PAGE_ROWS_MAX, key, last_id, mark, prefix};
 use crate::terms::Tag;
 use crate::view::{Changes, Order, View, ViewFault};
 
-/// Sixteen identifiers, and as many files that it replaces.
+/// Allows 16 identifiers per object, plus 16 files that the object replaces.
 const TOKENS_MAX: usize = 32;
 
-/// `None` below format level 7, and for an object that has none.
+/// An object's identifier tokens. `None` below format level 7, and for an object without identifiers.
 pub type Tokens = Option<Vec<Tag>>;
 
 pub(crate) const fn level(tokens: &Tokens) -> u32 {
@@ -45,7 +45,7 @@ pub fn objects(view: &dyn View, token: Tag) -> Result<Vec<[u8; 16]>, ViewFault> 
     view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?.iter().map(|(key, _)| last_id(key)).collect()
 }
 
-/// Deletes at most `limit` tokens, and gives how many.
+/// Deletes at most `limit` of the patient's tokens, and returns how many it deleted.
 pub(crate) fn erase(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> Result<usize, ViewFault> {
     let range = KeyRange::with_start(key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes()]));
     let found = edit.range(&range.from, &range.to, Order::Ascending, limit)?;

@@ -1,5 +1,5 @@
-//! Nothing outlives the right that made it (docs/decisions/security.md). `apply` asks this after every command that succeeded, so the
-//! entry that ends a right also ends what its holder had begun.
+//! Cancels the pending actions of an actor who loses a right (docs/decisions/security.md). `apply` calls this module after every
+//! successful command, so the log entry that ends a right also ends what its holder had begun.
 //!
 //! ```text
 //! a person's access ends, is reset or is narrowed ─┬► every step of `OPEN_STEPS` that this actor began ends
@@ -20,10 +20,10 @@ use crate::{computers, lead, members, people, privacy, rotation};
 use minicbor::Decode;
 use std::collections::BTreeSet;
 
-/// Ends the open steps of one kind that an actor has begun.
+/// Cancels an actor's pending actions of one kind.
 type Ending = fn(&Case<'_>, &mut Edit<'_>, ActorId) -> Result<(), ViewFault>;
 
-/// Every kind of step that takes effect later, or gives its author a secret to use later.
+/// Lists every kind of action that takes effect later, or gives its author a secret to use later.
 const OPEN_STEPS: [Ending; 11] = [
     people::end_invitations_by,
     people::end_proposals_by,
@@ -70,7 +70,8 @@ pub(crate) fn end_open_steps(case: &Case<'_>, right: &Right, done: &mut Done) ->
     Ok(())
 }
 
-/// A reset counts, because somebody else may have used the login. So does a return, because the person may have left below level 8.
+/// A reset counts, because somebody else may have used the login. So does a return to the clinic, because the person may have
+/// left below format level 8, which cancelled fewer actions.
 fn has_lost_a_right(before: &PersonRow, after: &PersonRow) -> bool {
     let is_reset = before.access.is_enrolled() && !after.access.is_enrolled();
     is_reset || before.ended_at != after.ended_at || !after.duties().covers(&before.duties())
@@ -81,7 +82,7 @@ fn is_manager_of(row: &PersonRow, former: &PersonRow) -> bool {
     row.ended_at.is_none() && row.role == Role::Manager && people::includes(&row.units, &former.units)
 }
 
-/// Old logs must replay, and their levels end only three kinds of steps.
+/// Keeps the behaviour of format levels below 8, which cancel only three kinds of actions, so that old logs replay identically.
 fn end_below_level_8(
     case: &Case<'_>,
     (right, is_changed): (&Right, bool),
@@ -103,7 +104,7 @@ fn end_below_level_8(
     Ok(())
 }
 
-/// The rows of one kind that `changes` write, each after the row that it replaces.
+/// Returns the rows of one kind that `changes` writes, as pairs of the old row and the new row.
 fn changed_rows<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     changes: &Changes,

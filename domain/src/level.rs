@@ -1,6 +1,5 @@
-//! The format level of the network: what may be written into log and rows. A program reads every level up to its newest
-//! one, so a new program works beside old ones at the old level, and only an operator ends that
-//! (docs/decisions/storage.md).
+//! The cluster's format level decides what may be written to the log and the rows. A binary reads every level up to its newest,
+//! so a new binary works beside old ones at the old level until an operator raises the level (docs/decisions/storage.md).
 //!
 //! ```text
 //! level 1   commands 0 to 38
@@ -28,67 +27,60 @@ use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The level of a network that was never raised; there is no row then.
+/// The level of a cluster whose level was never raised. Such a cluster has no level row.
 pub const LEVEL_FIRST: u32 = 1;
-/// The newest level that this program reads and writes. A new level needs a new version (`domain/tests/levels.golden`).
+/// The newest level that this binary reads and writes. A new level needs a new version (`domain/tests/levels.golden`).
 pub const LEVEL_NEWEST: u32 = 8;
-/// The oldest level that a node serves. It raises older data to this level first, so only the rules and the store meet lower ones.
+/// The oldest level that a node serves. A node raises older data to this level first, so only the rules and the store see lower
+/// ones.
 pub const LEVEL_SERVED: u32 = 7;
-/// Level 3 of the table above.
 pub(crate) const LEVEL_3: u32 = 3;
-/// Level 4 of the table above.
 pub const LEVEL_4: u32 = 4;
-/// Level 5 of the table above.
 pub const LEVEL_5: u32 = 5;
-/// Level 6 of the table above.
 pub const LEVEL_6: u32 = 6;
-/// Level 7 of the table above.
 pub const LEVEL_7: u32 = 7;
-/// Level 8 of the table above.
 pub(crate) const LEVEL_8: u32 = 8;
 
-/// What the log carries, by the level that it needs.
+/// A value in the Raft log that needs a minimum format level.
 pub trait Leveled {
-    /// A program of a lower level would not read it, or not all of it.
+    /// The lowest level at which a binary can read the whole value.
     fn level_to_read(&self) -> u32;
 
-    /// The least level of a network at which it may be written.
+    /// The lowest cluster level at which the value may be written.
     fn level_to_write(&self) -> u32;
 }
 
-/// The level and who raised it to there.
+/// The cluster's format level, and who raised it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LevelRow {
-    /// The level, 2 or more.
+    /// At least 2.
     #[n(0)]
     pub level: u32,
-    /// Since when.
     #[n(1)]
     pub raised_at: ClusterTime,
-    /// Who decided.
     #[n(2)]
     pub by: ActorId,
-    /// Why, in clear, at most [`REASON_BYTES_MAX`](crate::bounds::REASON_BYTES_MAX) bytes; empty if the network began at it.
+    /// Plaintext of at most [`REASON_BYTES_MAX`](crate::bounds::REASON_BYTES_MAX) bytes. Empty if the cluster was created at this
+    /// level.
     #[n(3)]
     pub reason: String,
 }
 
-/// Key of the level's row.
 pub fn level_key() -> Vec<u8> {
     key(prefix::LEVEL, &[])
 }
 
-/// The level's row; `None` while it is the first.
+/// Returns `None` while the cluster is at the first level.
 pub fn level_row(view: &dyn View) -> Result<Option<LevelRow>, ViewFault> {
     read(view, &level_key())
 }
 
-/// Key of the row that a level had until it was raised. Levels below [`LEVEL_5`] leave none.
+/// The key under which a level's row is kept once the cluster has left that level. Levels below [`LEVEL_5`] leave no row.
 pub(crate) fn former_level_key(level: u32) -> Vec<u8> {
     key(prefix::LEVEL, &[&level.to_be_bytes()])
 }
 
-/// Since when the network has the features of `level`, which is [`LEVEL_5`] or later; `None` while it is below.
+/// Returns when the cluster reached `level`, which must be [`LEVEL_5`] or later, or `None` if the cluster is still below it.
 /// Deadlines and warnings count from this time, so a later upgrade must not move it.
 ///
 /// # Errors
@@ -103,7 +95,7 @@ pub fn reached_at(view: &dyn View, level: u32) -> Result<Option<ClusterTime>, Vi
     Ok(Some(current.raised_at))
 }
 
-/// The level that log and rows have now.
+/// Returns the cluster's current format level.
 ///
 /// # Errors
 /// The row cannot be read.
@@ -111,7 +103,7 @@ pub fn level(view: &dyn View) -> Result<u32, ViewFault> {
     Ok(level_row(view)?.map_or(LEVEL_FIRST, |row| row.level))
 }
 
-/// Raises the level of restored rows that take later keys or erasures. The network that wrote those had reached it.
+/// Raises the level of restored rows before they receive later keys or erasures. The cluster that wrote those had reached `to`.
 pub(crate) fn raise_restored(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> Result<(), ViewFault> {
     if level(edit)? < to {
         edit.put(level_key(), &LevelRow { level: to, raised_at: at, by: ActorId::default(), reason: String::new() });
@@ -119,18 +111,18 @@ pub(crate) fn raise_restored(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> R
     Ok(())
 }
 
-/// The least level at which programs read a command whole.
+/// Returns the lowest level at which a binary can read the whole command.
 pub fn level_needed(command: &impl Leveled) -> u32 {
     command.level_to_read()
 }
 
-/// Whether a command may be written at the level that these rows have.
+/// Rejects a command that needs a higher level than the cluster has.
 ///
 /// # Errors
 /// The rows cannot be read.
 pub fn admits(view: &dyn View, command: &impl Leveled) -> Result<Result<(), Rejection>, ViewFault> {
     let needs = command.level_to_write();
-    // Nearly every command: the row is not looked for.
+    // Nearly every command takes this path, which saves reading the row.
     if needs == LEVEL_FIRST {
         return Ok(Ok(()));
     }

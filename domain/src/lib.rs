@@ -4,11 +4,12 @@
 //! Envelope ──► apply(&View, LogId, &Envelope) ──► Applied { outcome, changes, audit }
 //!                    reads rows                    the shell writes the changes in one batch
 //! ```
-//! Nothing here reads a clock, a random number, a file or a socket, and nothing iterates in hash order: every replica
-//! that is fed the same log holds the same rows, byte for byte. Content that names or describes a person arrives
-//! sealed and is never opened here.
+//! Nothing here reads a clock, a random number, a file or a socket, and nothing iterates in hash order: every replica that
+//! applies the same log holds the same rows, byte for byte. Content that names or describes a person arrives encrypted and is
+//! never decrypted here.
 //!
-//! A folder is an area, with its commands, rights, limits and rows. Files belong to all areas. Imports go down only:
+//! Each folder is one area, with its commands, rights, limits and rows. Top-level files serve all areas. A module imports only
+//! from modules below it:
 //! ```text
 //! apply, access, codec, rows, separation   what joins the areas
 //! command                                  the list of commands: number, fields, area

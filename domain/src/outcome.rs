@@ -1,4 +1,4 @@
-//! What became of a command. A rejection is an answer that every replica agrees on, not an error.
+//! The outcome of a command. A rejection is an answer that every replica agrees on, not an error.
 
 mod codes;
 mod subjects;
@@ -11,16 +11,13 @@ use crate::time::ClusterTime;
 use minicbor::{Decode, Encode};
 use plantao_message::{Phrase, text};
 
-/// A thing that an appointment occupies.
+/// A resource that an appointment occupies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 pub enum Resource {
-    /// The professional.
     #[n(0)]
     Practitioner(#[n(0)] PractitionerId),
-    /// The room.
     #[n(1)]
     Room(#[n(0)] RoomId),
-    /// The patient.
     #[n(2)]
     Patient(#[n(0)] PatientId),
 }
@@ -28,30 +25,28 @@ pub enum Resource {
 /// The replicated answer to one envelope, kept until its `not_after`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Outcome {
-    /// Done, or already so (registering the same content again).
+    /// The command took effect, or its effect already existed (as when the same content is registered again).
     #[n(0)]
     Confirmed {
-        /// The object's version now; 0 where there are none.
+        /// The object's current version; 0 for objects without versions.
         #[n(0)]
         version: u32,
-        /// `false` when the command found everything as it wanted it.
+        /// `false` if the state was already as the command asked.
         #[n(1)]
         changed: bool,
-        /// The number of a node that joined.
+        /// The id of a node that joined.
         #[n(2)]
         node: Option<NodeId>,
     },
-    /// No rule answers this. It is part of the stored format, so its number stays taken.
+    /// No rule returns this variant. It is part of the stored format, so its number stays taken.
     #[n(1)]
     ConfirmedWithConflict {
-        /// What is held.
         #[n(0)]
         resource: Resource,
-        /// By whom.
         #[n(1)]
         holder: AppointmentId,
     },
-    /// Refused; nothing changed.
+    /// The command was rejected, and nothing changed.
     #[n(2)]
     Rejected(#[n(0)] Rejection),
     /// One answer for each part of a batch.
@@ -68,7 +63,7 @@ pub enum PartOutcome {
         /// The object's version after this part.
         #[n(0)]
         version: u32,
-        /// `false` when the part found everything as it wanted it.
+        /// `false` if the state was already as the part asked.
         #[n(1)]
         changed: bool,
     },
@@ -93,11 +88,11 @@ pub enum Rejection {
     #[n(0)]
     #[error("{}", Phrase("code-DENIED"))]
     Denied,
-    /// Applied after `not_after`.
+    /// The command was applied after its `not_after`.
     #[n(1)]
     #[error("{}", Phrase("code-REQUEST_EXPIRED"))]
     Expired,
-    /// The request id was used for another content.
+    /// The request id was already used for a different command.
     #[n(2)]
     #[error("{}", Phrase("code-REQUEST_ID_REUSED"))]
     RequestIdReused,
@@ -109,15 +104,13 @@ pub enum Rejection {
     #[n(4)]
     #[error("{}", text!("code-UNKNOWN_OBJECT.unknown", what))]
     Unknown {
-        /// Which kind of object.
         #[n(0)]
         what: What,
     },
-    /// The id is taken by another content.
+    /// The id is already taken by an object with different content.
     #[n(5)]
     #[error("{}", text!("code-ALREADY_EXISTS.detail", what))]
     Exists {
-        /// Which kind of object.
         #[n(0)]
         what: What,
     },
@@ -125,7 +118,6 @@ pub enum Rejection {
     #[n(6)]
     #[error("{}", text!("code-STALE_VERSION.detail", current))]
     StaleVersion {
-        /// Its version now.
         #[n(0)]
         current: u32,
     },
@@ -133,10 +125,9 @@ pub enum Rejection {
     #[n(7)]
     #[error("{}", Phrase("code-SLOT_TAKEN"))]
     SlotTaken {
-        /// What is occupied.
         #[n(0)]
         resource: Resource,
-        /// By which booking.
+        /// The booking that occupies the resource.
         #[n(1)]
         holder: AppointmentId,
     },
@@ -148,22 +139,22 @@ pub enum Rejection {
     #[n(9)]
     #[error("{}", Phrase("code-INTERVAL_TOO_LONG"))]
     IntervalTooLong,
-    /// Outside the years 1900 to 9999.
+    /// A time lies outside the years 1900 to 9999.
     #[n(10)]
     #[error("{}", Phrase("code-TIME_OUT_OF_RANGE"))]
     TimeOutOfRange,
-    /// An encaixe or an amendment without a reason.
+    /// An overbooking (*encaixe*) or an amendment has no reason.
     #[n(11)]
     #[error("{}", Phrase("code-REASON_MISSING"))]
     ReasonMissing,
-    /// Not a step of the life cycle.
+    /// The appointment's life cycle does not allow this change of state.
     #[n(12)]
     #[error("{}", text!("code-WRONG_BOOKING_STATE.detail", from = format!("{from:?}"), to = format!("{to:?}")))]
     NotAStep {
-        /// As it is.
+        /// The current state.
         #[n(0)]
         from: AppointmentState,
-        /// As asked.
+        /// The requested state.
         #[n(1)]
         to: AppointmentState,
     },
@@ -175,7 +166,6 @@ pub enum Rejection {
     #[n(14)]
     #[error("{}", text!("code-INVALID_VALUE.invalid", field))]
     Invalid {
-        /// Which.
         #[n(0)]
         field: Field,
     },
@@ -183,7 +173,7 @@ pub enum Rejection {
     #[n(15)]
     #[error("{}", Phrase("code-WRONG_CLUSTER_STATE"))]
     WrongClusterState,
-    /// The join token is unknown, spent or too old.
+    /// The join token is unknown, spent or expired.
     #[n(16)]
     #[error("{}", Phrase("code-TOKEN_REFUSED"))]
     TokenRefused,
@@ -195,10 +185,9 @@ pub enum Rejection {
     #[n(18)]
     #[error("{}", Phrase("code-DUPLICATE_PATIENT"))]
     Duplicate {
-        /// Who.
         #[n(0)]
         patient: PatientId,
-        /// The token they share.
+        /// The search token that both registrations share.
         #[n(1)]
         token: Tag,
     },
@@ -206,11 +195,11 @@ pub enum Rejection {
     #[n(19)]
     #[error("{}", Phrase("code-NO_IMAGE_CONSENT"))]
     NotCovered,
-    /// Abandoned, expired or committed.
+    /// The upload was abandoned, has expired or is already committed.
     #[n(20)]
     #[error("{}", Phrase("code-UPLOAD_CLOSED"))]
     UploadClosed,
-    /// Nothing renewed the intent in time.
+    /// The upload's lease was not renewed in time.
     #[n(21)]
     #[error("{}", Phrase("code-LEASE_OVER"))]
     LeaseOver,
@@ -218,7 +207,7 @@ pub enum Rejection {
     #[n(22)]
     #[error("{}", text!("code-MANIFEST_INCOMPLETE.detail", part))]
     ManifestIncomplete {
-        /// Which; the first one.
+        /// The first missing part.
         #[n(0)]
         part: u32,
     },
@@ -226,10 +215,10 @@ pub enum Rejection {
     #[n(23)]
     #[error("{}", text!("code-TOO_FEW_SITES.detail", part, sites))]
     TooFewSites {
-        /// Which; the first one.
+        /// The first part that is on too few sites.
         #[n(0)]
         part: u32,
-        /// On how many sites it is.
+        /// The number of sites that hold the part.
         #[n(1)]
         sites: u32,
     },
@@ -241,7 +230,7 @@ pub enum Rejection {
     #[n(25)]
     #[error("{}", Phrase("code-STORE_REFUSED"))]
     StoreRefused,
-    /// A receipt for other chunks than the part's, or from before a deletion.
+    /// The receipt covers other chunks than the part's, or predates a deletion.
     #[n(26)]
     #[error("{}", Phrase("code-RECEIPT_REFUSED"))]
     ReceiptRefused,
@@ -249,7 +238,7 @@ pub enum Rejection {
     #[n(27)]
     #[error("{}", Phrase("code-TOO_MANY_UPLOADS.detail"))]
     TooManyUploads,
-    /// What is to be forgotten belongs to an image, or may belong to one that is on its way.
+    /// The data to be deleted is still in use, for example by an image or possibly by an upload in progress.
     #[n(28)]
     #[error("{}", Phrase("code-STILL_IN_USE"))]
     StillInUse,
@@ -265,35 +254,33 @@ pub enum Rejection {
     #[n(62)]
     #[error("{}", Phrase("code-REMOVED_FOR_GOOD"))]
     RemovedForGood,
-    /// The node was drained: it is not to lead.
+    /// The node is drained, so it must not lead.
     #[n(40)]
     #[error("{}", text!("code-NODE_DRAINED.detail", node))]
     Drained {
-        /// Which.
         #[n(0)]
         node: NodeId,
     },
-    /// A time that is over, or further ahead than such a thing may be.
+    /// The time is in the past, or further ahead than the command allows.
     #[n(41)]
     #[error("{}", Phrase("code-TOO_FAR_AHEAD"))]
     TooFarAhead,
-    /// Another switchover waits for its time.
+    /// Another switchover is already scheduled.
     #[n(42)]
     #[error("{}", Phrase("code-ALREADY_SCHEDULED"))]
     AlreadyScheduled,
-    /// A node without the root key leads last, so it is never preferred.
+    /// A node without the root key is the last choice as leader, so it cannot be the preferred one.
     #[n(43)]
     #[error("{}", text!("code-NODE_WITHOUT_ROOT_KEY.detail", node))]
     Keyless {
-        /// Which.
         #[n(0)]
         node: NodeId,
     },
-    /// A change of members that would leave too few of them to vote.
+    /// The membership change would leave too few voters.
     #[n(34)]
     #[error("{}", text!("code-TOO_FEW_VOTERS.detail", voters))]
     TooFewVoters {
-        /// How many.
+        /// The number of voters that would remain.
         #[n(0)]
         voters: u32,
     },
@@ -301,45 +288,45 @@ pub enum Rejection {
     #[n(35)]
     #[error("{}", Phrase("code-NODE_REMOVED.detail"))]
     NodeRemoved,
-    /// There is nothing to apply.
+    /// No membership change is staged.
     #[n(36)]
     #[error("{}", Phrase("code-NOTHING_STAGED"))]
     NothingStaged,
-    /// Another node is on its way to the same place.
+    /// Another node is already replacing the same node.
     #[n(37)]
     #[error("{}", Phrase("code-REPLACEMENT_UNDER_WAY"))]
     ReplacementUnderWay,
-    /// The network writes an older format, so that older programs can read it.
+    /// The command needs a higher format level than the cluster's, which stays low so that older binaries can read the data.
     #[n(44)]
     #[error("{}", text!("code-LEVEL_TOO_LOW.detail", needs, level))]
     LevelTooLow {
-        /// What it needs.
+        /// The level that the command needs.
         #[n(0)]
         needs: u32,
-        /// What there is.
+        /// The cluster's level.
         #[n(1)]
         level: u32,
     },
-    /// A node's program does not read the level that was asked for, or nobody found out what it reads.
+    /// A node's binary does not support the requested level, or the level that it supports is unknown.
     #[n(45)]
     #[error("{}", text!("code-MEMBER_TOO_OLD.detail", node))]
     MemberTooOld {
-        /// Which; the first one.
+        /// The first node that is too old.
         #[n(0)]
         node: NodeId,
-        /// The newest level that it was found to read; 0: not told.
+        /// The newest level that the node supports; 0 if unknown.
         #[n(1)]
         newest: u32,
     },
-    /// The program of a node that joins does not read what the network writes.
+    /// The joining node's binary does not support the cluster's format level.
     #[n(46)]
     #[error("{}", text!("code-PROGRAM_TOO_OLD.detail", needs))]
     ProgramTooOld {
-        /// What it has to read.
+        /// The level that the binary must support.
         #[n(0)]
         needs: u32,
     },
-    /// The network runs one drill at a time.
+    /// The cluster runs one drill at a time.
     #[n(47)]
     #[error("{}", Phrase("code-DRILL_UNDER_WAY"))]
     DrillUnderWay,
@@ -359,7 +346,7 @@ pub enum Rejection {
     #[n(51)]
     #[error("{}", Phrase("code-NOT_ONE_PERSON"))]
     NotOnePerson,
-    /// One answer for every cause, so that it tells a stranger nothing.
+    /// A sign-in failed. All causes get this one answer, so that an attacker learns nothing from it.
     #[n(52)]
     #[error("{}", Phrase("code-SIGN_IN_REFUSED"))]
     SignInRefused,
@@ -367,19 +354,19 @@ pub enum Rejection {
     #[n(90)]
     #[error("{}", text!("code-RETIRED.detail", what))]
     Retired {
-        /// Which of the three.
+        /// Whether a unit, a professional or a room is retired.
         #[n(0)]
         what: What,
     },
-    /// A retirement would leave patients with a booking that nobody keeps.
+    /// Retiring the unit, professional or room would leave bookings that nobody attends to.
     #[n(91)]
     #[error("{}", Phrase("code-STILL_BOOKED"))]
     StillBooked {
-        /// The earliest of them.
+        /// The earliest of those bookings.
         #[n(0)]
         first: AppointmentId,
     },
-    /// The second person answered another proposal than the one that waits.
+    /// The second person answered a proposal that is not the pending one.
     #[n(92)]
     #[error("{}", Phrase("code-OTHER_PROPOSAL"))]
     OtherProposal,
@@ -391,11 +378,11 @@ pub enum Rejection {
     #[n(100)]
     #[error("{}", Phrase("code-NEEDS_APPROVAL"))]
     NeedsApproval,
-    /// A provisional request has its result already.
+    /// The provisional request was already delivered and has its result.
     #[n(101)]
     #[error("{}", Phrase("code-ALREADY_DELIVERED"))]
     Delivered,
-    /// Somebody else has resolved the item, or another request has joined it.
+    /// Somebody else has resolved the pending item, or another request was added to it.
     #[n(102)]
     #[error("{}", Phrase("code-PENDING_CHANGED"))]
     PendingChanged,
@@ -403,7 +390,7 @@ pub enum Rejection {
     #[n(110)]
     #[error("{}", Phrase("code-PATIENT_WITHDRAWN"))]
     PatientWithdrawn,
-    /// An import takes writes from its announcement until its undo begins.
+    /// An import accepts writes only from its announcement until its undo begins.
     #[n(111)]
     #[error("{}", Phrase("code-IMPORT_CLOSED"))]
     ImportClosed,
@@ -415,14 +402,14 @@ pub enum Rejection {
     #[n(120)]
     #[error("{}", Phrase("code-PATIENT_ERASED"))]
     PatientErased,
-    /// The term of retention is not over.
+    /// The patient's retention period is not over.
     #[n(121)]
     #[error("{}", Phrase("code-STILL_KEPT"))]
     StillKept {
         /// The patient as the command named them.
         #[n(0)]
         patient: PatientId,
-        /// The end of the term.
+        /// The end of the retention period.
         #[n(1)]
         until: ClusterTime,
     },
@@ -434,7 +421,7 @@ pub enum Rejection {
         #[n(0)]
         patient: PatientId,
     },
-    /// A registration is in one undecided erasure at most.
+    /// The registration is already part of another undecided erasure.
     #[n(123)]
     #[error("{}", Phrase("code-ALREADY_REQUESTED"))]
     AlreadyRequested {
@@ -442,7 +429,7 @@ pub enum Rejection {
         #[n(0)]
         patient: PatientId,
     },
-    /// The item may hold a chart entry.
+    /// The patient has a pending item, which may hold a chart entry.
     #[n(124)]
     #[error("{}", Phrase("code-HAS_PENDING_ITEM"))]
     HasPendingItem {
@@ -454,7 +441,7 @@ pub enum Rejection {
     #[n(125)]
     #[error("{}", Phrase("code-TOO_MANY_ERASURES"))]
     TooManyErasures,
-    /// One human can hold several certificates.
+    /// The step needs a person's own session, because one human can hold several certificates.
     #[n(126)]
     #[error("{}", Phrase("code-NEEDS_OWN_SESSION"))]
     NeedsOwnSession,
@@ -462,27 +449,28 @@ pub enum Rejection {
     #[n(127)]
     #[error("{}", Phrase("code-NOT_THIS_STEP"))]
     NotThisStep,
-    /// The announced days are not over, or a unit may hold provisional work.
+    /// The announced waiting period is not over, or a unit may still hold provisional work.
     #[n(128)]
     #[error("{}", Phrase("code-STILL_WAITING"))]
     StillWaiting,
-    /// The network runs one rotation at a time.
+    /// The cluster runs one key rotation at a time.
     #[n(129)]
     #[error("{}", Phrase("code-ROTATION_UNDER_WAY"))]
     RotationUnderWay,
-    /// Every member unit can fetch the new root key.
+    /// A key rotation must name exactly the member units, because each of them can fetch the new root key.
     #[n(130)]
     #[error("{}", Phrase("code-OTHER_UNITS"))]
     OtherUnits,
-    /// Only what is out of use can be declared destroyed.
+    /// A node or a copy can be declared destroyed or stolen only once it is out of use.
     #[n(131)]
     #[error("{}", Phrase("code-STILL_A_MEMBER"))]
     StillAMember,
-    /// Only a lock can be deleted outside an allowed hour, and the config never changes.
+    /// A restic repository is append-only: outside an hour of allowed pruning only locks can be deleted, and the config never
+    /// changes.
     #[n(140)]
     #[error("{}", Phrase("code-APPEND_ONLY"))]
     AppendOnly,
-    /// Deleted files count until their 30 days are over.
+    /// The computer's backup quota is full. Deleted files count against it for another 30 days.
     #[n(141)]
     #[error("{}", Phrase("code-QUOTA_FULL"))]
     QuotaFull,
@@ -490,11 +478,11 @@ pub enum Rejection {
     #[n(142)]
     #[error("{}", Phrase("code-TOO_MANY_KEYS_OR_LOCKS"))]
     TooManyKeysOrLocks,
-    /// An account works in one key epoch.
+    /// The computer's backup account belongs to an earlier key epoch.
     #[n(143)]
     #[error("{}", Phrase("code-ACCOUNT_EXPIRED"))]
     AccountExpired,
-    /// Its name stays taken until its repository is deleted.
+    /// The computer was removed. Its name stays taken until its repository is deleted.
     #[n(144)]
     #[error("{}", Phrase("code-COMPUTER_REMOVED"))]
     ComputerRemoved,
@@ -502,19 +490,21 @@ pub enum Rejection {
     #[n(145)]
     #[error("{}", Phrase("code-TOO_MANY_COMPUTERS"))]
     TooManyComputers,
-    /// It was not asked for by this operator, or was declined, collected or left for a day.
+    /// This operator has not requested the backup passwords, or the request was declined, already collected, or is over a day
+    /// old.
     #[n(146)]
     #[error("{}", Phrase("code-HANDOVER_UNCONFIRMED"))]
     HandoverUnconfirmed,
-    /// The batch is all or nothing, or this write builds on the other one.
+    /// Another write of the batch failed, and the batch is all or nothing, or this write depends on the failed one.
     #[n(160)]
     #[error("{}", Phrase("code-BATCH_BROKEN"))]
     BatchBroken,
-    /// Closing needs a scope and settled notices, and a closed file takes only notes.
+    /// An incident file can be closed only with a scope and settled notices, and a closed file accepts only notes and the
+    /// declaration.
     #[n(170)]
     #[error("{}", Phrase("code-INCIDENT_INCOMPLETE"))]
     IncidentIncomplete,
-    /// LGPD art. 33 allows a transfer only on a ground.
+    /// LGPD art. 33 allows a transfer abroad only with a legal basis.
     #[n(171)]
     #[error("{}", Phrase("code-NO_LEGAL_BASIS"))]
     NoBasis,
@@ -522,11 +512,12 @@ pub enum Rejection {
     #[n(172)]
     #[error("{}", Phrase("code-NO_CLINICIAN"))]
     NoClinician,
-    /// That person holds the link of an invitation, or knows the passphrase of a rotation.
+    /// The first of two approvers is no longer entitled. That person holds the invitation's link, or knows the rotation's
+    /// passphrase.
     #[n(173)]
     #[error("{}", Phrase("code-FIRST_PERSON_LEFT"))]
     FirstPersonLeft,
-    /// The login is a manager's, or was brought back by a restore.
+    /// A manager must agree, because the login is a manager's or was brought back by a restore.
     #[n(174)]
     #[error("{}", Phrase("code-NEEDS_MANAGER"))]
     NeedsManager,

@@ -1,6 +1,7 @@
-//! Mistakes made on purpose, one at a time, to prove that the checks of `chaos` find them (docs/testing.md). Which ones there are
-//! and which one is on is here; each of them is one line at the place where somebody might make it. New ones belong into `chaos`,
-//! around a seam of the node or into what programs send: nothing that protects patients is ever turned off in the node's code.
+//! Planted bugs, enabled one at a time, which prove that the checks of `chaos` find them (docs/testing.md). This module lists the
+//! bugs and says which one is on. Each bug is one line at the place where somebody might make that mistake. Add new bugs to
+//! `chaos` instead, around a seam of the node or in what clients send: the node's code never turns off anything that protects
+//! patients.
 //!
 //! ```text
 //! feature off (every build that ships)   planted(…) is false at compile time: nothing of a mistake is in the program
@@ -9,27 +10,26 @@
 
 macro_rules! bugs {
     ($($bug:ident $name:literal $place:literal $what:literal)*) => {
-        /// A mistake that somebody might make.
+        /// A planted bug: a mistake that somebody might make.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         pub enum Bug {
             $(#[doc = $what] $bug,)*
         }
 
         impl Bug {
-            /// All of them.
             pub const ALL: &[Self] = &[$(Self::$bug),*];
 
-            /// As on a command line.
+            /// Returns the bug's name on the command line.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$bug => $name),* }
             }
 
-            /// The file that it is in.
+            /// Returns the path of the file that contains the bug.
             pub const fn place(self) -> &'static str {
                 match self { $(Self::$bug => $place),* }
             }
 
-            /// What goes wrong.
+            /// Describes what the bug breaks.
             pub const fn what(self) -> &'static str {
                 match self { $(Self::$bug => $what),* }
             }
@@ -109,11 +109,10 @@ bugs! {
     ContentNotSealed "content-not-sealed" "chaos/src/workload/requests.rs" "words of a document go into the log as they are"
 }
 
-/// In every program that can make one of these mistakes, and in no other: so a file tells whether it is one.
+/// This string is in every binary that contains planted bugs, and in no other, so a search of the file identifies such a binary.
 pub const MARK: &str = "plantao: mistakes on purpose are built in";
 
 impl Bug {
-    /// The one of that name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|bug| bug.name() == name)
     }
@@ -122,21 +121,21 @@ impl Bug {
 #[cfg(feature = "planted")]
 static CHOSEN: std::sync::OnceLock<Bug> = std::sync::OnceLock::new();
 
-/// Turns one on for the rest of the process. The first choice stays.
+/// Turns a bug on for the rest of the process. Later calls have no effect.
 #[cfg(feature = "planted")]
 pub fn choose(bug: Bug) {
     let _ = CHOSEN.set(bug);
 }
 
-/// Whether this one is on.
+/// Whether this bug is on.
 #[cfg(feature = "planted")]
 pub fn planted(bug: Bug) -> bool {
-    // Else the optimiser leaves the mark out.
+    // Otherwise the optimiser drops the mark from the binary.
     std::hint::black_box(MARK);
     CHOSEN.get() == Some(&bug)
 }
 
-/// Whether this one is on: never in this build.
+/// Always `false`, because this build has no planted bugs.
 #[cfg(not(feature = "planted"))]
 #[inline(always)]
 pub const fn planted(_: Bug) -> bool {
@@ -148,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_bug_has_a_name_of_its_own_and_none_is_on() {
+    fn bug_names_are_unique_and_no_bug_is_on() {
         for bug in Bug::ALL {
             assert_eq!(Bug::named(bug.name()), Some(*bug));
             assert!(!planted(*bug), "{} is on by itself", bug.name());

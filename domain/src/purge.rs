@@ -15,10 +15,10 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// What nodes have to catch up with.
+/// The counters of the purges and key changes that nodes and archives must catch up with.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PurgeRow {
-    /// Counts the purges that were asked for. One purge of a node answers all earlier requests.
+    /// Counts the requested purges. One purge by a node satisfies all earlier requests.
     #[n(0)]
     pub wanted: u64,
     /// Counts the entries after which an archive must replace its set of keys.
@@ -32,10 +32,10 @@ pub struct PurgeRow {
 /// The last purge of one node.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Purged {
-    /// The value of [`PurgeRow::wanted`] that it had applied before it began.
+    /// The value of [`PurgeRow::wanted`] that the node had applied before the purge began.
     #[n(0)]
     pub number: u64,
-    /// When it ended.
+    /// When the purge ended.
     #[n(1)]
     pub at: ClusterTime,
 }
@@ -44,7 +44,7 @@ pub(crate) fn wanted_key() -> Vec<u8> {
     key(prefix::PURGE, &[])
 }
 
-/// All zero in a network that has never erased or rotated.
+/// Returns the counters, which are all zero in a cluster that has never erased a patient or rotated its keys.
 pub fn wanted(view: &dyn View) -> Result<PurgeRow, ViewFault> {
     Ok(read(view, &wanted_key())?.unwrap_or_default())
 }
@@ -53,7 +53,7 @@ fn purged_key(node: NodeId) -> Vec<u8> {
     key(prefix::PURGED, &[&node.0.to_be_bytes()])
 }
 
-/// All zero for a node that has never purged.
+/// Returns a node's last purge, which is all zero if the node has never purged.
 pub fn purged(view: &dyn View, node: NodeId) -> Result<Purged, ViewFault> {
     Ok(read(view, &purged_key(node))?.unwrap_or_default())
 }
@@ -65,7 +65,7 @@ pub(crate) fn note_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<()
     Ok(())
 }
 
-/// Gives the number of the purge.
+/// Requests a purge on every node, and returns the purge's number.
 pub(crate) fn request(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
     let mut row = wanted(edit)?;
     row.wanted = row.wanted.saturating_add(1);
@@ -73,8 +73,8 @@ pub(crate) fn request(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
     Ok(row.wanted)
 }
 
-/// No file of the node that sends this is older than the purge with this number. A node sends its last number again to get
-/// an entry behind the log file that it has closed.
+/// The proposing node reports that none of its files is older than the purge with this number. A node also resends its last
+/// number, to get a log entry appended after the log file that it has closed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NotePurged(#[n(0)] pub u64);
 

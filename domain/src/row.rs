@@ -1,4 +1,4 @@
-//! One row: how its key is built and its value read, for the `rows` of every area. `table` declares the kinds of rows.
+//! Helpers that build row keys and read row values, for the `rows` module of every area. `table` declares the kinds of rows.
 
 mod table;
 
@@ -12,7 +12,7 @@ pub(crate) use table::with_table;
 
 macro_rules! prefixes {
     ($($name:ident = $byte:literal: $($($second:literal)? ($($declared:tt)*)),+;)*) => {
-        /// The first byte of a key. Only the table makes one, and the compiler refuses two with the same byte.
+        /// The first byte of a key. Only the table defines prefixes, and the compiler rejects two with the same byte.
         #[derive(Clone, Copy)]
         #[repr(u8)]
         #[expect(non_camel_case_types, clippy::upper_case_acronyms, reason = "the names of the public constants")]
@@ -34,15 +34,15 @@ impl Prefix {
     }
 }
 
-/// A page holds at most this many rows, whatever was asked for.
+/// A page holds at most this many rows, whatever limit the caller asks for.
 pub const PAGE_ROWS_MAX: usize = 1_000;
 
 /// Keys with `from <= key < to`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct KeyRange {
-    /// First key inside.
+    /// Inclusive.
     pub from: Vec<u8>,
-    /// First key after.
+    /// Exclusive.
     pub to: Vec<u8>,
 }
 
@@ -53,7 +53,7 @@ impl KeyRange {
         Self { from: start, to }
     }
 
-    /// The part after `key`, which need not exist.
+    /// Narrows the range to the keys after `key`, which need not exist.
     pub fn after(mut self, key: &[u8]) -> Self {
         let next = successor(key);
         if next > self.from {
@@ -62,7 +62,7 @@ impl KeyRange {
         self
     }
 
-    /// What comes beyond `place`, which need not exist, when rows are read in `order`.
+    /// Narrows the range to the keys that follow `place` when rows are read in `order`. `place` need not exist.
     pub(crate) fn beyond(self, place: Vec<u8>, order: Order) -> Self {
         match order {
             Order::Ascending => self.after(&place),
@@ -70,13 +70,13 @@ impl KeyRange {
         }
     }
 
-    /// The part after all keys that begin with `start`.
+    /// Narrows the range to the keys after all those that begin with `start`.
     pub(crate) fn after_all_with(mut self, start: &[u8]) -> Self {
         self.from = self.from.max(after_all_with(start));
         self
     }
 
-    /// The part before `key`, which need not exist.
+    /// Narrows the range to the keys before `key`, which need not exist.
     pub fn before(mut self, key: Vec<u8>) -> Self {
         if key < self.to {
             self.to = key;
@@ -127,7 +127,7 @@ pub(crate) fn decode<T: for<'b> Decode<'b, ()>>(key: &[u8], value: &[u8]) -> Res
     cbor::decode_row(value).map_err(|_| ViewFault::Row { prefix: prefix_of(key) })
 }
 
-/// The number of a node at the end of a key.
+/// Returns the node id at the end of a key.
 pub(crate) fn last_node(key: &[u8]) -> Result<NodeId, ViewFault> {
     let id = key.last_chunk::<8>().ok_or(ViewFault::Row { prefix: prefix_of(key) })?;
     Ok(NodeId(u64::from_be_bytes(*id)))
@@ -141,7 +141,7 @@ pub(crate) fn last_id(key: &[u8]) -> Result<[u8; 16], ViewFault> {
 /// Ids, keys and values of rows.
 pub(crate) type Found = Vec<([u8; 16], Vec<u8>, Vec<u8>)>;
 
-/// Rows `prefix | id[16]` after one of them.
+/// Returns a page of the rows with keys `prefix | id[16]`, starting after the id `after`.
 pub(crate) fn by_id(
     view: &dyn View,
     prefix: Prefix,
@@ -156,17 +156,15 @@ pub(crate) fn by_id(
     found.into_iter().map(|(key, value)| Ok((last_id(&key)?, key, value))).collect()
 }
 
-/// Puts a row into changes.
 pub(crate) fn put<T: Encode<()>>(changes: &mut Changes, key: Vec<u8>, value: &T) {
     changes.insert(key, Some(cbor::encode_row(value)));
 }
 
-/// Puts a row whose key says everything: its value is empty, so a store has nothing to seal or to open.
+/// Puts a marker row, which has only a key. Its value is empty, so a store has nothing to encrypt or decrypt.
 pub(crate) fn mark(changes: &mut Changes, key: Vec<u8>) {
     changes.insert(key, Some(Vec::new()));
 }
 
-/// Deletes a row.
 pub(crate) fn delete(changes: &mut Changes, key: Vec<u8>) {
     changes.insert(key, None);
 }
@@ -184,7 +182,7 @@ impl Edit<'_> {
     }
 }
 
-/// Gets the key and the value of a row.
+/// A callback that receives the key and the value of a row.
 type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), ViewFault>;
 
 /// Calls `visit` for each row of a range, page by page.
@@ -212,7 +210,7 @@ pub(crate) fn each_of_patients(
     })
 }
 
-/// The values of a range.
+/// Returns the decoded values of at most `limit` rows of a range.
 pub(crate) fn all<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     range: KeyRange,
@@ -228,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_range_holds_exactly_the_keys_that_begin_alike() {
+    fn prefix_range_holds_exactly_the_keys_with_that_prefix() {
         let range = KeyRange::with_start(vec![0x20, 0xff, 0xff]);
         assert_eq!(range.to, vec![0x21]);
         let range = KeyRange::with_start(vec![0x20, 7]);

@@ -1,11 +1,10 @@
-//! Every row of every area, for those who read the state: first byte of its key, key, value, getters and pages over a
+//! Re-exports the rows of every area for readers of the state: key prefixes, keys, values, and getters and paging over a
 //! [`View`](crate::View). [`ROW_KINDS`] lists the kinds of rows, and `docs/formats.md` describes their bytes.
 //!
 //! Keys hold big-endian numbers, times that sort ([`ClusterTime::to_key`](crate::ClusterTime::to_key)) and opaque ids:
 //! nothing that names a person. Prefixes below 0x10 and above 0xEF belong to the storage below.
 //!
-//! What has versions has a head row (structure, current version) and one row per version (content, author, reason) that
-//! is never written again.
+//! A versioned object has a head row (structure, current version) and one immutable row per version (content, author, reason).
 
 mod kinds;
 
@@ -37,8 +36,8 @@ pub use crate::rotation::rows::{is_paper_check_due, paper_checked_at, paper_made
 pub use crate::row::{KeyRange, PAGE_ROWS_MAX, successor};
 pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
 
-/// Whether a row of this key is only ever put where there is none, in one command as in a group of them, so that a store
-/// need not look what was there. It may be deleted.
+/// Whether a row with this key is never overwritten, within one command or a group of them, so that a store need not read the
+/// previous value. Such a row may still be deleted.
 pub fn is_put_once(key: &[u8]) -> bool {
     matches!(
         prefix_of(key),

@@ -1,5 +1,5 @@
-//! What `apply` asks of every command, what a command is given, and what it answers. Each command implements [`Rule`] in
-//! its area; no rule lives here.
+//! The interface between `apply` and the commands: a command's inputs and its result. Each command implements [`Rule`] in its
+//! area; no rule lives here.
 //!
 //! ```text
 //! right ──► level ──► check_limits ──► decide ──► Done: rows to write, what the trail says
@@ -17,24 +17,25 @@ use crate::view::{Changes, View, ViewFault};
 
 /// A command, as `apply` sees it.
 pub(crate) trait Rule {
-    /// The right that it needs; the trail says the same. Asked first, so the rows that it names may not be there.
+    /// Returns the right that the command needs, which the audit trail also records. `apply` calls this first, so the rows that
+    /// the command names may not exist.
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault>;
 
-    /// The least format level whose programs read it whole. What is added to the log, a field of an old command too,
-    /// needs a new level: a program that does not read an entry stops.
+    /// Returns the lowest format level whose binaries can read the whole command. Every addition to the log, even a field of an
+    /// old command, needs a new level, because a node stops at an entry that it cannot read.
     fn level(&self) -> u32 {
         LEVEL_FIRST
     }
 
-    /// The least format level of a network at which it may be written.
+    /// Returns the lowest cluster level at which the command may be written.
     fn level_to_write(&self) -> u32 {
         self.level()
     }
 
-    /// Refuses values outside of their limits. Reads no row.
+    /// Rejects values outside their limits. Reads no row.
     fn check_limits(&self) -> Result<(), Rejection>;
 
-    /// Decides by the rows as they are, and describes what to write.
+    /// Decides the command from the current rows, and returns the changes to write.
     fn decide(&self, case: &Case<'_>) -> Ruling;
 }
 
@@ -53,14 +54,14 @@ impl<T: Rule> Leveled for T {
 pub enum Scope {
     /// No such right.
     Nowhere,
-    /// In the actor's unit; an identity of the whole network has it everywhere.
+    /// The right applies in the actor's unit. An actor without a unit has it everywhere.
     OwnUnit,
-    /// Everywhere, whatever unit the actor belongs to.
+    /// The right applies in the whole cluster, whatever unit the actor belongs to.
     Network,
 }
 
 impl Scope {
-    /// Whether it reaches what belongs to `unit`; `None` is what belongs to none, or a list over all units.
+    /// Whether the right reaches an object of `unit`. `None` stands for an object of no unit, or a list over all units.
     pub(crate) fn covers(self, actor: &Actor, unit: Option<UnitId>) -> bool {
         match self {
             Self::Nowhere => false,
@@ -70,100 +71,99 @@ impl Scope {
     }
 }
 
-/// The right that a command needs, and upon what.
+/// The right that a command needs, and the object that it applies to.
 pub(crate) struct Right {
     pub(crate) module: Module,
     pub(crate) action: Action,
     pub(crate) object: Object,
     pub(crate) patient: Option<PatientId>,
-    /// Where the object is; `None` if it is nowhere in particular or not known.
+    /// The object's unit; `None` if the object has none or is unknown.
     pub(crate) unit: Option<UnitId>,
-    /// Where else the right is needed: the unit that a booking moves to.
+    /// A second unit in which the right is needed, such as the unit that a booking moves to.
     pub(crate) also: Option<UnitId>,
-    /// The right in the actor's own unit is enough; `unit` is for the trail alone.
+    /// The right in the actor's own unit is enough. `unit` is then only for the audit trail.
     pub(crate) is_for_any_unit: bool,
 }
 
 impl Right {
-    /// For an object that belongs to no patient and to no unit.
+    /// Builds the right on an object that belongs to no patient and to no unit.
     pub(crate) fn new(module: Module, action: Action, object: Object) -> Self {
         Self { module, action, object, patient: None, unit: None, also: None, is_for_any_unit: false }
     }
 }
 
-/// One command about to be decided.
+/// The context in which a command is decided.
 pub(crate) struct Case<'a> {
-    /// The rows as they are now.
+    /// The rows before the command.
     pub(crate) view: &'a dyn View,
-    /// The cluster's time, which never goes back.
+    /// The cluster time, which never goes back.
     pub(crate) at: ClusterTime,
-    /// Who asks; access was decided before.
+    /// The command's author. Their access was already checked.
     pub(crate) actor: Actor,
-    /// Through which node.
+    /// The node through which the command was proposed.
     pub(crate) via: NodeId,
-    /// When a unit that was cut off took the command; never after `at`.
+    /// When a cut-off unit accepted the command; never after `at`.
     pub(crate) made_at: Option<ClusterTime>,
-    /// The import that carries the command, or whose undo does.
+    /// The import that the command is part of, or that the command undoes.
     pub(crate) import: Option<ImportId>,
 }
 
-/// What a rule allows, and the rows that it writes.
+/// The result of an accepted command, with the rows to write.
 #[derive(Default)]
 pub(crate) struct Done {
-    /// The object's version now; 0 where there are none.
+    /// The object's version after the command; 0 for objects without versions.
     pub(crate) version: u32,
-    /// Whether anything changed.
     pub(crate) changed: bool,
-    /// The number of a node that joined.
+    /// The id of a node that joined.
     pub(crate) node: Option<NodeId>,
-    /// What it was done to, where the command alone does not say; the trail gets an entry for each.
+    /// The affected objects, if the command alone does not identify them. The audit trail gets an entry for each.
     pub(crate) about: Vec<About>,
-    /// Reads that a node served: the trail gets these entries and none about their report.
+    /// Reads that a node served. The audit trail gets these entries instead of one for the command that reports them.
     pub(crate) reads: Option<Vec<AuditEntry>>,
-    /// Rows of the object itself; not the trail's.
+    /// The changes to the object's own rows, without those of the audit trail.
     pub(crate) changes: Changes,
-    /// The answer is no, and yet the changes are written: a failed sign-in is counted.
+    /// Rejects the command but still writes the changes, for example to count a failed sign-in.
     pub(crate) refusal: Option<Rejection>,
 }
 
-/// One of several objects of a command.
+/// One of several objects that a command affects.
 pub(crate) struct About {
     pub(crate) object: Object,
     pub(crate) patient: Option<PatientId>,
     pub(crate) unit: Option<UnitId>,
-    /// Its version now; `None` where the command has one for all.
+    /// The object's version after the command; `None` if the command has one version for all its objects.
     pub(crate) version: Option<u32>,
 }
 
 impl Done {
-    /// Everything is as the command wants it.
+    /// The result of a command that finds the state already as it asks.
     pub(crate) fn unchanged(version: u32) -> Self {
         Self { version, ..Self::default() }
     }
 
-    /// A change of one row.
+    /// The result of a command that writes one row.
     pub(crate) fn row(key: Vec<u8>, value: &impl minicbor::Encode<()>) -> Self {
         let mut changes = Changes::new();
         crate::row::put(&mut changes, key, value);
         Self::changed(1, changes)
     }
 
-    /// For a node's bookkeeping, which the trail does not list.
+    /// The result of a node's bookkeeping, which gets no entry in the audit trail.
     pub(crate) fn unlisted(changes: Changes) -> Self {
         Self { changed: !changes.is_empty(), reads: Some(Vec::new()), changes, ..Self::default() }
     }
 
-    /// The object is at this version after these changes.
+    /// The result of a command whose changes bring the object to `version`.
     pub(crate) fn changed(version: u32, changes: Changes) -> Self {
         Self { version, changed: true, changes, ..Self::default() }
     }
 }
 
-/// Why a rule did not get to its end.
+/// The reason why a rule ended early.
 pub(crate) enum Stop {
-    /// The answer is no.
+    /// The rule rejects the command.
     Rejected(Rejection),
-    /// There is no answer: the rows cannot be read.
+    /// The rows cannot be read, so the command has no outcome.
     Fault(ViewFault),
 }
 
@@ -179,5 +179,5 @@ impl From<ViewFault> for Stop {
     }
 }
 
-/// What a rule answers.
+/// The result of deciding a command.
 pub(crate) type Ruling = Result<Done, Stop>;

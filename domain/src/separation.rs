@@ -3,8 +3,8 @@
 //! ```text
 //! merge ──── the one chart changes ──── separation ──── both charts warn ──── a professional writes again
 //! ```
-//! The trail has all four, so no row is needed. A unit that is cut off still shows the one chart, and delivers its changes
-//! after the separation.
+//! The audit trail records all four steps, so no row is needed. A cut-off unit still shows the joint chart, and delivers its
+//! changes after the separation.
 
 use crate::audit::rows::{AuditPlace, audit_of_patient, latest_audit_of_patient};
 use crate::id::PatientId;
@@ -17,13 +17,13 @@ use crate::time::ClusterTime;
 use crate::trail::{Action, AuditEntry, Module, Object};
 use crate::view::{View, ViewFault};
 
-/// The entries of some fifty visits. It bounds what the opening of a chart costs.
+/// Bounds the cost of opening a chart. This many audit entries cover about fifty visits.
 const ENTRIES_READ_MAX: usize = 1_000;
-/// Most searches end at the last visit.
+/// Pages are small, because most searches end at the patient's last visit.
 const PAGE_ENTRIES: usize = 50;
-/// By default, a unit takes provisional work for 72 hours.
+/// By default, a cut-off unit accepts provisional work for 72 hours.
 const UNHEARD_MS_MAX: i64 = 72 * 3_600_000;
-/// From the time that the web app gives a new note until the cluster stores it, with a failover and a slow clock.
+/// The longest delay between the web app dating a new note and the cluster storing it, allowing for a failover and a slow clock.
 const SAVING_MS_MAX: i64 = 60_000;
 
 /// The end of a merge of `pair`.
@@ -33,8 +33,9 @@ struct Separation {
     at: ClusterTime,
 }
 
-/// The start of a merge that was undone after somebody had changed the joint chart. It counts until a professional, who has seen
-/// the warning, adds a record to this chart. If the trail is too long to tell, the chart warns from its beginning on.
+/// Returns the start of a merge that was undone after somebody had changed the joint chart. The warning lasts until a
+/// professional who has seen it adds a record to this chart. If the audit trail is too long to search, the warning covers the
+/// chart from its beginning.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -54,7 +55,7 @@ pub fn mixed_since(view: &dyn View, patient: PatientId) -> Result<Option<Cluster
             review = review.or_else(|| is_review(view, entry).then_some((place, entry.at)));
             review.is_none_or(|(_, reviewed_at)| is_soon_after(reviewed_at, entry.at))
         })?;
-        // A registration that has the row and stands alone was separated at some time.
+        // A registration that has a `same_person` row but is alone in it was separated at some time.
         if !is_told && review.is_none() && group.len() == 1 {
             return first_time(view, patient);
         }
@@ -79,14 +80,15 @@ pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTim
     let mut is_separated = false;
     let is_told = walk_back(view, patient, &mut |_, entry| {
         is_separated |= entry.action == Action::Separate && entry.at >= since;
-        // Only writes are in the order of time.
+        // Only writes appear in the audit trail in order of time.
         !is_separated && (entry.action == Action::Read || entry.at >= since)
     })?;
     Ok(is_separated || !is_told)
 }
 
 impl Separation {
-    /// If somebody changed the chart of `patient` as a joint one: the time of the merge, and the place from which the trail tells it.
+    /// If somebody changed the chart of `patient` while it was joint, returns the time of the merge, and the place in the audit
+    /// trail from which the warning applies.
     fn mixed(
         &self,
         view: &dyn View,
@@ -114,7 +116,7 @@ fn is_soon_after(later: ClusterTime, earlier: ClusterTime) -> bool {
     later.millis() - earlier.millis() <= UNHEARD_MS_MAX
 }
 
-/// A program's change counts too, because a conditional create of the duplicate answers with the main registration.
+/// A program's change counts too, because a conditional create of the duplicate returns the main registration.
 fn is_chart_change(entry: &AuditEntry) -> bool {
     match entry.action {
         Action::Create | Action::Amend => entry.module == Module::Records,
@@ -123,8 +125,9 @@ fn is_chart_change(entry: &AuditEntry) -> bool {
     }
 }
 
-/// Only the chart of the web app asks for the check. Another program, an import or a unit that was cut off does not, nor does the
-/// approval of a held or pending record, which has an earlier date. A row that cannot be read keeps the warning too.
+/// Whether this entry shows that a professional has reviewed the chart. Only the web app's chart asks for that review. Another
+/// program, an import or a cut-off unit does not, nor does the approval of a held or pending record, which has an earlier date.
+/// An unreadable row keeps the warning too.
 fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
     let (Action::Create, Object::Record(id)) = (entry.action, entry.object) else { return false };
     entry.actor.role == Role::Clinician
@@ -134,7 +137,8 @@ fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
         && matches!(record(view, id), Ok(Some(row)) if row.authored_at.millis() >= entry.at.millis() - SAVING_MS_MAX)
 }
 
-/// Shows `goes_on` what was done about a patient, the newest first, until it answers no. False if the bound came first.
+/// Passes a patient's audit entries to `goes_on`, newest first, until it returns `false`. Returns `false` if the read limit is
+/// reached first.
 fn walk_back(
     view: &dyn View,
     patient: PatientId,

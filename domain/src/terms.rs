@@ -1,11 +1,11 @@
-//! What commands and rows of several areas are made of: sealed frames, keyed digests, who asks. Values without rules; their
-//! CBOR indexes are part of the replicated format like those of the commands.
+//! Value types that the commands and rows of several areas share: encrypted frames, keyed digests and actors. They contain no
+//! rules. Their CBOR indexes are part of the replicated format, like those of the commands.
 
 use crate::id::{ActorId, UnitId};
 use minicbor::{Decode, Encode};
 use std::fmt;
 
-/// A sealed frame (`docs/formats.md`, "PLT1"). Opaque here; bounded by the log entry that carries it.
+/// An encrypted frame (`docs/formats.md`, "PLT1"). It is opaque here, and bounded by the log entry that carries it.
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct Sealed(
@@ -20,7 +20,7 @@ impl fmt::Debug for Sealed {
     }
 }
 
-/// A keyed digest in clear: a search token, a content tag, the digest of a join token.
+/// A keyed digest, stored in plaintext: a search token, a content tag, or the digest of a join token.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(transparent)]
 pub struct Tag(
@@ -35,7 +35,7 @@ impl fmt::Debug for Tag {
     }
 }
 
-/// What a caller may do follows from its role; the role comes from its certificate.
+/// A caller's role, which decides its permissions. The role comes from the caller's certificate.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Role {
@@ -48,7 +48,7 @@ pub enum Role {
     /// Reads the agenda.
     #[n(2)]
     Finance,
-    /// Runs a unit: agenda, directory, encaixe.
+    /// Runs a unit: agenda, directory, overbooking (*encaixe*).
     #[n(3)]
     Manager,
     /// Runs the cluster; sees no clinical content.
@@ -63,12 +63,12 @@ pub enum Role {
     /// A program that acts for a unit's clinic software.
     #[n(7)]
     Integration,
-    /// A node of the cluster, for what it proposes by itself.
+    /// A node of the cluster, for the commands that it proposes on its own.
     #[n(8)]
     Node,
 }
 
-/// Who asks. `unit` is `None` for an identity of the whole network.
+/// The author of a request. `unit` is `None` for an identity of the whole cluster.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Actor {
     /// Digest of the certificate identity.
@@ -86,7 +86,8 @@ pub struct Actor {
 }
 
 impl Actor {
-    /// A chart opens whole to a person, and to a program of one unit only as far as that unit wrote it.
+    /// Whether the actor may see the part of a chart that `unit` wrote. A person sees the whole chart; a program of one unit sees
+    /// only that unit's part.
     pub(crate) fn reaches_chart_in(&self, unit: UnitId) -> bool {
         self.through.is_some() || self.unit.is_none_or(|own| own == unit)
     }
@@ -95,10 +96,10 @@ impl Actor {
 /// The program through which a person acts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Through {
-    /// The actor of its certificate.
+    /// The actor id of the program's certificate.
     #[n(0)]
     pub program: ActorId,
-    /// The program named the person, who did not sign in with Plantão.
+    /// The program asserted the person's identity. The person did not sign in with Plantão.
     #[n(1)]
     pub is_asserted: bool,
 }
@@ -107,13 +108,12 @@ pub struct Through {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum AppointmentState {
-    /// Agreed on.
     #[n(0)]
     Booked,
-    /// The patient is there.
+    /// The patient has arrived.
     #[n(1)]
     Arrived,
-    /// It took place.
+    /// The appointment took place.
     #[n(2)]
     Closed,
     /// Called off, by either side.

@@ -7,7 +7,7 @@ use minicbor::{Decode, Encode};
 #[cbor(transparent)]
 pub struct ClusterTime(#[n(0)] i64);
 
-// By hand, so that no decoder anywhere lets a time through that the type does not promise.
+// Written by hand, so that no decoder can produce a time outside the type's range.
 impl<'b, C> Decode<'b, C> for ClusterTime {
     fn decode(d: &mut minicbor::Decoder<'b>, _: &mut C) -> Result<Self, minicbor::decode::Error> {
         let position = d.position();
@@ -22,12 +22,12 @@ impl ClusterTime {
     /// 9999-12-31T23:59:59.999Z.
     pub const MAX: Self = Self(253_402_300_799_999);
 
-    /// `None` outside the years 1900 to 9999.
+    /// Returns `None` outside the years 1900 to 9999.
     pub const fn from_millis(millis: i64) -> Option<Self> {
         if millis < Self::MIN.0 || millis > Self::MAX.0 { None } else { Some(Self(millis)) }
     }
 
-    /// The nearest time that can be told.
+    /// Clamps `millis` to the years 1900 to 9999.
     pub const fn saturating_from_millis(millis: i64) -> Self {
         if millis < Self::MIN.0 {
             Self::MIN
@@ -43,7 +43,7 @@ impl ClusterTime {
         self.0
     }
 
-    /// Whether a decoded value lies within the years that this type promises.
+    /// Whether a decoded value lies within the years 1900 to 9999.
     pub const fn is_valid(self) -> bool {
         self.0 >= Self::MIN.0 && self.0 <= Self::MAX.0
     }
@@ -59,13 +59,11 @@ impl ClusterTime {
     }
 }
 
-/// Half open: `start` belongs to it, `end` does not, so that one booking may end when the next begins.
+/// A half-open interval: it includes `start` but not `end`, so that one booking may end when the next begins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 pub struct Interval {
-    /// First instant inside.
     #[n(0)]
     pub start: ClusterTime,
-    /// First instant after.
     #[n(1)]
     pub end: ClusterTime,
 }

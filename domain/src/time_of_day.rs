@@ -1,22 +1,22 @@
-//! The time of day while network time is ahead of it and stands still (`docs/decisions/replication.md`).
+//! The time of day, for the periods in which cluster time is ahead of it and stands still (`docs/decisions/replication.md`).
 //!
 //! ```text
 //! df      TimeOfDayRow
 //! ```
-//! Network time orders the log. A rule that asks whether a term has ended asks [`time_of_day`] instead.
+//! Cluster time orders the log. A rule that checks whether something has expired uses [`time_of_day`] instead.
 
 use crate::row::{key, prefix, read};
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// What the clocks of a majority showed when the leader last looked.
+/// The time that a majority's clocks showed when the leader last checked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TimeOfDayRow {
-    /// The network time that stands still. The row means nothing once network time has moved on.
+    /// The cluster time that stands still. The row is obsolete once cluster time has moved on.
     #[n(0)]
     pub network: ClusterTime,
-    /// Earlier than `network`.
+    /// The time of day, which is earlier than `network`.
     #[n(1)]
     pub day: ClusterTime,
 }
@@ -25,7 +25,7 @@ pub(crate) fn row_key() -> Vec<u8> {
     key(prefix::TIME_OF_DAY, &[])
 }
 
-/// The time of day at the network time `at`. The two are equal unless the clocks of a majority were once ahead.
+/// Returns the time of day at the cluster time `at`. The two are equal unless the clocks of a majority were once ahead.
 ///
 /// # Errors
 /// The row cannot be read.

@@ -1,4 +1,4 @@
-//! What operators say about the items of `plantao todo` (docs/decisions/application.md). Nodes compute the items themselves.
+//! Operators' decisions about the items of `plantao todo` (docs/decisions/application.md). Nodes compute the items themselves.
 //!
 //! ```text
 //! 95 id     Remark
@@ -14,15 +14,15 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Somebody looks at each accepted risk again once a year.
+/// An acceptance expires, so that somebody reconsiders each accepted risk once a year.
 const ACCEPTED_FOR_MS: i64 = 365 * 86_400_000;
 const REMARKS_MAX: usize = 500;
 const ID_BYTES_MAX: usize = 64;
 
-/// What an operator says about an item.
+/// An operator's decision about a to-do item.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Decision {
-    /// The clinic lives with this risk, for this reason.
+    /// The clinic accepts this risk, for this reason.
     #[n(0)]
     Accepted(#[n(0)] String),
     /// The operator has taken a step that no node can see.
@@ -30,22 +30,20 @@ pub enum Decision {
     Done,
 }
 
-/// The latest decision about one item.
+/// The latest decision about one to-do item.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Remark {
-    /// Names the item.
+    /// The item's id.
     #[n(0)]
     pub id: String,
-    /// What the operator said.
     #[n(1)]
     pub decision: Decision,
-    /// When.
     #[n(2)]
     pub at: ClusterTime,
 }
 
 impl Remark {
-    /// The reason and the end of an acceptance that still holds.
+    /// Returns the reason and the expiry of an acceptance that is still valid.
     pub fn acceptance(&self, now: ClusterTime) -> Option<(&str, ClusterTime)> {
         let until = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(ACCEPTED_FOR_MS));
         match &self.decision {
@@ -64,7 +62,6 @@ pub fn remarks(view: &dyn View) -> Result<Vec<Remark>, ViewFault> {
     all(view, KeyRange::with_start(remark_key("")), Order::Ascending, REMARKS_MAX)
 }
 
-/// The remark about one item.
 pub fn remark(view: &dyn View, id: &str) -> Result<Option<Remark>, ViewFault> {
     read(view, &remark_key(id))
 }
@@ -74,13 +71,13 @@ pub fn done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFau
     Ok(remark(view, id)?.filter(|row| row.decision == Decision::Done).map(|row| row.at))
 }
 
-/// An operator decides about an item.
+/// Records an operator's decision about a to-do item.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SettleTodo {
-    /// Names the item.
+    /// The item's id.
     #[n(0)]
     pub id: String,
-    /// `None` takes the last decision back.
+    /// `None` withdraws the last decision.
     #[n(1)]
     pub decision: Option<Decision>,
 }

@@ -1,5 +1,5 @@
-//! What the audit trail says of each command and each read: where, what, upon what, by whom. How entries are chained, found
-//! and written is the area `audit`.
+//! The entry that the audit trail records for each command and each read: area, action, object and actor. The area `audit`
+//! chains, writes and finds the entries.
 
 use crate::id::*;
 use crate::terms::Actor;
@@ -9,7 +9,6 @@ use minicbor::{Decode, Encode};
 /// Areas of the system, for rights and for filters.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Module {
     #[n(0)]
     Directory,
@@ -39,7 +38,7 @@ pub enum Module {
     /// Provisional work that waits for a person.
     #[n(12)]
     Pending,
-    /// Retention, legal holds, erasures, and the rest of the officer's desk.
+    /// Retention, legal holds, erasures, and the rest of the data protection officer's work.
     #[n(13)]
     Privacy,
     /// The clinic's other computers and their restic repositories.
@@ -47,10 +46,9 @@ pub enum Module {
     Backups,
 }
 
-/// What was done to an object.
+/// The action that an audit entry records.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Action {
     #[n(0)]
     Read,
@@ -73,16 +71,16 @@ pub enum Action {
     /// An image becomes visible.
     #[n(9)]
     Commit,
-    /// What was not finished is given up.
+    /// Unfinished work is given up.
     #[n(10)]
     Discard,
-    /// What nodes say of the copies that they hold.
+    /// A node reports on the copies that it holds.
     #[n(11)]
     NoteCopies,
-    /// What nobody went on with ends, and its remains go.
+    /// Abandoned work expires, and its remains are deleted.
     #[n(12)]
     Expire,
-    /// It is again as it was.
+    /// An object returns to an earlier state.
     #[n(13)]
     Restore,
     /// A recovery drill begins or ends.
@@ -112,7 +110,7 @@ pub enum Action {
     /// A provisional request is set aside for a person to decide.
     #[n(25)]
     Hold,
-    /// A patient's key is destroyed, or a node has removed what was left of it.
+    /// A patient's key is destroyed, or a node has purged the remains of that key.
     #[n(26)]
     Erase,
     /// A manager extends provisional work.
@@ -120,9 +118,8 @@ pub enum Action {
     Extend,
 }
 
-/// What an entry is about.
+/// The object of an audit entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Object {
     #[n(0)]
     Cluster,
@@ -142,7 +139,7 @@ pub enum Object {
     Record(#[n(0)] RecordId),
     #[n(8)]
     Consent(#[n(0)] ConsentId),
-    /// All of a kind, as a list read by a search.
+    /// Several objects of one kind, such as the result of a search.
     #[n(9)]
     Many,
     #[n(10)]
@@ -175,53 +172,47 @@ pub enum Object {
     },
 }
 
-/// One line of the trail. Ids, roles and codes only: nothing that names a person, nothing clinical.
+/// One entry of the audit trail. It holds only ids, roles and codes: nothing that names a person, and nothing clinical.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AuditEntry {
     /// 1-based, without gaps, in the order of the log.
     #[n(0)]
     pub sequence: u64,
-    /// Log index of the entry that caused it.
+    /// The index of the log entry that caused this audit entry.
     #[n(1)]
     pub index: u64,
-    /// When: the cluster's time, or the serving node's for a read.
+    /// The cluster time, or for a read the time of the node that served it.
     #[n(2)]
     pub at: ClusterTime,
-    /// Who.
     #[n(3)]
     pub actor: Actor,
-    /// Through which node.
+    /// The node that handled the request.
     #[n(4)]
     pub via: NodeId,
-    /// Area.
     #[n(5)]
     pub module: Module,
-    /// Deed.
     #[n(6)]
     pub action: Action,
-    /// Upon what.
     #[n(7)]
     pub object: Object,
-    /// The object's version after it; 0 where there are none.
+    /// The object's version after the action; 0 for objects without versions.
     #[n(8)]
     pub version: u32,
-    /// Whose data.
     #[n(9)]
     pub patient: Option<PatientId>,
-    /// In which unit.
     #[n(10)]
     pub unit: Option<UnitId>,
-    /// The request, for writes.
+    /// Set for writes.
     #[n(11)]
     pub request_id: Option<RequestId>,
-    /// 0: done. Else the code of the refusal ([`crate::Rejection::code`]).
+    /// 0 for success, otherwise the error code of the rejection ([`crate::Rejection::code`]).
     #[n(12)]
     pub refusal: u32,
-    /// BLAKE3 of the entry before; zeros for the first.
+    /// BLAKE3 of the previous entry; zeros for the first.
     #[n(13)]
     #[cbor(with = "minicbor::bytes")]
     pub previous: [u8; 32],
-    /// When a unit that was cut off took the request; from level 5 on.
+    /// When a cut-off unit accepted the request; from level 5 on.
     #[n(14)]
     pub made_at: Option<ClusterTime>,
 }

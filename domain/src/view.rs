@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
-/// The rows could not be read: not a rule's affair, and never an answer to the caller.
+/// The rows could not be read. No rule handles this fault, and it is never a command's outcome.
 #[derive(Debug, thiserror::Error)]
 pub enum ViewFault {
     /// The engine failed.
@@ -12,7 +12,7 @@ pub enum ViewFault {
     /// A row does not decode: the state cannot be trusted.
     #[error("a row of kind {prefix:#04x} does not decode")]
     Row {
-        /// First byte of its key.
+        /// The first byte of the row's key.
         prefix: u8,
     },
 }
@@ -25,7 +25,7 @@ pub trait View {
     /// The value of one row.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault>;
 
-    /// At most `limit` rows with `from <= key < to`, in order, or from the end backwards.
+    /// Returns at most `limit` rows with `from <= key < to`, in ascending or descending order of keys.
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault>;
 }
 
@@ -61,7 +61,7 @@ pub enum Order {
 /// Rows to write: `Some` puts, `None` deletes. Ordered, so that every replica writes the same bytes in the same order.
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
-/// Puts `later` on top of `changes`. Most often there is nothing below, and no key needs to be sorted in again.
+/// Puts `later` on top of `changes`. Usually `changes` is empty, and then no key needs to be inserted again.
 pub(crate) fn merge(changes: &mut Changes, later: Changes) {
     if changes.is_empty() { *changes = later } else { changes.extend(later) }
 }
@@ -113,7 +113,7 @@ impl View for MemView {
     }
 }
 
-/// Changes on top of a view: what a rule sees of commands that are applied but not yet written.
+/// Changes on top of a view, through which a rule sees commands that are applied but not yet written.
 pub struct Overlay<'a, V: ?Sized> {
     below: &'a V,
     changes: Changes,
@@ -127,7 +127,6 @@ fn kind_bit(key: &[u8]) -> u128 {
 }
 
 impl<'a, V: View + ?Sized> Overlay<'a, V> {
-    /// No changes yet.
     pub fn new(below: &'a V) -> Self {
         Self { below, changes: Changes::new(), kinds: 0 }
     }
@@ -138,7 +137,7 @@ impl<'a, V: View + ?Sized> Overlay<'a, V> {
         merge(&mut self.changes, changes);
     }
 
-    /// Everything written so far.
+    /// Returns all changes written so far.
     pub fn into_changes(self) -> Changes {
         self.changes
     }
@@ -158,11 +157,11 @@ impl<V: View + ?Sized> View for Overlay<'_, V> {
     }
 }
 
-/// At most `limit` rows of a range as they are with `changes` made to what is `below`, which gives the rows of that range in that
-/// order, as many as it is asked for.
+/// Returns at most `limit` rows of a range, with `changes` applied on top of the stored rows. `below` returns the stored rows of
+/// that range in that order, up to the limit that it is given.
 ///
 /// # Errors
-/// Those of `below`.
+/// `below` fails.
 pub fn range_over<E>(
     changes: &Changes,
     range: Range<&[u8]>,
@@ -174,7 +173,7 @@ pub fn range_over<E>(
         return Ok(Vec::new());
     }
     let within = changes.range::<[u8], _>((Bound::Included(range.start), Bound::Excluded(range.end)));
-    // Changes beyond `limit` puts cannot reach the answer, and only a deletion makes room for a further row from below.
+    // Changes after the first `limit` puts cannot affect the result, and only a deletion makes room for another row from below.
     let mut puts = 0;
     let reaches = |(_, value): &(&Vec<u8>, &Option<Vec<u8>>)| {
         let reaches = puts < limit;

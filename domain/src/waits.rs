@@ -1,5 +1,6 @@
-//! The clock of the waits before an erasure, a key rotation or a manager's new link. The leader advances it by its monotonic clock, so a wrong
-//! date shortens no wait. It stands still while nothing waits, and while the network has no leader.
+//! The wait clock measures the waiting periods before an erasure, a key rotation or a manager's new link. The leader advances it
+//! from its monotonic clock, so a wrong date shortens no wait. It stands still while nothing waits, and while the cluster has no
+//! leader.
 //!
 //! ```text
 //! ee      u64: minutes
@@ -8,9 +9,9 @@
 use crate::row::{key, prefix, read};
 use crate::view::{View, ViewFault};
 
-/// Minutes of a day.
 pub const DAY_MINUTES: u64 = 24 * 60;
-/// The wait of a step that lacks the recovery key. Its announcement is read even if it comes on a Friday evening.
+/// The waiting period of a step taken without the recovery key. It is long enough that an announcement on a Friday evening is
+/// still read.
 pub const ANNOUNCED_DAYS: u64 = 3;
 /// The leader reports the minutes in steps of this size. A change of leader loses less than one step.
 pub const STEP_MINUTES: u64 = 10;
@@ -24,7 +25,8 @@ pub fn minute(view: &dyn View) -> Result<u64, ViewFault> {
     Ok(read(view, &clock_key())?.unwrap_or(0))
 }
 
-/// The minute at which a wait that begins now is over. The step that is being counted began earlier, so it is added.
+/// Returns the minute at which a wait that begins now is over. Adds one step, because the step that is being counted began
+/// earlier.
 pub(crate) fn due_after(view: &dyn View, days: u64) -> Result<u64, ViewFault> {
     Ok(minute(view)?.saturating_add(days * DAY_MINUTES + STEP_MINUTES))
 }

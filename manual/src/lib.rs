@@ -16,7 +16,7 @@ use std::{fs, io};
 
 /// The content of files, by their path below the manual's folder.
 pub type Files = BTreeMap<String, Cow<'static, [u8]>>;
-/// The same inside a program, as `embed!` gives it.
+/// The manual's files as `embed!` compiles them into a program.
 pub type Embedded = &'static [(&'static str, &'static [u8])];
 
 include!(concat!(env!("OUT_DIR"), "/embed.rs"));

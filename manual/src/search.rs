@@ -7,21 +7,22 @@ use std::collections::{BTreeMap, HashMap};
 
 /// The search ignores the rest of a query. A pasted error message fits.
 pub const QUERY_CHARS_MAX: usize = 300;
-/// For staff, and as many for operators.
+/// The maximum number of hits for staff, and separately for operators.
 const HITS_MAX: usize = 5;
-/// A staff guide that scores below this share of the best section only shares a word with an operator's question.
+/// A staff guide that scores below this fraction of the best section is dropped, because it only shares a word with an operator's
+/// question.
 const STAFF_SHARE_MIN: f32 = 0.5;
 /// One page never fills the first three places.
 const HITS_PER_PAGE_MAX: usize = 2;
 const EXCERPT_CHARS_MAX: usize = 220;
-/// A shorter term is one letter away from too many others.
+/// A shorter term gets no spelling correction, because it is one letter away from too many others.
 const CORRECTED_BYTES_MIN: usize = 5;
 /// BM25's `k1` and `b`, within their usual ranges.
 const SATURATION: f32 = 1.6;
 const LENGTH_EFFECT: f32 = 0.6;
-/// About the mean of the manual.
+/// The approximate mean number of terms in a section of the manual.
 const SECTION_TERMS: f32 = 70.0;
-/// Relative to one use of the typed word in the text.
+/// These weights are relative to one occurrence of the typed word in a section's text.
 const HEADING_WEIGHT: f32 = 4.0;
 const TITLE_WEIGHT: f32 = 1.5;
 const SYNONYM_WEIGHT: f32 = 0.85;
@@ -39,9 +40,9 @@ pub struct Hit {
     pub title: String,
     /// The passage that has most words of the query.
     pub excerpt: String,
-    /// It is in the staff's guides, or explains the code that was asked for. These come first.
+    /// Whether the section is in the staff's guides, or explains the error code in the query. Such hits come first.
     pub is_for_staff: bool,
-    /// No section fits the query better.
+    /// Whether no section fits the query better.
     pub is_best: bool,
 }
 
@@ -112,7 +113,7 @@ impl Index {
         let query = String::from_iter(query.chars().take(QUERY_CHARS_MAX));
         let mut typed = terms(&query);
         let codes = code_addresses(&typed);
-        // It would find all codes.
+        // The term `plt` would match every error code.
         typed.retain(|term| term != "plt");
         let words = self.alternatives(&typed);
         let is_asked = |term: &&String| words.iter().flatten().any(|(asked, _)| asked == term);

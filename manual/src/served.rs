@@ -75,7 +75,7 @@ impl Manual {
     }
 }
 
-/// Backticks stay, because explanations use them for commands.
+/// Escapes Markdown syntax except backticks, which explanations use for commands.
 fn escape_markdown(text: &str) -> String {
     let (mut escaped, mut is_code) = (String::new(), false);
     for letter in text.chars() {

@@ -13,7 +13,7 @@ static FILLERS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
 });
 
 const PLURALS: [(&str, &str); 5] = [("coes", "cao"), ("oes", "ao"), ("veis", "vel"), ("ns", "m"), ("s", "")];
-/// Longest first.
+/// Word endings to strip, longest first.
 const ENDINGS: [&str; 31] = [
     "amento", "imento", "acao", "icao", "ando", "endo", "indo", "aram", "eram", "iram", "ado", "ada", "ido", "ida",
     "amo", "emo", "imo", "ava", "ar", "er", "ir", "ei", "ou", "eu", "iu", "am", "em", "a", "e", "o", "i",
@@ -29,7 +29,7 @@ pub(crate) fn terms(text: &str) -> Vec<String> {
 }
 
 fn term(word: &str) -> Option<String> {
-    // Without its accent, the word for a node is a filler.
+    // The word for a node keeps its accent, because without it the word is the filler "no".
     if matches!(word, "nó" | "nós") {
         return Some("nó".into());
     }
@@ -52,13 +52,13 @@ fn without_accent(letter: char) -> char {
 fn stem(mut word: String) -> String {
     replace_ending(&mut word, PLURALS);
     replace_ending(&mut word, ENDINGS.map(|ending| (ending, "")));
-    // "Bloqueio" and "bloquear" meet here, and "troquei" and "trocar" in the next step.
+    // "Bloqueio" and "bloquear" get the same stem here, and "troquei" and "trocar" in the next step.
     replace_ending(&mut word, [("ei", ""), ("e", "")]);
     replace_ending(&mut word, [("qu", "c"), ("gu", "g")]);
     word
 }
 
-/// One letter is added, missing or wrong, or two neighbours are swapped.
+/// Whether the words differ by one added, missing or wrong letter, or by two swapped neighbours.
 pub(crate) fn is_one_edit_apart(one: &[u8], other: &[u8]) -> bool {
     let same = one.iter().zip(other).take_while(|(a, b)| a == b).count();
     let (one, other) = (&one[same..], &other[same..]);

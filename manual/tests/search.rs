@@ -5,7 +5,7 @@ use plantao_manual::{Embedded, Explanation, Manual, QUERY_CHARS_MAX, embed, read
 use std::sync::LazyLock;
 
 static FILES: Embedded = embed!("../../docs");
-/// The codes compete for the first places, as they do in the product.
+/// The manual includes error codes, because they compete for the top results in the product too.
 static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
     let codes = include_str!("../../docs/reference/errors.md").split("### PLT-").skip(1).map(|entry| {
         let line = entry.lines().find_map(|line| line.strip_prefix("- **Português:** ")).unwrap();
@@ -16,7 +16,7 @@ static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
     Manual::new(FILES.iter().map(|&(path, bytes)| (path.into(), bytes.into())).collect(), &Vec::from_iter(codes))
 });
 
-/// Of the staff's guides, and of the rest.
+/// Returns the first three hits among the staff's guides, and the first three among the other pages.
 fn first_three(query: &str) -> Vec<String> {
     MANUAL
         .search(query)
@@ -127,7 +127,7 @@ fn internals_open_but_are_not_searched() {
 }
 
 #[test]
-fn an_explanation_is_text() {
+fn an_error_explanation_is_escaped_as_plain_text() {
     let code = Explanation { number: 1, what: "<b> *a* [b](c)", why: None, fix: "`a --b`" };
     let html = Manual::new([].into(), &[code]).page("/", "codigos.html").unwrap().body_html;
     assert!(html.contains("&lt;b&gt; *a* [b](c)") && html.contains("<code>a --b</code>"), "{html}");

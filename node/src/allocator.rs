@@ -1,18 +1,18 @@
-//! Where `plantaod` gets its memory from, and how it gives it back.
+//! The memory allocator of `plantaod`, and the thread that returns free memory to the system.
 
 use std::time::Duration;
 
-/// The system's allocator took a tenth of the processor under load, with rows and messages of a few hundred bytes.
+/// The system's allocator used a tenth of the CPU under load, because rows and messages are only a few hundred bytes each.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// How long what nobody needs may stay.
+/// Free memory is returned to the system at this interval.
 const EVERY: Duration = Duration::from_secs(10);
 
-/// For as long as the process runs.
+/// Turns off huge pages, and starts a thread that returns free memory for as long as the process runs.
 pub(crate) fn keep_small() {
-    // Some systems give huge pages to every program. A node takes a third more memory with them, and is no faster. A kernel that
-    // cannot be told is no reason not to run, nor is a system that gives no thread.
+    // Some systems give huge pages to every program. A node uses a third more memory with them, and is no faster. The node runs
+    // on even if this call fails or the thread cannot start.
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let _ = std::thread::Builder::new().name("memory".to_owned()).spawn(|| {
         loop {

@@ -1,6 +1,6 @@
-//! Each format that only this crate reads, as one function of bytes: what is understood of them is written again, and what
-//! is refused gives `None`. The fuzz targets hold these to what the formats promise (docs/testing.md); no
-//! other code calls them, and nothing here decides anything.
+//! Entry points for the fuzz targets (docs/testing.md), one for each format that only this crate reads. Each function decodes the
+//! bytes and encodes them again, or returns `None` if they are rejected. No other code calls these functions, and they contain no
+//! logic of their own.
 
 use plantao_domain::audit::ReadNote;
 use plantao_domain::view::Row;
@@ -16,97 +16,97 @@ use plantao_node_store::storage::{
 
 pub use plantao_node_store::storage::snapshot::SnapshotId;
 
-/// The file `identity`.
+/// Round-trips the file `identity`.
 pub fn identity(bytes: &[u8]) -> Option<Vec<u8>> {
     identities::reencode(bytes)
 }
 
-/// The file `recovery` or `superseded`.
+/// Round-trips the file `recovery` or `superseded`.
 pub fn mark(bytes: &[u8]) -> Option<Vec<u8>> {
     recovery::reencode(bytes)
 }
 
-/// The file `watermark`: its two slots.
+/// Round-trips both slots of the file `watermark`.
 pub fn watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     watermarks::reencode(file)
 }
 
-/// The file `starts`: its two slots.
+/// Round-trips both slots of the file `starts`.
 pub fn starts(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     double::reencode::<storage::starts::Record>(file)
 }
 
-/// The file `peers`: its two slots.
+/// Round-trips both slots of the file `peers`.
 pub fn peers(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     double::reencode::<consensus::peer_memory::Record>(file)
 }
 
-/// One slot of the file `CHECKPOINT`.
+/// Round-trips one slot of the file `CHECKPOINT`.
 pub fn checkpoint(slot: &[u8]) -> Option<Vec<u8>> {
     checkpoint::reencode(slot)
 }
 
-/// The meta row, beside its membership.
+/// Round-trips the meta row together with its membership.
 pub fn meta_row(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
     meta::reencode(bytes, membership)
 }
 
-/// What begins `bytes` in the log, read as where the log ends, as a vote and as a run of entries.
+/// Decodes the start of `bytes` in three ways: as the log's end position, as a vote, and as a run of entries.
 pub fn log_values(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     wal::reencode(bytes)
 }
 
-/// A sealed run of one entry as the log has it.
+/// Encodes one encrypted entry as a run in the log's format.
 pub fn log_run(sealed: &[u8]) -> Vec<u8> {
     wal::run(sealed)
 }
 
-/// Parts of a snapshot up to the first that is refused, and whether the end was among them.
+/// Decodes a snapshot's parts up to the first rejected one, and also returns whether the last part was among them.
 pub fn snapshot_parts(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
     snapshot::reencode(id, parts)
 }
 
-/// A snapshot of these rows.
+/// Encodes these rows as a snapshot.
 pub fn snapshot_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
     snapshot::parts_of(rows, applied)
 }
 
-/// The notes at the beginning of a segment of the journal of reads, and how many bytes they are.
+/// Decodes the notes at the start of a segment of the journal of reads, and returns them with their length in bytes.
 pub fn journal_segment(bytes: &[u8], first: u64, seal: JournalSeal) -> (Vec<ReadNote>, usize) {
     journal::segment::reencode(bytes, first, seal)
 }
 
-/// A note as a segment has it.
+/// Encodes a note as it is stored in a journal segment.
 pub fn journal_entry(note: &ReadNote, seal: &JournalSeal) -> Vec<u8> {
     journal::segment::framed(note, seal)
 }
 
-/// The file `incarnation` of a chunk directory.
+/// Round-trips the file `incarnation` of a chunk directory.
 pub fn chunk_incarnation(bytes: &[u8]) -> Option<Vec<u8>> {
     layout::reencode(bytes)
 }
 
-/// The file of a partition's checks.
+/// Round-trips the file of a partition's checks.
 pub fn chunk_checks(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
     checks::reencode(partition, bytes)
 }
 
-/// A peer's call to append and its call for a vote.
+/// Round-trips the bytes as a peer's append request and as its vote request.
 pub fn peer_calls(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
     consensus::convert::reencode(bytes)
 }
 
-/// What a person typed in a public request of this kind, 0 to 11, and the documents that came with it.
+/// Decodes a public request of this kind, 0 to 11, and returns its typed texts and its documents.
 pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
     api::convert::typed(kind, bytes)
 }
 
-/// A CPF, a telephone number and a day as they are kept.
+/// Normalises `text` as a CPF, as a telephone number and as a day.
 pub fn normal(text: &str) -> [Option<String>; 3] {
     api::convert::normal(text)
 }
 
-/// The token of a page: nothing, or a place.
+/// Decodes a pagination token. The inner `None` means the first page.
 pub fn page_token(bytes: &[u8]) -> Option<Option<bytes::Bytes>> {
     api::convert::token(bytes)
 }

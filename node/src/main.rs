@@ -1,9 +1,9 @@
-//! `plantaod`: one node of the network.
+//! `plantaod`: one node of the cluster.
 
 mod allocator;
 
-/// Mistakes on purpose are for `chaos-planted` alone: no daemon compiles where one can be turned on, because this is no constant
-/// then (docs/testing.md).
+/// Planted bugs are only for `chaos-planted`. If a build could turn one on, this expression would not be constant, and the daemon
+/// would not compile (docs/testing.md).
 const _: bool = plantao_domain::planted::planted(plantao_domain::planted::Bug::AckBeforeFlush);
 
 fn main() -> std::process::ExitCode {

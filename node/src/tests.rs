@@ -1,4 +1,4 @@
-//! A whole node in this process, whose background tasks fail.
+//! Runs a whole node inside the test process, and makes its background tasks fail.
 
 use crate::cmd::init::begin;
 use plantao_client::identity::{Identity, Slug};
@@ -64,14 +64,14 @@ async fn until(what: &str, is_so: impl Fn() -> bool) {
     panic!("a minute later: {what}");
 }
 
-/// A node that leads a network of its own.
+/// Starts a node that leads a cluster of one.
 async fn alone(config: &Config, report: TaskReport) -> App {
     let app = App::start_with_report(config, &Platform::default(), report).await.unwrap();
     until("the node does not lead", || app.consensus().leads()).await;
     app
 }
 
-/// Numbers are never used again: the list of nodes that hands out the root key must have all of them.
+/// Node ids are never reused, so the list of nodes that may receive the root key must be able to hold all of them.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_two_hundred_and_first_node_is_known_like_the_first() {
     let directory = tempfile::tempdir().unwrap();
@@ -97,7 +97,7 @@ async fn the_two_hundred_and_first_node_is_known_like_the_first() {
 
 /// Every task of the list is made to panic once, on a node that runs.
 #[tokio::test(flavor = "multi_thread")]
-async fn each_task_that_panics_is_told_and_starts_again_or_stops_the_node() {
+async fn a_task_that_panics_is_reported_and_restarts_or_stops_the_node() {
     let directory = tempfile::tempdir().unwrap();
     let (config, platform) = (config(directory.path()), Platform::default());
     begin(&config, "sozinho", &directory.path().join("recovery.txt"), &platform).await.unwrap();

@@ -1,10 +1,10 @@
-//! What the readers of claims share.
+//! Helpers for the programs that read the cluster's health claims.
 
 use crate::public::v1::Claim;
 use crate::public::v1::claim::{State, Weight};
 
 impl Claim {
-    /// `holds`, `fails`, `unknown`, or `limit` for one that the clinic has not set up or cannot have.
+    /// Returns `holds`, `fails`, `unknown`, or `limit` for a claim about something that the clinic has not set up or cannot have.
     #[must_use]
     pub fn standing(&self) -> &'static str {
         match self.state() {
@@ -15,8 +15,8 @@ impl Claim {
         }
     }
 
-    /// Takes what a node says against itself, because only that node knows the details. What it says in its favour changes
-    /// nothing, because the others may know better.
+    /// Merges a node's own claims into `all`. Its bad news is adopted, because only that node knows the details. Its good news is
+    /// ignored, because the other nodes may know better.
     pub fn refine(all: &mut [Self], node_id: u64, of_node: &[Self]) {
         for own in of_node.iter().filter(|own| own.node_id == node_id && own.state() != State::Holds) {
             let same = all.iter_mut().find(|one| (&one.kind, one.node_id) == (&own.kind, node_id));

@@ -1,7 +1,7 @@
-//! The types of FHIR by which `programs.proto` names objects.
+//! The FHIR resource types by which `programs.proto` names objects.
 
 /// A record whose document is a resource of one of these types has that type. Every other record is a `DocumentReference`.
-/// With each type come the members that the searches by `code` and by `category` compare; empty where there is no such search.
+/// Each type comes with the JSON members that the searches by `code` and by `category` compare, empty if there is no such search.
 pub const RECORD_TYPES: [(&str, &str, &str); 15] = [
     ("AllergyIntolerance", "code", "category"),
     ("CarePlan", "", "category"),
@@ -24,9 +24,9 @@ pub const RECORD_TYPES: [(&str, &str, &str); 15] = [
 pub const BOOKING_CHART_MEMBERS: [&str; 5] =
     ["basedOn", "contained", "reasonCode", "reasonReference", "supportingInformation"];
 
-/// The identifiers by which a search finds a patient, a booking or a file. Nodes keep those of patients in memory.
+/// A search finds a patient, a booking or a file by at most this many identifiers. Nodes keep patients' identifiers in memory.
 pub const IDENTIFIERS_MAX: usize = 16;
-/// The longest value among them.
+/// The maximum length of a searchable identifier's value.
 pub const IDENTIFIER_BYTES_MAX: usize = 128;
 
 /// The kind of the records that name an allergy, or deny any.

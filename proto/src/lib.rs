@@ -1,5 +1,5 @@
-//! Wire contracts: code generated from `proto/plantao/**`, and how its messages are read. No rule about what a message
-//! may ask for, and nothing else of ours.
+//! Wire contracts: the code generated from `proto/plantao/**`, and the decoding of its messages. Rules about what a message may
+//! request belong elsewhere, as does all other logic.
 //!
 //! One package per plane and version. A golden copy of the descriptors (`golden/v1.binpb`) refuses changes that would
 //! break a program or a node of another version.
@@ -18,14 +18,14 @@ pub mod strict;
 /// All services and messages, as a serialized `FileDescriptorSet`: for the golden test.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.binpb"));
 
-/// Those of the public plane, for reflection.
+/// The descriptors of the public plane, for gRPC reflection.
 pub const PUBLIC_DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/public.binpb"));
 
-/// Those of the admin plane, for reflection.
+/// The descriptors of the admin plane, for gRPC reflection.
 pub const ADMIN_DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/admin.binpb"));
 
-/// For programs of a clinic.
-#[allow(missing_docs, clippy::all, unreachable_pub, reason = "generated; the .proto files carry the documentation")]
+/// The API for a clinic's programs.
+#[allow(clippy::all, unreachable_pub, reason = "generated; the .proto files carry the documentation")]
 pub mod public {
     /// Version 1.
     pub mod v1 {
@@ -33,8 +33,8 @@ pub mod public {
     }
 }
 
-/// For operators.
-#[allow(missing_docs, clippy::all, unreachable_pub, reason = "generated; the .proto files carry the documentation")]
+/// The API for operators.
+#[allow(clippy::all, unreachable_pub, reason = "generated; the .proto files carry the documentation")]
 pub mod admin {
     /// Version 1.
     pub mod v1 {
@@ -42,8 +42,8 @@ pub mod admin {
     }
 }
 
-/// Between nodes.
-#[allow(missing_docs, clippy::all, unreachable_pub, reason = "generated; the .proto files carry the documentation")]
+/// The API between nodes.
+#[allow(clippy::all, unreachable_pub, reason = "generated; the .proto files carry the documentation")]
 pub mod peer {
     /// Version 1.
     pub mod v1 {

@@ -1,5 +1,5 @@
-//! Limits that both ends of the public plane keep: a program refuses early what a node would refuse. The `.proto` files name them in
-//! their comments; a test holds those to these.
+//! Limits that both ends of the public plane enforce, so that a client rejects early what a node would reject. Comments in the
+//! `.proto` files repeat them, and a test checks that the two agree.
 
 /// Largest document of a patient, a record or a consent.
 pub const DOCUMENT_BYTES_MAX: usize = 48 << 10;
@@ -13,11 +13,11 @@ pub const IMAGE_BYTES_MAX: u64 = 2 << 30;
 /// Largest file of a restic repository. A pack of `--pack-size 64` may end with one more blob of 8 MiB.
 pub const REPOSITORY_FILE_BYTES_MAX: u64 = 80 << 20;
 
-/// Most writes of one batch.
+/// The maximum number of writes in one batch.
 pub const BATCH_WRITES_MAX: usize = 256;
 
 /// Largest batch, once its writes are encrypted.
 pub const BATCH_BYTES_MAX: usize = 64 << 10;
 
-/// What encryption adds to a usual write of a batch.
+/// The number of bytes that encryption adds to a typical write in a batch.
 pub const BATCH_WRITE_OVERHEAD_BYTES: usize = 600;

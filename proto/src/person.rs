@@ -1,7 +1,5 @@
 //! Keys of the metadata with which a call names a person; `people.proto` explains them.
 
-#![expect(missing_docs, reason = "the values say it")]
-
 pub const SESSION_KEY: &str = "plantao-session";
 pub const PROGRAM_KEY: &str = "plantao-program";
 pub const UNIT_KEY: &str = "plantao-unit";

@@ -9,7 +9,7 @@ pub const OPT_IN: &str = "1";
 /// A provisional version is this number plus the position of its request in the outbox.
 pub const VERSION_MIN: u32 = 1 << 31;
 
-/// Whether only the forecast of one node has this version.
+/// Whether this version is provisional: it exists only in one node's forecast, and the cluster has not committed it.
 pub const fn is_provisional(version: u32) -> bool {
     version >= VERSION_MIN
 }

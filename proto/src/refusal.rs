@@ -1,5 +1,5 @@
-//! What a status carries besides its text: the keys of its metadata. Which numbers there are, and what they mean, is
-//! said where they are given and in `docs/reference/errors.md`.
+//! The metadata keys of a gRPC error status. The error codes themselves are explained where they are defined, and in
+//! `docs/reference/errors.md`.
 
 use crate::public::v1;
 use plantao_message::Text;
@@ -23,7 +23,7 @@ pub const TEXT_KEY: &str = "plantao-text-bin";
 /// As [`TEXT_KEY`], for the sentence that says what to do.
 pub const HELP_TEXT_KEY: &str = "plantao-help-text-bin";
 
-/// A status whose message is English, and whose metadata lets a reader of another language word it.
+/// Builds a status with an English message, and with metadata from which a client can render the message in another language.
 pub fn worded_status(grpc: Code, text: impl Display) -> Status {
     let text = Text::of(&text);
     let mut status = Status::new(grpc, text.english());
@@ -37,7 +37,7 @@ pub fn coded_status(grpc: Code, text: impl Display, code: u32, is_not_done: bool
     error_status(grpc, text, code, advice(code), is_not_done)
 }
 
-/// As [`coded_status`], with advice for this very case.
+/// Like [`coded_status`], but with advice for this specific case.
 pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Display, is_not_done: bool) -> Status {
     let (mut status, help) = (worded_status(grpc, text), Text::of(&help));
     insert_text(&mut status, HELP_TEXT_KEY, &help);
@@ -50,7 +50,7 @@ pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Displa
     status
 }
 
-/// Headers have little room, so a long text travels in English only.
+/// Adds a translatable text to the metadata. Headers have little room, so a long text is sent in English only.
 fn insert_text(status: &mut Status, key: &'static str, text: &Text) {
     const BYTES_MAX: usize = 1_024;
     let bytes = v1::Text::from(text).encode_to_vec();
@@ -64,7 +64,7 @@ pub fn text_in(status: &Status, key: &str) -> Option<v1::Text> {
     v1::Text::decode(status.metadata().get_bin(key)?.to_bytes().ok()?).ok()
 }
 
-/// The text that another program has sent beside its English. A program of version 0.4.0 sends only the English.
+/// Returns the translatable text that another program sent, or else its English message. Version 0.4.0 sends only the English.
 pub fn received(text: Option<&v1::Text>, english: impl Into<String>) -> Text {
     match text {
         Some(text) => Text::Received { text: Box::new(text.into()), english: english.into() },

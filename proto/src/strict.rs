@@ -1,14 +1,14 @@
-//! How messages are read. A request of the public or admin plane is refused when it has a field, or a value of an
-//! enumeration, that this version does not know: dropping it silently could mean doing something else than was asked.
-//! Answers, and requests between nodes, are read leniently, because a newer sender may add what an older reader may skip.
+//! Strict decoding of requests. A request of the public or admin plane is refused if it has a field or an enum value that this
+//! version does not know, because dropping it silently could change what the request does. Responses, and requests between nodes,
+//! are decoded leniently, because a newer sender may add fields that an older reader can skip.
 //!
 //! ```text
 //! bytes ─► walk along the forms (known numbers only? whole?) ─► prost ─► message
 //!                └─► Fault ─► INVALID_ARGUMENT, PLT-1402 or PLT-1403, nothing was done
 //! ```
-//! The forms are generated from the descriptors (`build.rs`): every input of a method outside of the peer plane has one.
-//! The walk looks at field numbers, wire types and lengths, never into texts and documents, so its time is that of some
-//! ten comparisons for each field; it allocates nothing. What prost would refuse anyway is left to prost.
+//! The forms are generated from the descriptors (`build.rs`): every request type outside the peer plane has one. The walk looks
+//! only at field numbers, wire types and lengths, never into strings and documents, so it costs about ten comparisons for each
+//! field and allocates nothing. Errors that prost detects anyway are left to prost.
 
 use crate::refusal::coded_status;
 use bytes::{Buf as _, Bytes};
@@ -19,15 +19,15 @@ use tonic::codec::{Codec, DecodeBuf, Decoder};
 use tonic::{Code, Status};
 use tonic_prost::ProstEncoder;
 
-/// Messages inside of each other; prost's own bound.
+/// The maximum nesting depth of messages, which is also prost's limit.
 const DEPTH_MAX: u32 = 100;
 
-/// What a message may consist of.
+/// The schema of one message: the fields that it may have.
 #[derive(Debug)]
 pub struct Form {
-    /// Its name without the package, for the refusal.
+    /// The message's name without the package, for error messages.
     name: &'static str,
-    /// By number, ascending.
+    /// The fields, sorted by number.
     fields: &'static [Field],
 }
 
@@ -41,23 +41,23 @@ struct Field {
 enum Content {
     /// A number, a text or bytes.
     Plain,
-    /// One of these numbers, or a list of them.
+    /// An enum field with these allowed values. The field may be repeated.
     Enum(&'static [i32]),
     Message(&'static Form),
 }
 
-/// A message that a method takes or gives. Generated for each of them.
+/// A request or response message. An implementation is generated for each.
 pub trait Received: Message + Default + Send + 'static {
-    /// `Some`: it is read strictly.
+    /// The schema for strict decoding, or `None` if the message is decoded leniently.
     const FORM: Option<&'static Form>;
 }
 
 include!(concat!(env!("OUT_DIR"), "/forms.rs"));
 
-/// Why a request was not read. Nothing of its content is told.
+/// Why a request could not be decoded. The error never includes the request's content.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    /// It says something that would be dropped.
+    /// The request has an unknown field, which decoding would drop.
     #[error("{}", text!("code-UNKNOWN_FIELD.unknown-field", number, message))]
     UnknownField {
         /// The message that has the field, without its package.
@@ -65,7 +65,7 @@ pub enum Fault {
         /// The field's number.
         number: u32,
     },
-    /// An enumeration has a value that could only be guessed.
+    /// An enum field has a value that this version does not know.
     #[error("{}", text!("code-UNKNOWN_FIELD.unknown-value", number, message))]
     UnknownValue {
         /// The message that has the field, without its package.
@@ -73,12 +73,12 @@ pub enum Fault {
         /// The field's number.
         number: u32,
     },
-    /// The bytes are cut short, or no protobuf at all.
+    /// The bytes are truncated, or are not Protobuf at all.
     #[error("{}", text!("code-MALFORMED_REQUEST.malformed", message, why))]
     Malformed {
         /// The message in which reading ended, without its package.
         message: &'static str,
-        /// What does not fit.
+        /// A description of the malformed part.
         why: &'static str,
     },
     /// A field is not of its type, or a text is not UTF-8. The source names message and field.
@@ -102,7 +102,7 @@ impl From<Fault> for Status {
     }
 }
 
-/// Reads `bytes` along the form. Total: whatever the bytes are, it ends with a verdict.
+/// Checks `bytes` against the form. It terminates without a panic on any input.
 fn check(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), Fault> {
     let malformed = |why| Fault::Malformed { message: form.name, why };
     while !bytes.is_empty() {
@@ -144,20 +144,20 @@ fn check(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), Fault> {
                 }
             }
             5 => bytes = bytes.get(4..).ok_or_else(cut_short)?,
-            // Groups: no contract of ours has one.
+            // The remaining wire types include groups, which none of our contracts use.
             _ => return Err(malformed("a field is of a kind that is not used")),
         }
     }
     Ok(())
 }
 
-/// An enumeration's value as prost takes it from the wire: the lower half, as a signed number.
+/// Converts an enum value as prost does: the lower 32 bits, as a signed number.
 #[allow(clippy::cast_possible_truncation, reason = "protobuf truncates here, and the two readers must agree")]
 const fn int32(value: u64) -> i32 {
     value as i32
 }
 
-/// The number at the front, and what follows it; `None` when it is cut short, or longer than 64 bits.
+/// Reads a varint and advances `bytes` past it. Returns `None` if the varint is truncated or longer than 64 bits.
 fn varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0;
     for place in 0..10 {
@@ -183,10 +183,10 @@ pub(crate) fn read<U: Received>(bytes: Bytes) -> Result<U, Status> {
     Ok(U::decode(bytes).map_err(Fault::Decode)?)
 }
 
-/// Reads a message as a method would, and writes it again: for the fuzz targets.
+/// Decodes a message as a method would, and encodes it again. Only the fuzz targets use this.
 ///
 /// # Errors
-/// What a caller would be answered.
+/// Decoding fails. The error is the status that a client would get.
 #[doc(hidden)]
 pub fn reencode<U: Received>(bytes: &[u8]) -> Result<Vec<u8>, Status> {
     read::<U>(Bytes::copy_from_slice(bytes)).map(|message| message.encode_to_vec())
@@ -217,7 +217,7 @@ impl<T: Message + Send + 'static, U: Received> Codec for StrictCodec<T, U> {
     }
 }
 
-/// The reading half.
+/// The decoder of `StrictCodec`.
 #[derive(Debug, Default)]
 pub struct StrictDecoder<U>(PhantomData<U>);
 
@@ -232,7 +232,7 @@ impl<U: Received> Decoder for StrictDecoder<U> {
     type Error = Status;
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<U>, Status> {
-        // One piece already, so nothing is copied.
+        // The buffer is already contiguous, so nothing is copied.
         read(from.copy_to_bytes(from.remaining())).map(Some)
     }
 }

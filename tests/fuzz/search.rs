@@ -1,5 +1,5 @@
-//! One target of the list under libFuzzer: `PLANTAO_FUZZ_TARGET` names it. With `PLANTAO_FUZZ_SEEDS=DIRECTORY` what the writers of
-//! the format make is written there first, to begin with.
+//! Runs the fuzz target that `PLANTAO_FUZZ_TARGET` names under libFuzzer. With `PLANTAO_FUZZ_SEEDS=DIRECTORY`, it first writes
+//! the target's seed inputs to that directory.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

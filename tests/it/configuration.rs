@@ -1,5 +1,5 @@
-//! A configuration that cannot be right is refused before a port or a directory is opened: each fault with its key and
-//! its line, all at once, exit code 2.
+//! An invalid configuration is refused with exit code 2 before any port or directory is opened. All faults are reported at once,
+//! each with its key and line.
 
 use crate::support::world::PROGRAM;
 use plantao_client::pki::Terms;
@@ -39,10 +39,10 @@ fn the_reference_configuration_is_the_one_in_the_repository() {
     }
     let kept = fs::read_to_string(&path).unwrap();
     assert_eq!(String::from_utf8(printed.stdout).unwrap(), kept, "PLANTAO_UPDATE_GOLDEN=1 writes it");
-    // And it is one: every line of it parses.
+    // The reference is also a valid configuration.
     let checked = daemon(&["check-config", "--config", path.to_str().unwrap()]);
     assert!(checked.status.success(), "{}", String::from_utf8_lossy(&checked.stderr));
-    // The unit file starts the daemon as its own defaults expect it.
+    // The systemd unit starts the daemon with the paths that the daemon's defaults expect.
     let unit = fs::read_to_string(root().join("deploy/systemd/plantaod.service")).unwrap();
     assert!(unit.contains("ExecStart=/usr/bin/plantaod run --config /etc/plantao/plantaod.toml\n"));
     assert!(unit.contains("StateDirectory=plantao\n") && kept.contains("data_dir = \"/var/lib/plantao\""));
@@ -117,7 +117,7 @@ fn a_key_that_others_can_read_opens_nothing() {
     }
     let output = init();
     assert!(output.status.success(), "{}", plantao_tests::network::text(&output));
-    // The paper passphrase is written once, for its owner, and a second network does not overwrite the first.
+    // The recovery key is written once, readable only by its owner, and a second `init` does not overwrite it.
     assert_eq!(fs::metadata(&recovery).unwrap().permissions().mode() & 0o777, 0o600);
     let phrase = fs::read(&recovery).unwrap();
     assert!(!init().status.success());

@@ -7,7 +7,7 @@ use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, FileDescriptorSet};
 use std::collections::BTreeMap;
 
-/// What must stay: a path such as `plantao.public.v1.Slot.start_ms = 4`, and what it is.
+/// The parts of a contract that must not change: each path, such as `plantao.public.v1.Slot.start_ms = 4`, with its type.
 type Contract = BTreeMap<String, String>;
 
 fn contract(bytes: &[u8]) -> Contract {
@@ -84,7 +84,7 @@ fn nothing_of_the_golden_contract_is_removed_renumbered_or_retyped() {
     assert!(new.is_empty(), "not in the golden copy yet (PLANTAO_UPDATE_GOLDEN=1 adds them): {new:?}");
 }
 
-// The test above is worth what its comparison finds: each kind of break is made once.
+// The test above is only as good as its comparison, so this one makes each kind of breaking change once.
 #[test]
 fn the_comparison_finds_each_kind_of_break() {
     let golden = contract(plantao_proto::DESCRIPTORS);
@@ -108,7 +108,7 @@ fn the_comparison_finds_each_kind_of_break() {
     assert_eq!(changed(|set| service(set).method[0].server_streaming = Some(true)), 1);
 }
 
-/// Where a person reads of a limit, it is the one that nodes keep.
+/// The limits that the contract's comments state must be those that nodes enforce.
 #[test]
 fn the_contract_names_the_limits_that_nodes_keep() {
     use plantao_proto::limits::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, IMAGE_BYTES_MAX};

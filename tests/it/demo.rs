@@ -1,4 +1,4 @@
-//! `plantaod demo` as a visitor meets it. `.ci/run demo` runs its whole story.
+//! Tests `plantaod demo` as a visitor uses it. `.ci/run demo` runs all its scenarios.
 
 use crate::first_day::OFFICE;
 use crate::first_day::site::Site;
@@ -25,7 +25,7 @@ fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
     let line = "{ env -u PLANTAO_LANG LC_ALL=C plantaod demo --dir 'a b' & cat; kill -INT $!; } | tee demo.txt";
     let mut demo = site.spawn(OFFICE, line);
     demo.word_after("Press Ctrl-C");
-    // The demo names the CLI beside its own file, which a test build gives another name.
+    // The demo prints the path of the CLI beside its own program, but a test build gives the CLI another name.
     site.until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
 
     let said = demo.succeed();

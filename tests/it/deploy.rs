@@ -1,5 +1,5 @@
-//! What is deployed fits together: alerts, their pages and the metrics; the board; the unit; images and manifests; packages.
-//! Tools of the field (promtool, systemd-analyze) are used where they are, and where they are not, the test says so.
+//! Checks that the deployment files agree: alerts, their pages and the metrics; the dashboard; systemd units; images and
+//! manifests; packages. Standard tools (promtool, systemd-analyze) are used if installed, or the skip is reported.
 
 use crate::support::world::{PROGRAM, TOOL, World};
 use plantao_node_data::metrics;
@@ -15,7 +15,7 @@ fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Every `plantao_…` of a text; a name ends where its alphabet does.
+/// Returns every `plantao_…` metric name in a text. A name ends at the first character that a metric name cannot have.
 fn metric_names(text: &str) -> BTreeSet<String> {
     let found = text
         .match_indices("plantao_")
@@ -41,7 +41,7 @@ fn alerts() -> BTreeSet<String> {
     found
 }
 
-/// Runs a tool of the field, where it is installed.
+/// Runs a standard tool, if it is installed, and asserts that it succeeds.
 #[track_caller]
 fn assert_succeeds(name: &str, arguments: &[&str], directory: &Path) {
     if has_tools(name) {
@@ -61,14 +61,14 @@ fn every_alert_has_a_page_in_both_languages_and_every_page_its_alert() {
     };
     assert_eq!(alerts, pages("docs/operations/alerts"), "rules and docs/operations/alerts");
     assert_eq!(alerts, pages("docs/operations/alertas"), "rules and docs/operations/alertas");
-    // What `plantao explain` knows.
+    // The alerts that `plantao explain` knows.
     let tool = read("text/src/alerts.rs");
     let known: BTreeSet<String> =
         tool.lines().filter_map(|line| line.strip_prefix("    \"")?.strip_suffix("\",")).map(str::to_owned).collect();
     assert_eq!(alerts, known, "rules and text/src/alerts.rs");
     let rules = read("deploy/prometheus/rules.yml");
     for alert in &alerts {
-        // The page says how urgent it is, and what Prometheus says of it.
+        // The alert's page must state its severity and the text of its Prometheus rule.
         let rule = rules.split("- alert: ").find(|rule| rule.lines().next() == Some(alert)).unwrap();
         let of = |key: &str| rule.split(key).nth(1).and_then(|rest| rest.lines().next()).unwrap().trim();
         let severity = of("severity: ").trim_end_matches(" }");
@@ -87,7 +87,7 @@ fn alerts_and_board_use_metrics_that_exist() {
         assert!(metric_names(&text).len() > 4, "{file} uses no metric");
         assert_eq!(unknown_metrics(&text), Vec::<String>::new(), "{file} uses metrics that no node serves");
     }
-    // Each metric is looked at by somebody, or it need not be there.
+    // The alerts and the dashboard must use a fair number of the metrics.
     let seen = metric_names(&(read("deploy/prometheus/rules.yml") + &read("deploy/grafana/plantao.json")));
     assert!(seen.len() >= 25, "only {} metrics are used", seen.len());
 }
@@ -171,7 +171,7 @@ fn systemd_takes_the_nightly_renewal() {
     }
 }
 
-/// Every object is what Kubernetes' own schemas say, with no field that they do not know.
+/// Every object must match Kubernetes' own schemas, with no unknown field.
 #[test]
 fn kubernetes_takes_the_manifests() {
     for file in ["deploy/kubernetes/offsite.yaml", "deploy/kubernetes/offsite-join.yaml"] {
@@ -182,7 +182,7 @@ fn kubernetes_takes_the_manifests() {
 #[test]
 fn systemd_takes_the_unit() {
     let unit = read("deploy/systemd/plantaod.service");
-    // A daemon that is here, so that only the unit can be wrong.
+    // Point the unit at a program that exists, so that any error comes from the unit itself.
     let installed = unit.replace("/usr/bin/plantaod", PROGRAM);
     assert_ne!(unit, installed);
     let directory = tempfile::tempdir().unwrap();
@@ -200,7 +200,7 @@ fn systemd_takes_the_unit() {
         "LockPersonality=yes",
         "LimitCORE=0",
         "CapabilityBoundingSet=CAP_NET_BIND_SERVICE",
-        // A package starts no node that was never made.
+        // A package must not start a node that was never created.
         "ConditionPathExists=/var/lib/plantao/identity",
     ] {
         assert!(unit.lines().any(|it| it == line), "the unit lost {line}");
@@ -239,7 +239,7 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
             assert_eq!(indent % 2, 0, "{file}: {line}");
         }
     }
-    // A renewal over the network writes where the certificates are.
+    // A remote renewal writes to the directory of the certificates, so it must not be read-only.
     assert!(!read("deploy/compose/compose.yaml").contains("/etc/plantao:ro"));
     let kubernetes = read("deploy/kubernetes/offsite.yaml");
     assert!(!kubernetes.contains("root = {") && !kubernetes.contains("root.key"), "an off-site node has no root slot");
@@ -291,19 +291,19 @@ fn configurations_in_manifests_are_right() {
     for (what, text) in [("kubernetes", kubernetes), ("a unit of compose", unit), ("compose off-site", off_site)] {
         assert!(!text.contains('$') && text.starts_with("[node]"), "{what}: {text}");
         let file = directory.path().join("plantaod.toml");
-        // The names of containers exist where they run.
+        // Container names resolve only where the containers run.
         let text = text.replace("peer_address = \"centro:", "peer_address = \"centro.example:");
         let text = text.replace("peer_address = \"cofre:", "peer_address = \"cofre.example:");
         fs::write(&file, &text).unwrap();
         let checked =
             Command::new(PROGRAM).args(["check-config", "--config", file.to_str().unwrap()]).output().unwrap();
         assert!(checked.status.success(), "{what}: {}", String::from_utf8_lossy(&checked.stderr));
-        // What the health checks of the image ask.
+        // The image's health check reads the metrics listener.
         assert!(text.contains("metrics = "), "{what} has no metrics, and so no health check");
     }
 }
 
-/// The files that a package takes from the tree; what a build makes is not there yet.
+/// Returns the files that a package takes from the source tree, without build outputs, which do not exist yet.
 fn assets(manifest: &str) -> Vec<PathBuf> {
     let parsed: toml::Table = read(&format!("{manifest}/Cargo.toml")).parse().unwrap();
     let assets = parsed["package"]["metadata"]["deb"]["assets"].as_array().unwrap().clone();
@@ -318,7 +318,7 @@ fn assets(manifest: &str) -> Vec<PathBuf> {
 fn packages_take_files_that_are_there_and_start_nothing() {
     let (node, tool) = (assets("node"), assets("cli"));
     assert!(node.len() > 5);
-    // The nightly renewal; the rest of the tool's package is made by its build.
+    // Only the nightly renewal's files come from the tree. The rest of the CLI's package is built.
     for unit in ["plantao-renew.service", "plantao-renew.timer", "plantao-authority.conf"] {
         assert!(tool.iter().any(|asset| asset.ends_with(unit)), "{unit} is in no package");
     }
@@ -356,7 +356,7 @@ fn packages_take_files_that_are_there_and_start_nothing() {
     }
 }
 
-/// Some systems give them to every program, and a node takes a third more memory with them.
+/// Some systems give huge pages to every program, and a node uses a third more memory with them.
 pub(crate) fn no_node_takes_huge_pages(world: &World) {
     for node in world.network.nodes() {
         let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().unwrap())).unwrap();
@@ -364,7 +364,7 @@ pub(crate) fn no_node_takes_huge_pages(world: &World) {
     }
 }
 
-/// What a container's health check and a supervisor see of a node that runs, and of one that does not.
+/// Checks the result of `plantaod probe` for a running and a stopped node, as a health check or supervisor sees it.
 pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world: &World) {
     let probe = |configuration: &Path, more: &[&str]| {
         let arguments = ["probe", "--config", configuration.to_str().unwrap()];
@@ -380,7 +380,7 @@ pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world:
             })
             .await;
         }
-        // Nobody listens on the first port of all.
+        // Nothing listens on port 1.
         let elsewhere = probe(node.config(), &["--set", "listen.metrics=127.0.0.1:1"]);
         assert_eq!(elsewhere.status.code(), Some(1), "{}", String::from_utf8_lossy(&elsewhere.stderr));
     }

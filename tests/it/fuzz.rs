@@ -1,5 +1,5 @@
-//! Every fuzz target holds for every input that was kept, for what the writers of the format make, and for a bounded number of
-//! mutations of both: the same ones on every machine.
+//! Runs every fuzz target on its stored corpus, on its seeds, and on a bounded number of mutations of both. The mutations are the
+//! same on every machine.
 
 #![allow(clippy::print_stdout, reason = "how much was tried")]
 
@@ -7,11 +7,11 @@ use plantao_tests::fuzz::{Mutations, TARGETS, Target, corpus};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
-/// Mutations of each target's inputs, in all; a target that is slow tries fewer.
+/// The total number of mutations for each target. A slow target tries fewer.
 const MUTATIONS: usize = 2_000;
-/// What one target's mutations may take: a bound of work, nothing is asserted of it.
+/// The time budget for one target's mutations. Reaching it ends the mutations, and fails nothing.
 const TIME_MAX: Duration = Duration::from_secs(3);
-/// All kept inputs together. They are searched for again by whoever wants more.
+/// The size limit of the whole stored corpus. For more inputs, run the fuzzer again.
 const CORPUS_BYTES_MAX: usize = 2 << 20;
 
 fn kept(target: &Target) -> Vec<(String, Vec<u8>)> {
@@ -24,7 +24,7 @@ fn kept(target: &Target) -> Vec<(String, Vec<u8>)> {
     kept
 }
 
-/// Whether it holds; what does not is told with its bytes.
+/// Whether the target passes on `input`. A failure is added to `broken` with the input's bytes.
 fn holds(target: &Target, name: &str, input: &[u8], broken: &mut Vec<String>) -> bool {
     let held = catch_unwind(AssertUnwindSafe(|| (target.run)(input))).is_ok();
     if !held {

@@ -1,5 +1,5 @@
 //! The manual for makers of clinic software: `docs/integrate.md` and the pages in `docs/integrate`. The pages show or link
-//! every example program. Their commands run against a real network, also when the first node of their list is lost.
+//! every example program. Their commands run against a real cluster, also when the first node of their list is lost.
 //! `.ci/run` puts the tools of each language on `PATH`; if one is missing, the test says so.
 
 use crate::cluster::quorum::commands;
@@ -67,12 +67,12 @@ fn the_page_lists_every_role_that_a_certificate_can_have() {
     }
 }
 
-/// A folder as the page assumes it, and the languages that are there.
+/// A working folder as the manual assumes it, and the languages that are installed.
 struct Desk {
     directory: PathBuf,
-    /// First words of commands that can run.
+    /// The programs that are installed, as the first words of commands.
     there: Vec<&'static str>,
-    /// How the pages write an address, and the address in this network.
+    /// Each address as the manual writes it, with its equivalent in this cluster.
     addresses: [(&'static str, String); 4],
 }
 
@@ -84,12 +84,12 @@ impl Desk {
             fs::write(directory.join(name), program).unwrap();
         }
         fs::write(directory.join("photo.png"), png(900)).unwrap();
-        // From the beginning on, so that it need not run before something happens.
+        // The watch example starts at the beginning of the log, so it need not be running when a change happens.
         fs::write(directory.join("position"), "0 1").unwrap();
         symlink(root().join("proto"), directory.join("proto")).unwrap();
         symlink(TOOL, directory.join("bin/plantao")).unwrap();
         symlink(world.network.directory().join("network/authority"), directory.join("autoridade")).unwrap();
-        // The test's network has the same files as the one that `plantaod demo --dir demo` makes.
+        // The test's cluster has the same files as the one that `plantaod demo --dir demo` makes.
         symlink(world.network.directory().join("network"), directory.join("demo")).unwrap();
         let mut there = vec!["plantao"];
         let searched = env::var_os("PATH").unwrap_or_default();
@@ -122,7 +122,7 @@ impl Desk {
         path.push(":");
         path.push(env::var_os("PATH").unwrap_or_default());
         let mut shell = Command::new("/bin/sh");
-        // Nothing of this computer's own settings for `plantao`, Python or npm.
+        // Clear the environment, so that this computer's settings for `plantao`, Python or npm do not apply.
         shell.env_clear().env("PATH", path).env("HOME", &self.directory).current_dir(&self.directory);
         shell.args(["-c", &format!("exec {command}")]);
         shell
@@ -134,7 +134,7 @@ impl Desk {
         assert!(output.status.success() && said.contains(expected), "{command}: {said}");
     }
 
-    /// Runs a command that does not end until it has printed a line with each of these, in this order.
+    /// Runs a command that never exits, until it has printed a line with each `expected` text, in order.
     async fn follow(&self, command: &str, expected: &[&str]) {
         let mut shell = tokio::process::Command::from(self.shell(command));
         let mut child = shell.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
@@ -148,7 +148,7 @@ impl Desk {
     }
 }
 
-/// What a command says when it did its work.
+/// Returns the text that a command prints on success.
 fn expected(command: &str) -> &'static str {
     let said = [(" book.", "booked"), (" image.py ", "read back whole"), (" room.sh ", "confirmed")];
     said.into_iter().find(|(program, _)| command.contains(program)).map_or("", |(_, said)| said)

@@ -1,5 +1,5 @@
-//! `docs/reference/json.md` says of every document that programs read which keys it has: held against the golden files, against the
-//! sources, and against what commands print.
+//! `docs/reference/json.md` lists the keys of every JSON document that programs read. These tests compare it with the golden
+//! files, the sources, and the output of commands.
 
 use plantao_tests::json_tables::{Tables, holds};
 use plantao_tidy::texts;
@@ -9,7 +9,7 @@ use std::process::Command;
 
 const TOOL: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 
-/// The documents in a golden file of the tool: below `== json` and `== jsonl`, and lines that are documents by themselves.
+/// Returns the JSON documents in a golden file of the CLI: those below `== json` and `== jsonl`, and single-line documents.
 fn documents(text: &str) -> Vec<Value> {
     let (mut found, mut block) = (Vec::new(), String::new());
     for line in text.lines().chain(["=="]) {
@@ -46,7 +46,7 @@ fn every_golden_document_is_as_the_schema_says() {
     assert!(kinds.len() > 35, "{kinds:?}");
 }
 
-/// The words between quotes in sources that are no tests, and the names of fields: where keys come from.
+/// Returns the quoted words and the field names in non-test sources, because JSON keys come from these.
 fn words_of_sources() -> (String, BTreeSet<String>) {
     let ours = |path: &str| {
         let places = [
@@ -75,7 +75,7 @@ fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_th
     let kinds: BTreeSet<&str> = tables.kinds().collect();
     let gone: Vec<&&str> = kinds.iter().filter(|kind| !words.contains(**kind)).collect();
     assert!(gone.is_empty(), "no program makes these kinds: {gone:?}");
-    // Of a report, that is: a consent has a kind too.
+    // Count only the `kind` of reports, because a consent has a `kind` too.
     let made = sources.split("kind: \"").skip(1).filter_map(|rest| {
         let (kind, rest) = rest.split_once("\",")?;
         rest.trim_start().starts_with("head").then_some(kind)
@@ -101,7 +101,7 @@ fn every_command_with_a_document_is_in_the_schema() {
         commands.iter().any(|other| other.strip_prefix(command).is_some_and(|rest| rest.starts_with(' ')))
     };
     let without = ["plantao top", "plantao completion"];
-    // `switchover` has a command below it and is one itself.
+    // `switchover` has a subcommand, and is also a command itself.
     let leaves = commands.iter().filter(|command| !group(command) || **command == "plantao switchover");
     let missing: Vec<&&str> = leaves
         .filter(|command| !without.contains(*command))
@@ -113,7 +113,7 @@ fn every_command_with_a_document_is_in_the_schema() {
     assert!(gone.is_empty(), "there are no such commands: {gone:?}");
 }
 
-/// Those that need no network.
+/// Covers the commands that need no cluster.
 #[test]
 fn what_commands_without_a_network_print_is_as_the_schema_says() {
     let place = tempfile::tempdir().unwrap();
@@ -147,7 +147,7 @@ fn what_commands_without_a_network_print_is_as_the_schema_says() {
         seen.insert(document["kind"].as_str().unwrap().to_owned());
     }
     assert_eq!(seen.len(), 11, "{seen:?}");
-    // A failure is a document of its own, also where the command line is not understood.
+    // A failure is a JSON document too, even if the command line cannot be parsed.
     for line in ["-o json status --context c", "explain -o json", "--output=jsonl no-such-command"] {
         let mut tool = Command::new(TOOL);
         let output = tool.env_clear().env("XDG_CONFIG_HOME", place.path()).args(line.split(' ')).output();

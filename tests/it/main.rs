@@ -1,7 +1,7 @@
 //! The promises of docs/promises.md, each against real nodes, real files and real sockets.
 //!
-//! A network of three processes takes seconds to make, so promises that do not disturb each other share one: each
-//! `#[tokio::test]` below is one network and the list of what is held on it, in order.
+//! A cluster of three processes takes seconds to create, so promises that do not disturb each other share one. Each
+//! `#[tokio::test]` below is one cluster and the ordered list of promises that are checked on it.
 //!
 //! Further sequences are marked as the tier `long`, which `tests/run long` runs (docs/testing.md).
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on says where")]

@@ -1,4 +1,4 @@
-//! Mistakes on purpose are for `chaos` alone: no program that a clinic runs can make one.
+//! Planted bugs are only for `chaos`. No program that a clinic runs may contain them.
 
 use crate::support::world::{PROGRAM, TOOL};
 use plantao_domain::planted::MARK;
@@ -24,7 +24,7 @@ fn asks(value: &toml::Value) -> bool {
     value.as_array().is_some_and(|names| names.iter().any(is_it))
 }
 
-/// Every feature and every dependency of a manifest that turns the mistakes on.
+/// Lists every feature and dependency of a manifest that turns the planted bugs on.
 fn askers(manifest: &toml::Table) -> Vec<String> {
     let mut found = Vec::new();
     for (name, value) in manifest {

@@ -16,7 +16,7 @@ macro_rules! released {
 
 mod proto;
 
-/// The other tests make the typed calls.
+/// Only names the methods. Other tests make the typed calls.
 #[test]
 fn cluster_has_the_methods_that_the_manual_names() {
     use plantao_client::Cluster;

@@ -28,7 +28,7 @@ fn table_head(titles: &[&str]) -> String {
     format!("\n{}{}|\n", row(titles), "|---".repeat(titles.len()))
 }
 
-/// The first word of `line` is the name under which the program is installed.
+/// Runs `program` and returns its output. The first word of `line` is the name under which the program is installed.
 fn output(program: &str, line: &str) -> String {
     let (name, arguments) = line.split_once(' ').unwrap();
     let mut command = Command::new(program);
@@ -94,7 +94,7 @@ fn the_page_of_settings_is_current() {
     assert_page("settings", "Settings", "`plantaod check-config --reference`", &body);
 }
 
-/// Each line of `promised` has a kind and its keys.
+/// Returns the promised keys that the schema lacks. Each line of `promised` has a kind and its keys.
 fn lost_keys(tables: &Tables, promised: &str) -> Vec<String> {
     let mut lost = Vec::new();
     for (kind, keys) in promised.lines().filter_map(|line| line.split_once(": ")) {
@@ -182,7 +182,7 @@ fn the_page_of_checks_is_current() {
     let messages = read("text/messages/en/gateway.ftl");
     for name in BTreeSet::from_iter(messages.split(['[', ']']).skip(1).step_by(2)) {
         let texts = languages.map(|lang| door::lack(lang, name));
-        // An unknown name comes back as its own text.
+        // For an unknown name, the lookup returns the name itself.
         if texts[0].0 != name {
             add("D38", name, texts.each_ref().map(|(seen, fix)| (seen.clone(), fix.as_str())));
         }

@@ -1,4 +1,4 @@
-//! What a test needs of the machine. Every check that cannot run goes through here, so that none is left out unseen.
+//! Checks that the machine has what a test needs. Every skipped check goes through here, so that none is skipped silently.
 //!
 //! ```text
 //! left out: archive::a_test: it needs faketime (tests/it/archive/drills.rs:38:9)
@@ -38,7 +38,7 @@ pub fn has_python(modules: &str) -> bool {
     has(&format!("python3 with {modules}"), imported.is_ok_and(|output| output.status.success()))
 }
 
-/// Gives `is_there`, and calls [`skip`] if that is false.
+/// Returns `is_there`, and calls [`skip`] if it is false.
 #[track_caller]
 pub fn has(what: &str, is_there: bool) -> bool {
     if !is_there {

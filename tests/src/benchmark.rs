@@ -8,12 +8,12 @@ pub fn is_full_size() -> bool {
     std::env::var_os("PLANTAO_FULL_SIZE").is_some()
 }
 
-/// The size of a trial in a test, and in a benchmark.
+/// Returns the workload size: `full` in a benchmark, and `quick` otherwise.
 pub fn size(quick: usize, full: usize) -> usize {
     if is_full_size() { full } else { quick }
 }
 
-/// Holds a time limit in a benchmark. A step in `.ci/steps` must run the calling test as one.
+/// Enforces a time limit, but only in a benchmark. A step in `.ci/steps` must run the calling test as a benchmark.
 #[track_caller]
 pub fn within(what: &str, took: Duration, limit: Duration) {
     assert!(!is_full_size() || took <= limit, "{what} took {took:.1?}, and the limit is {limit:.1?}");

@@ -1,10 +1,9 @@
-//! Fuzz targets: every reader of bytes that nobody vouches for, and sequences of commands, each held to what it promises
-//! rather than to not panicking alone. One list for two drivers: libFuzzer, which looks for new inputs (`tests/fuzz`), and
-//! the test that replays the kept ones and mutations of them with every `cargo test` (`tests/it/fuzz.rs`). See
-//! docs/testing.md.
+//! Fuzz targets for every parser of untrusted bytes and for sequences of commands. Each checks its properties, not only the
+//! absence of panics. Two drivers share this list: libFuzzer, which searches for new inputs (`tests/fuzz`), and a test that
+//! replays the stored corpus and mutations of it in every `cargo test` (`tests/it/fuzz.rs`). See docs/testing.md.
 //!
-//! A target takes any bytes, returns, and panics where a promise is broken. It keeps no state between inputs but what it
-//! makes once, reads no clock and no chance, and never allocates much more than its input: the driver bounds both.
+//! A target accepts any bytes, and panics only if a property is violated. It keeps no state between inputs except one-time setup,
+//! uses no clock or randomness, and allocates little more than its input's size. The driver bounds time and memory.
 
 mod archive;
 mod disk;
@@ -19,7 +18,7 @@ mod sealed;
 mod snapshots;
 mod trust;
 mod wire;
-// The world that the tests of the rules play in: one of every command, and some command for some bytes.
+// The fixture of the `domain` tests, which builds a sample of every command and derives commands from bytes.
 #[allow(dead_code, reason = "the rules' own tests use more of it")]
 #[path = "../../domain/tests/rules/world.rs"]
 mod world;
@@ -28,22 +27,22 @@ pub use mutation::Mutations;
 
 use std::path::{Path, PathBuf};
 
-/// One property of one reader.
+/// A fuzz target: one property of one parser.
 #[derive(Clone, Copy)]
 pub struct Target {
-    /// Names the corpus.
+    /// The target's name, which is also the name of its corpus.
     pub name: &'static str,
     /// Longest input that makes sense, in bytes.
     pub bytes_max: usize,
-    /// Inputs that the writers of the format make: where a search begins.
+    /// Valid inputs from the format's own encoder, from which a search begins.
     pub seeds: fn() -> Vec<Vec<u8>>,
-    /// Panics if the promise is broken.
+    /// Panics if the input violates the property.
     pub run: fn(&[u8]),
 }
 
 macro_rules! targets {
     ($($module:ident: $($name:ident $bytes_max:literal),* ;)*) => {
-        /// All of them.
+        /// All fuzz targets.
         pub const TARGETS: &[Target] = &[$($(
             Target {
                 name: stringify!($name),
@@ -75,7 +74,7 @@ pub fn target(name: &str) -> Option<&'static Target> {
     TARGETS.iter().find(|target| target.name == name)
 }
 
-/// Where the kept inputs of a target are: one file each.
+/// Returns the directory of a target's stored corpus, which has one file for each input.
 pub fn corpus(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(name)
 }

@@ -3,23 +3,23 @@
 use serde_json::{Map, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Its first lines describe its format.
+/// The text of the schema. Its first lines describe its format.
 pub const SCHEMA: &str = include_str!("../json/schema.txt");
 
 /// The schema, parsed.
 #[derive(Debug)]
 pub struct Tables {
-    /// By `kind`; the shared shapes too, under their names.
+    /// The sections by `kind`. Shared shapes are stored here too, under their names.
     sections: BTreeMap<String, Section>,
     shared: BTreeSet<String>,
 }
 
-/// One table.
+/// The schema of one kind of document, or of one shared shape.
 #[derive(Debug, Default)]
 struct Section {
-    /// Commands of its first line.
+    /// The commands that print this kind, from the section's first line.
     commands: Vec<String>,
-    /// Types of each path.
+    /// The allowed types for each key path.
     keys: BTreeMap<String, Vec<String>>,
 }
 
@@ -53,7 +53,7 @@ impl Tables {
         self.sections.keys().filter(|name| !self.shared.contains(*name)).map(String::as_str)
     }
 
-    /// Every command that is said to print one.
+    /// Every command that prints a document, according to the schema.
     pub fn commands(&self) -> impl Iterator<Item = &str> {
         self.sections.values().flat_map(|section| &section.commands).map(String::as_str)
     }
@@ -81,7 +81,7 @@ impl Tables {
         paths
     }
 
-    /// What is not as the tables say; nothing when all is.
+    /// Returns the ways in which `document` violates the schema, or nothing if it conforms.
     #[must_use]
     pub fn faults(&self, document: &Value) -> Vec<String> {
         let mut faults = Vec::new();
@@ -202,7 +202,7 @@ impl Section {
     }
 }
 
-/// A line of `jsonl` as the document of one element that it stands for.
+/// Converts a line of `jsonl` to the equivalent document with a one-element list.
 fn plural(section: &Section, document: &mut Map<String, Value>) {
     let unknown = document.keys().find(|key| !section.keys.contains_key(*key)).cloned();
     let Some(singular) = unknown else { return };
@@ -217,19 +217,19 @@ fn plural(section: &Section, document: &mut Map<String, Value>) {
     }
 }
 
-/// Holds a document that a program printed.
+/// Asserts that a document which a program printed follows the schema.
 ///
 /// # Panics
-/// It is not as the tables say.
+/// The document violates the schema.
 pub fn holds(document: &Value) {
     let faults = Tables::read().faults(document);
     assert!(faults.is_empty(), "tests/json/schema.txt: {faults:#?}\n{document:#}");
 }
 
-/// What a command printed as JSON, null where it printed nothing: held, and its failure too.
+/// Returns a command's JSON output, or null if there is none. Checks the output and any failure document against the schema.
 ///
 /// # Panics
-/// Something is not as the tables say, or is no JSON.
+/// The output is not JSON, or violates the schema.
 pub fn told(output: &std::process::Output) -> Value {
     let failures = String::from_utf8_lossy(&output.stderr);
     let failures = failures.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());

@@ -6,6 +6,6 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 pub fn address(nth: u8, port: u16) -> SocketAddr {
     let process = std::process::id();
     let octet = |shift: u32| u8::try_from((process >> shift) & 0xff).unwrap();
-    // 127.0.0.0/16 belongs to whoever types 127.0.0.1.
+    // Avoid 127.0.0.0/16, which other programs on this machine may use.
     SocketAddrV4::new(Ipv4Addr::new(127, 64 + (octet(8) & 0x3f), octet(0), nth), port).into()
 }

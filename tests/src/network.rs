@@ -21,26 +21,26 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-/// Next address: each node of this process has its own.
+/// The number of the next node's address. Each node of this process has its own.
 static NEXT: AtomicU8 = AtomicU8::new(1);
 
-/// The network's name: the trust domain of its certificates.
+/// The cluster's name, which is the trust domain of its certificates.
 pub const CLUSTER: &str = "rede-teste";
 
-/// 32 random bytes that only their owner reads.
+/// Writes 32 random bytes to a file that only its owner can read.
 pub fn write_key(path: &Path) {
     let mut key = [0; 32];
     getrandom::fill(&mut key).unwrap();
     OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).unwrap().write_all(&key).unwrap();
 }
 
-/// A network of its own.
+/// One test's own cluster of real processes.
 pub struct Network {
     local: LocalNetwork,
     program: PathBuf,
     authority: Authority,
     links: Arc<Links>,
-    /// Last, so that the processes are gone before their files.
+    /// This field comes last, so that the processes exit before their files are removed.
     directory: tempfile::TempDir,
 }
 
@@ -68,7 +68,7 @@ fn lines(settings: &[&str]) -> Vec<String> {
 }
 
 impl Network {
-    /// Makes and starts a network: the first is its first node. `settings` are lines as `--set` takes them, for each.
+    /// Creates and starts a cluster, beginning with the first of `nodes`. Every node gets `settings`, as `--set` takes them.
     pub async fn start(program: &str, nodes: Vec<NodeSpec>, settings: &[&str]) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let options = NetworkOptions {
@@ -87,12 +87,12 @@ impl Network {
         network
     }
 
-    /// Other settings for each node, from its next start on.
+    /// Replaces the settings of all nodes, from their next start on.
     pub fn set(&mut self, settings: &[&str]) {
         self.local.set(lines(settings));
     }
 
-    /// Adds a node as an operator does, starts it, and waits until it is what it is to be.
+    /// Adds a node as an operator does, starts it, and waits until it has its intended role.
     pub async fn add(&mut self, node: NodeSpec) {
         let name = node.name.clone();
         let at = self.prepare(node);
@@ -101,7 +101,7 @@ impl Network {
         self.local.settle().await.unwrap_or_else(|error| panic!("{name}: {error}"));
     }
 
-    /// A directory with configuration and keys for a node that is not a member yet; gives its position.
+    /// Creates the directory, configuration and keys of a node that is not a member yet. Returns its position.
     pub fn prepare(&mut self, node: NodeSpec) -> usize {
         let nth = NEXT.fetch_add(1, Ordering::Relaxed);
         assert!(nth < 250, "no address is left");
@@ -118,33 +118,33 @@ impl Network {
         self.local.prepare(node, endpoints).unwrap()
     }
 
-    /// Runs `join` for a prepared node with a token; gives what it said.
+    /// Runs `join` with a token for a prepared node, and returns its output.
     ///
     /// # Errors
-    /// What it said instead.
+    /// `join` fails. The error has its output.
     pub async fn join(&mut self, at: usize, token: &str) -> Result<Vec<String>, Error> {
         self.local.join(at, token).await
     }
 
-    /// A token for one node, from an operator.
+    /// Creates a join token for one node, as an operator.
     pub async fn token(&self, keyed: bool) -> String {
         until("a join token", || self.local.token(keyed, true)).await
     }
 
-    /// A prepared node was joined by other hands under this number.
+    /// Records that the test itself has joined a prepared node, which got this id.
     pub fn joined(&mut self, name: &str, id: u64) {
         let at = self.position(name);
         self.local.joined(at, id).unwrap();
     }
 
-    /// Runs a command of the daemon on a node's configuration, to its end.
+    /// Runs a daemon command with a node's configuration, and waits until it exits.
     pub fn run(&self, command: &str, node: &Node, arguments: &[&str]) -> Output {
         let mut all = vec![command, "--config", node.config().to_str().unwrap()];
         all.extend(arguments);
         self.daemon(&all)
     }
 
-    /// Runs the daemon with these arguments, to its end; one that does not end by itself is ended after [`PATIENCE`].
+    /// Runs the daemon with these arguments until it exits, or kills it after [`PATIENCE`].
     pub fn daemon(&self, arguments: &[&str]) -> Output {
         let mut child = Command::new(&self.program)
             .args(arguments)
@@ -170,18 +170,18 @@ impl Network {
         let at = self.position(name);
         assert_eq!(self.local.nodes()[at].pid(), None, "{name} runs already");
         self.local.spawn(at).unwrap();
-        // Before it is ready: its first connections to others are made by then.
+        // Register the process before it is ready, because it connects to the other nodes earlier than that.
         self.links.is(name, self.local.nodes()[at].pid().unwrap());
         self.local.ready(at).await.unwrap_or_else(|error| panic!("{name} is not ready: {error}"));
     }
 
-    /// Words before the program of a node, as `env NAME=VALUE`, from its next start on; they have to become the program.
+    /// Sets a wrapper command such as `env NAME=VALUE` for the node's next starts. The wrapper must `exec` the daemon.
     pub fn start_through(&mut self, name: &str, words: &[&str]) {
         let at = self.position(name);
         self.local.start_through(at, words.iter().map(ToString::to_string).collect()).unwrap();
     }
 
-    /// Sends SIGTERM and waits for the end, which must be a good one.
+    /// Sends SIGTERM, and asserts that the node exits successfully.
     pub async fn stop(&mut self, name: &str) {
         let at = self.position(name);
         assert!(self.local.nodes()[at].pid().is_some(), "{name} does not run");
@@ -200,7 +200,7 @@ impl Network {
         self.local.kill_all().await.unwrap();
     }
 
-    /// Whether the process of this node, which ran when it was last looked at, ended by itself since.
+    /// Whether the node's process has exited by itself since it was last seen running.
     pub fn fell(&mut self, name: &str) -> bool {
         let at = self.position(name);
         self.local.fallen().contains(&at)
@@ -220,7 +220,7 @@ impl Network {
         self.local.nodes()
     }
 
-    /// What a node logged so far.
+    /// Returns the node's log output so far.
     pub fn log(&self, name: &str) -> String {
         fs::read_to_string(self.node(name).log()).unwrap_or_default()
     }
@@ -230,22 +230,22 @@ impl Network {
         &self.links
     }
 
-    /// The authority.
+    /// The cluster's CA.
     pub fn authority(&self) -> &Authority {
         &self.authority
     }
 
-    /// Where all of it is.
+    /// The directory that holds all files of the cluster.
     pub fn directory(&self) -> &Path {
         self.directory.path()
     }
 
-    /// The file with the roots of trust.
+    /// The file with the root certificates.
     pub fn roots(&self) -> PathBuf {
         self.local.context("operador").ca
     }
 
-    /// The file with the paper passphrase.
+    /// The file with the recovery key.
     pub fn recovery(&self) -> PathBuf {
         self.local.recovery_file()
     }
@@ -255,7 +255,7 @@ impl Network {
         self.issue_on(Terms::default(), path, into, name)
     }
 
-    /// Replaces the [`Self::credentials`] of `who` by some that last so many days.
+    /// Replaces the [`Self::credentials`] of `who` with new ones that are valid for `days`.
     pub fn prolong(&self, who: &str, days: u64) {
         let (certificate, key) = self.credentials(who);
         [&certificate, &key].into_iter().for_each(|file| std::fs::remove_file(file).unwrap());
@@ -308,10 +308,10 @@ impl Network {
         self.client("rede/operator/plantao", &[name]).admin_nodes()[0].clone()
     }
 
-    /// What a node that runs says of itself; asked again while the machine is too busy for an answer.
+    /// Returns a running node's status, and retries while the machine is too busy to respond.
     ///
     /// # Errors
-    /// What it said instead.
+    /// The last attempt failed.
     pub async fn status(&self, name: &str) -> Result<GetStatusResponse, plantao_client::Error> {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -324,13 +324,13 @@ impl Network {
         }
     }
 
-    /// The name of the node that leads, once one does and the others follow.
+    /// Waits until a node leads and the others follow it, and returns the leader's name.
     pub async fn leader(&self) -> String {
         let at = self.local.leader().await.unwrap_or_else(|error| panic!("{error}"));
         self.local.nodes()[at].name().to_owned()
     }
 
-    /// Waits until all running nodes have applied the same entries and gives their digest, which must then be one.
+    /// Waits until all running nodes have applied the same entries, asserts that their digests agree, and returns the digest.
     pub async fn digests_agree(&self) -> NodeDigest {
         let digests = self.local.digests().await.unwrap_or_else(|error| panic!("{error}"));
         let first = digests.first().expect("a node runs").clone();
@@ -343,7 +343,7 @@ impl Network {
     }
 }
 
-/// What a command said.
+/// Returns a command's output as text.
 pub fn text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }

@@ -1,4 +1,4 @@
-//! The search for plaintext: whether any of many strings stands anywhere in some bytes, in UTF-8 or UTF-16.
+//! Searches bytes for leaked plaintext: any of many strings, in UTF-8 or UTF-16.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ pub const NEEDLE_BYTES_MIN: usize = 8;
 
 /// Strings to look for, by their first bytes.
 pub struct Scanner {
-    /// Whether any begins with these two bytes: most places are passed over by this alone.
+    /// Whether any string begins with a given pair of bytes. This table alone rules out most positions.
     begins: Vec<bool>,
     needles: HashMap<[u8; NEEDLE_BYTES_MIN], Vec<(Vec<u8>, String)>>,
     count: usize,
@@ -46,7 +46,7 @@ impl Scanner {
         self.count
     }
 
-    /// The first string that stands in `bytes`.
+    /// Returns the first string that occurs in `bytes`.
     pub fn find(&self, bytes: &[u8]) -> Option<&str> {
         let mut at = 0;
         while let Some(window) = bytes.get(at..at + NEEDLE_BYTES_MIN) {
@@ -61,14 +61,14 @@ impl Scanner {
         None
     }
 
-    /// Every file below `directory` that has one, with it; and how many bytes were looked at.
+    /// Returns each file below `directory` that contains one of the strings, with that string, and the number of bytes scanned.
     pub fn find_in_files(&self, directory: &Path) -> (Vec<(PathBuf, String)>, u64) {
         let (mut found, mut looked_at, mut ahead) = (Vec::new(), 0, vec![directory.to_path_buf()]);
         while let Some(path) = ahead.pop() {
             if path.is_dir() {
                 ahead.extend(std::fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
             } else if path.is_file() {
-                // A name leaks as well as a content does.
+                // A file's name can leak data too.
                 let name = path.file_name().unwrap().as_encoded_bytes().to_vec();
                 // A running node may remove a file meanwhile.
                 let Ok(bytes) = std::fs::read(&path) else { continue };

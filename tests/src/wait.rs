@@ -4,15 +4,15 @@ use std::fmt::Debug;
 use std::future::Future;
 use std::time::{Duration, Instant};
 
-/// For everything that a loaded machine does late.
+/// The default timeout, long enough for a loaded machine.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Asks `condition` until it gives a value; panics with what it said last when [`PATIENCE`] is over.
+/// Polls `condition` until it returns a value. After [`PATIENCE`], panics with its last error.
 pub async fn until<T, E: Debug, F: Future<Output = Result<T, E>>>(what: &str, condition: impl FnMut() -> F) -> T {
     until_within(PATIENCE, what, condition).await
 }
 
-/// The same with a patience of its own: for what begins anew whenever the machine stands still.
+/// Like `until`, with a custom timeout, for operations that restart whenever the machine stalls.
 pub async fn until_within<T, E: Debug, F: Future<Output = Result<T, E>>>(
     patience: Duration,
     what: &str,

@@ -1,9 +1,9 @@
-//! Whatever runs for as long as a node does has a name and a policy, in `node/services/src/tasks.rs`.
+//! Every task that lives as long as its node must have a name and a restart policy, in `node/services/src/tasks.rs`.
 
 use plantao_tidy::sources;
 use std::collections::BTreeMap;
 
-/// Where the node starts tasks beside those: each ends with what it was started for.
+/// The places where the node may spawn other tasks. Each such task ends with the work that it was started for.
 const ENDING: &[(&str, &str)] = &[
     ("node/services/src/admin/", "an operator's order, which goes on when he hangs up"),
     ("node/services/src/api/", "a caller's stream, or a write that goes on when he hangs up"),
@@ -32,7 +32,7 @@ fn nothing_runs_as_long_as_a_node_without_a_name_and_a_policy() {
     let mut unused: BTreeMap<&str, &str> = ENDING.iter().copied().collect();
     let mut found = Vec::new();
     for (path, code) in sources() {
-        // A network of processes for tests and demonstrations is no node.
+        // `node/local` runs clusters for tests and the demo, and is not part of a node.
         let of_node = path.starts_with("node/") && !path.contains("tests") && !path.starts_with("node/local/");
         if !of_node || spawns(&code) == 0 {
             continue;

@@ -1,4 +1,4 @@
-//! The real `.ci/run`, in a repository of its own whose steps are made up.
+//! Tests the real `.ci/run` in a scratch repository with made-up steps.
 
 use plantao_tidy::root;
 use std::process::Command;

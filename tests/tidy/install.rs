@@ -1,5 +1,5 @@
-//! What the documented way to install from Git needs of the manifests. No gate runs it, because it compiles the shared crates
-//! three times:
+//! Checks that the manifests support the documented installation from Git. No gate runs the command itself, because it compiles
+//! the shared crates three times:
 //!
 //! ```text
 //! cargo install --locked --git URL plantao-node plantao-cli plantao-web

@@ -96,7 +96,7 @@ fn testing_one_crate_compiles_no_dependency_again() {
     let workspace = compiled_for(&["--workspace"]);
     assert!(workspace.len() > 100, "only {} crates", workspace.len());
     let mut found = Vec::new();
-    // These have few dependencies, and should not wait for those of the others.
+    // These crates have few dependencies, and should not wait for those of the other crates.
     let apart = [
         "plantao-client-dicom",
         "plantao-client-intake",
@@ -128,7 +128,7 @@ const CORE: [&str; 3] = ["node/base/src/", "node/store/src/storage/", "node/raft
 const CORE_IMPORTS: &str = "Changes ClusterId ClusterTime Command Envelope LogId MemView NodeId Outcome Overlay RequestId \
                             Role View ViewFault apply bounds chain_at codec digest layout lead planted rows upgrade view";
 
-/// The commands that the core may look into. Both are about the network itself.
+/// The commands that the core may look into. Both are about the cluster itself.
 const CORE_COMMANDS: &str = "CreateCluster RaiseLevel";
 
 fn beyond_the_border(code: &str) -> Vec<String> {
@@ -185,7 +185,7 @@ fn imports_of(path: &str, code: &str) -> BTreeSet<String> {
     // Tests may use the modules above their own.
     let code = code.split("mod tests {").next().unwrap_or_default();
     let depth = path.trim_end_matches("/mod.rs").split('/').count();
-    // Inside a module that the file writes out, the first `super` is the file itself.
+    // Inside an inline module, the first `super` refers to the file itself.
     let (mut is_inside, mut flat) = (false, String::new());
     for line in code.split_inclusive('\n') {
         is_inside = line != "}\n" && (is_inside || line.contains("mod ") && line.ends_with("{\n"));
@@ -194,7 +194,7 @@ fn imports_of(path: &str, code: &str) -> BTreeSet<String> {
     &names_after("crate::", code) | &names_after(&"super::".repeat(depth), &flat)
 }
 
-/// The arrows that are left after removing, again and again, each module that imports nothing or that nothing imports.
+/// Returns the imports in cycles: those left after repeatedly removing each module that imports nothing or is not imported.
 fn cycles(mut imports: Imports) -> Vec<String> {
     loop {
         let imported: BTreeSet<String> = imports.values().flatten().cloned().collect();

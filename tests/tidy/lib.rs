@@ -9,7 +9,7 @@ pub fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap().to_path_buf()
 }
 
-/// Every file of ours below the root, by path relative to it; build output and the history are not ours to hold.
+/// Reads every file below the root, by relative path, except build output and Git's history.
 fn files() -> BTreeMap<String, Vec<u8>> {
     fn walk(directory: &Path, root: &Path, found: &mut BTreeMap<String, Vec<u8>>) {
         for entry in std::fs::read_dir(directory).unwrap() {
@@ -37,7 +37,7 @@ pub fn texts() -> BTreeMap<String, String> {
     files().into_iter().filter_map(|(path, bytes)| Some((path, String::from_utf8(bytes).ok()?))).collect()
 }
 
-/// Every Rust file, without comments and without what stands between quotes.
+/// Every Rust file, without comments and without the content of strings.
 pub fn sources() -> BTreeMap<String, String> {
     let rust = texts().into_iter().filter(|(path, _)| path.ends_with(".rs"));
     rust.map(|(path, text)| (path, code_of(&text))).collect()
@@ -116,7 +116,7 @@ fn code_and_strings(text: &str) -> (String, Vec<String>) {
                 i += 1;
                 code.extend_from_slice(b"\"\"");
             }
-            // A character; a lifetime has no second quote so near.
+            // This is a character literal, because a lifetime has no second quote so near.
             (b'\'', b'\\') => {
                 i += 3;
                 while i < bytes.len() && at(i) != b'\'' {
@@ -134,7 +134,7 @@ fn code_and_strings(text: &str) -> (String, Vec<String>) {
     (String::from_utf8_lossy(&code).into_owned(), strings)
 }
 
-/// Whether a name in Rust may have this byte.
+/// Whether this byte may be part of a Rust identifier.
 pub fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte == b'_'
 }
@@ -154,7 +154,7 @@ pub fn assert_current(path: &str, text: &str) {
     assert!(stored == text, "{path} is stale: run this test with PLANTAO_UPDATE_GOLDEN=1\n{differs:#?}");
 }
 
-/// `text` of a page without what stands in fences.
+/// Returns the text of a Markdown page without its fenced code blocks.
 pub fn outside_fences(text: &str) -> String {
     let mut fenced = false;
     let lines = text.lines().filter(|line| {

@@ -67,7 +67,7 @@ fn commands(page: &str) -> Vec<String> {
     page.lines().filter_map(command).collect()
 }
 
-/// The page that the link `[text](page)` below the title leads to.
+/// Returns the page's translation, which the link `[text](page)` below the title points to.
 fn twin<'a>(page: &'a str, link: &str) -> Option<&'a str> {
     page.lines().filter(|line| !line.is_empty()).nth(1)?.strip_prefix(link)?.strip_suffix(')')
 }
@@ -101,7 +101,7 @@ fn no_page_changes_its_language() {
     const ENGLISH: &[&str] = &["the", "and", "that", "with", "is", "of", "you"];
     const PORTUGUESE: &[&str] = &["que", "não", "uma", "para", "com", "você", "é"];
     assert_eq!(prose("One `a b` two | -- |\n```\nthree\n```"), ["one", "two"]);
-    // Labels and messages may be quoted in the other language; a sentence has more of its little words.
+    // Labels and messages may be quoted in the other language. A whole sentence has more than two of its function words.
     let speaks =
         |words: &[&str], line: &str| prose(line).iter().filter(|word| words.contains(&word.as_str())).count() > 2;
     assert!(speaks(ENGLISH, "The node is the leader.") && !speaks(PORTUGUESE, "The page says *não é*."));

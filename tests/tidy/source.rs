@@ -1,5 +1,5 @@
-//! What a machine can hold of the style and of the shape of the tree: one owner for each foreign idea, no trace of a
-//! machine, documents that point to things that exist. `layers.rs` has the arrows between crates and modules.
+//! Checks of the tree's style and structure: each third-party crate is used only where allowed, no file has a machine-specific
+//! path, and documents point to things that exist. `layers.rs` checks the dependencies between crates and modules.
 //!
 //! Every rule here first proves, on a made-up text, that it would find what it forbids.
 
@@ -36,7 +36,7 @@ fn the_reader_of_rust_keeps_code_and_drops_the_rest() {
     assert!(names_crate("use sled;", "sled") && names_crate("(openraft::Raft", "openraft"));
 }
 
-/// Each foreign crate and the only places that may name it, as beginnings of paths (`/name/`: anywhere in the path).
+/// Each third-party crate, with the only places that may name it, as path prefixes (`/name/` matches anywhere in the path).
 const OWNERS: &[(&str, &[&str])] = &[
     ("sled", &["node/store/src/storage/state_sled.rs"]),
     ("fjall", &["node/store/src/storage/state_fjall.rs"]),
@@ -89,8 +89,8 @@ fn every_foreign_idea_has_one_owner() {
     assert_none("a foreign crate is named outside its owner", &found);
 }
 
-/// Files that name a generated message and a type of the rules and translate nothing: the composition root, and what passes
-/// sealed envelopes on. The list only shrinks: an entry that is not needed any more fails the test too.
+/// Files that may name both a generated message and a type of the rules without converting between them: the composition root,
+/// and code that forwards encrypted envelopes. The list only shrinks: an entry that is no longer needed fails the test too.
 const NAME_BOTH: &[&str] = &["node/raft/src/consensus/forward.rs"];
 
 #[test]
@@ -157,7 +157,7 @@ fn add_a_command_shows_the_code_as_it_is() {
 
 #[test]
 fn nothing_is_left_undone_in_the_code() {
-    // Cut in two, so that this file does not find itself.
+    // The strings are split, so that this file does not match itself.
     let undone = [concat!("to", "do!("), concat!("unimple", "mented!("), concat!("db", "g!(")];
     let mut found = Vec::new();
     for (path, code) in sources() {
@@ -178,7 +178,7 @@ fn nothing_is_left_undone_in_the_code() {
     assert_none("a mark of work to be done names its issue", &found);
 }
 
-/// Cargo's mark for tests that run only on request must name who runs them, and only `tests/it` has such tests.
+/// An ignored test must name the gate that runs it, and only `tests/it` may have ignored tests.
 #[test]
 fn a_gate_runs_every_test_that_cargo_leaves_out() {
     let marks = ["tier long", "step protect", "step upgrade"].map(|gate| format!(" = \"{gate}\"]"));
@@ -191,7 +191,7 @@ fn a_gate_runs_every_test_that_cargo_leaves_out() {
     assert_none("a test that no gate runs", &found);
 }
 
-/// A path of one machine in `line`.
+/// Returns a machine-specific path that `line` contains, if any.
 fn machine_path(line: &str) -> Option<&'static str> {
     [concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/ho", "me/")].into_iter().find(|path| line.contains(path))
 }
@@ -279,7 +279,7 @@ fn decisions_in(text: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_decision_that_is_named_has_a_page() {
-    // Cut in two, so that this file does not find itself.
+    // The strings are split, so that this file does not match itself.
     let made_up = concat!("(docs/deci", "sions/raft-log.md), see docs/deci", "sions/ and docs/deci", "sions/no.txt");
     assert_eq!(decisions_in(made_up), BTreeSet::from([concat!("docs/deci", "sions/raft-log.md").to_owned()]));
     let (mut found, mut count) = (Vec::new(), 0);
@@ -293,7 +293,7 @@ fn every_decision_that_is_named_has_a_page() {
     assert_none("a page of decisions that does not exist", &found);
 }
 
-/// What stands between backticks in `page` and looks like a path of this tree.
+/// Returns the texts between backticks in `page` that look like paths in this tree.
 fn paths_in(page: &str) -> BTreeSet<&str> {
     const FOLDERS: &[&str] =
         &["chaos/", "cli/", "client/", "deploy/", "docs/", "domain/", "node/", "proto/", "tests/", "text/", "web/"];

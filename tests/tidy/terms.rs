@@ -5,7 +5,7 @@ use plantao_tidy::{assert_none, outside_fences, strings_of, texts};
 const PRODUCT: [&str; 7] = ["cli/", "client/", "domain/", "node/", "proto/", "text/", "web/"];
 const FOR_OPERATORS: [&str; 4] =
     ["docs/operacao/", "docs/operations/", "text/messages/en/help", "text/messages/pt-BR/help"];
-/// It lists the former words, which clinics have printed.
+/// This page is exempt, because it lists the former terms, which clinics have in print.
 const FORMER_WORDS: &str = "docs/integrate/compatibility.md";
 
 /// The passages of a file that users read.
@@ -16,7 +16,7 @@ fn passages(path: &str, text: &str) -> Vec<String> {
     let is_product = PRODUCT.iter().any(|start| path.starts_with(start)) && !path.contains("test");
     let is_manual = (path.starts_with("docs/") || path.starts_with("README")) && path != FORMER_WORDS;
     match path.rsplit('.').next() {
-        // Its tables pair the terms with the names in the code.
+        // This page's tables pair the terms with the names in the code, so they are skipped.
         _ if path == "docs/architecture.md" => lines_except(&outside_fences(text), "|"),
         // Ids, keys and selectors are names in the code.
         Some("ftl") => {
@@ -54,13 +54,13 @@ fn without(mut text: &str, open: &str, close: &str) -> String {
     kept + text
 }
 
-/// In lower case, without code, placeholders and the targets of links.
+/// Returns the passage in lower case, without code, placeholders and link targets.
 fn prose(passage: &str) -> String {
     let text = without(&without(&without(passage, "`", "`"), "{", "}"), "](", ")");
     Vec::from_iter(text.replace("\\n", " ").replace('\\', " ").split_whitespace()).join(" ").to_lowercase()
 }
 
-/// A part of a longer word, a flag, a path or a setting does not count.
+/// Whether `prose` contains `phrase`. A match inside a longer word, a flag, a path or a setting does not count.
 fn has(prose: &str, phrase: &str) -> bool {
     let joins = |c: char| c.is_alphanumeric() || "-_/=".contains(c);
     prose.contains(phrase)

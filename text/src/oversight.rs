@@ -114,7 +114,6 @@ pub fn retention_in_english(sentence: &str, chart_years: u16) -> String {
 
 /// What an incident's file knows. An empty text is missing.
 #[derive(Default)]
-#[expect(missing_docs, reason = "the names say it")]
 pub struct IncidentFacts {
     pub is_practice: bool,
     pub title: String,

@@ -1,7 +1,5 @@
 //! How well the clinic's data is protected, for its owner: the lines of the monthly report and of the page *Proteção*.
 
-#![expect(missing_docs, reason = "the names say it")]
-
 use crate::functions::count;
 use crate::links::Hub;
 

@@ -48,7 +48,6 @@ pub struct Network {
 
 /// A node, as the pages name it.
 #[derive(Clone, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub struct Place {
     pub number: u64,
     pub name: String,

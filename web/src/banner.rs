@@ -1,7 +1,7 @@
 //! The one banner above a page. It shows the notice that matters most, with its next step, and folds the others.
 //!
-//! A page cannot be asked once its computer has stopped. So the notices for that time travel with it, *dormant*, and `banner.js`
-//! raises them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
+//! A browser cannot fetch a notice once the server has stopped. So each page carries those notices, *dormant*, and `banner.js`
+//! shows them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
 
 use crate::call::{Call, Cookie};
 use crate::door::{Computer, Elsewhere, Through};
@@ -13,9 +13,9 @@ use crate::{gaps, lock};
 use askama::Template;
 use plantao_proto::public::v1::OutboxCondition;
 
-/// Long enough to call IT and to print the next day's agenda, also across a night.
+/// The end of provisional work is announced this early: enough to call IT and print the next day's agenda, even overnight.
 const END_IS_NEAR_MS: i64 = 24 * 3_600_000;
-/// Afterwards, the count in the menu is all that remains of an outage.
+/// The notice that an outage has ended is shown for this long. Afterwards, only the menu's count of pending items remains.
 const RETURN_SHOWN_MS: i64 = 30 * 60_000;
 pub(crate) const CANNOT_SWITCH: &str =
     "Este navegador não continua por outra unidade se o computador do Plantão parar.";
@@ -34,11 +34,11 @@ pub(crate) struct Notice {
     tone: &'static str,
     title: String,
     step: String,
-    /// Address and caption.
+    /// The link's URL and caption.
     link: Option<(&'static str, String)>,
 }
 
-/// The most important first.
+/// The subject of a notice. Variants are ordered by importance, the most important first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Topic {
     DeskLocked,
@@ -73,7 +73,7 @@ impl Banner {
         let Some(visit) = visit else { return Self { shown: Vec::new(), dormant } };
         let (sight, zone, now_ms) = (&call.sight, &visit.zone, when::now_ms());
         let (mut shown, elsewhere) = (Vec::new(), gaps::work_elsewhere(visit));
-        // The line may have worked for most of the time in which this computer was off.
+        // After the server was off, the node's cause may mislead: the internet link may have worked for most of that time.
         let cause = if elsewhere.is_some() { "Sem contato com a rede" } else { sight.cause() };
         match (visit.standing(), call.through(), sight.outbox_of(&visit.unit.id)) {
             (Standing::Works, Some(through), _) => shown.push(Notice::at_the_door(through)),
@@ -106,7 +106,7 @@ impl Topic {
         self as u8
     }
 
-    /// When the notice holds, as `banner.js` names it.
+    /// Returns the name of the condition under which `banner.js` shows the notice.
     const fn when(self) -> &'static str {
         match self {
             Self::DeskLocked => "locked",
@@ -166,7 +166,7 @@ impl Notice {
             ),
             (Topic::SaveUnsent, "bad", UNSENT, KEEP_TAB),
             (Topic::ComputerLocked, "bad", "O computador desta unidade está trancado.", KEEP_TAB),
-            // Only the worker knows why.
+            // The text is empty, because only the service worker knows why the gateway refused.
             (Topic::DoorRefuses, "bad", "", ""),
             (Topic::ClickUnsent, "bad", UNSENT, KEEP_TAB),
             (Topic::Silent, "bad", "Sem informação: o computador da unidade não responde.", &call_it),
@@ -179,7 +179,7 @@ impl Notice {
     }
 
     fn at_the_door(through: &Through) -> Self {
-        // From outside the clinic, a lost line looks the same.
+        // From outside the clinic, a failed internet link looks the same as a stopped server.
         let stopped = if through.is_away { "caiu da rede ou parou" } else { "parou" };
         let (what, next) = match through.computer {
             Computer::Stopped => (stopped, "Avise a TI."),
@@ -264,7 +264,7 @@ impl Notice {
             return None;
         }
         let text = match (confirmed, total) {
-            // The counts are those of the delivery, and know nothing of what people have resolved since.
+            // The outbox's counts date from the delivery, and ignore the items that people have resolved since.
             _ if pending == 0 && outbox.held > 0 => "O envio terminou. Não há pendências para você.".to_owned(),
             (1, 1) => "A alteração feita aqui foi confirmada.".to_owned(),
             (0, 1) => "A alteração feita aqui não foi confirmada.".to_owned(),
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn the_return_is_green_only_after_the_last_file_and_then_goes_away() {
+    fn recovery_notice_turns_green_after_the_last_file_and_then_expires() {
         let shown = |files, hours: i64| {
             let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 36, held: 1, files, ..Default::default() };
             Notice::returned(&outbox, 1, &Zone::named(""), NINE_MS + hours * HOUR_MS)

@@ -1,4 +1,4 @@
-//! The unit's coming bookings that lie under a block, perhaps one that another unit has made. The menu counts them as *Pendências*.
+//! The unit's future bookings that overlap a block, perhaps one made by another unit. The menu counts them as *Pendências*.
 
 use crate::visit::Visit;
 use axum::body::Bytes;
@@ -9,10 +9,10 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// The count is not worth a slow page.
+/// Timeout for the menu's count, which is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// For each unit, the last count and the version of its pages then.
+/// Caches each unit's last count, with the version that the unit's pages had at that time.
 #[derive(Default)]
 pub(crate) struct Counts(Mutex<HashMap<Bytes, (usize, String)>>);
 
@@ -25,7 +25,7 @@ pub(crate) async fn list(visit: &Visit) -> Result<Vec<v1::Appointment>, Error> {
     Ok(visit.cluster.list_blocked_bookings(request).await?.appointments)
 }
 
-/// Only a new block adds to them, so a unit without any is not asked again after each booking.
+/// Counts the blocked bookings. Only a new block can add any, so a count of 0 stays cached across new bookings.
 pub(crate) async fn count(visit: &Visit) -> usize {
     let (sight, unit) = (&visit.call.sight, &visit.unit.id);
     let counts = || visit.call.app.blocked.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,4 +1,4 @@
-//! One request of a browser, before anybody is known.
+//! One HTTP request from a browser, before its user is identified.
 
 use crate::App;
 use crate::banner::Banner;
@@ -24,24 +24,24 @@ use plantao_proto::public::v1::{GetSessionRequest, GetSessionResponse, ReadOptio
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// The size of a form, and the time in which it must arrive.
+/// The maximum size of a form, and the timeout for receiving it.
 pub(crate) const FORM_MAX: (usize, Duration) = (32 << 10, Duration::from_secs(10));
-/// A form spends up to three bytes on each of a note's 48 KiB. A longer note must arrive too, to come back with its refusal.
+/// URL encoding can triple a note's 48 KiB. A note that is too long must also arrive, so that its refusal can show the text.
 const NOTE_MAX: (usize, Duration) = (512 << 10, Duration::from_secs(30));
-/// The entry of an incident and the officer's statement can exceed an ordinary form in the same way.
+/// The forms that get the limits of a note. An incident's entry and the officer's statement can be just as long.
 const NOTE_PATHS: [&str; 4] = ["/prontuario", "/registro", "/privacidade/incidente", "/privacidade/declaracao"];
 
 pub(crate) type Answer = Result<Response, Problem>;
 
 #[derive(Clone, Copy)]
 pub(crate) enum Cookie {
-    /// The ticket of the desk. It ends with the browser.
+    /// The ticket of the unlocked session. The cookie expires when the browser closes.
     Desk,
-    /// The sessions of those who share this browser.
+    /// The session tokens of the people who share this browser.
     People,
-    /// The authenticator key that an invitation has shown. It belongs to the address of that invitation.
+    /// The authenticator key that an invitation has shown. The cookie is scoped to the invitation's path.
     Key,
-    /// Names this browser in the list of those in use. It grants nothing.
+    /// Identifies this browser in the list of browsers in use. The cookie grants no access.
     Device,
 }
 
@@ -50,7 +50,7 @@ pub(crate) struct Call {
     pub(crate) sight: Sight,
     pub(crate) head: Parts,
     pub(crate) fields: Fields,
-    /// Shown above the form that caused it.
+    /// An error to show above the form that caused it.
     pub(crate) problem: Option<Problem>,
     /// The address that a browser without JavaScript opens a second later.
     pub(crate) reloads: Option<String>,
@@ -84,7 +84,7 @@ impl FromRequest<Arc<App>> for Call {
             reloads: None,
             peer,
         };
-        // Strangers cannot make this process hold large forms.
+        // Only an unlocked session gets the larger limit, so strangers cannot make this process buffer large forms.
         let is_note = NOTE_PATHS.contains(&call.head.uri.path()) && app.desks.get(call.cookie(Cookie::Desk)).is_some();
         let (bytes_max, time_max) = if is_note { NOTE_MAX } else { FORM_MAX };
         let Ok(Ok(body)) = tokio::time::timeout(time_max, axum::body::to_bytes(body, bytes_max)).await else {
@@ -99,7 +99,7 @@ impl Call {
     pub(crate) fn page(&self, visit: Option<&Visit>, title: &str, content: &impl Template) -> Answer {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
         let (standing, banner) = (visit.map_or(self.sight.standing, Visit::standing), Banner::of(self, visit));
-        // A browser would refill a text box for whoever presses Back, and no template may forget to forbid that.
+        // A browser would refill a text box for anyone who presses Back. Forbidding that here means no template can forget to.
         let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
         let page = Frame { call: self, visit, title, standing, banner, content }.render()?;
         let page = unit_links::in_page(page, visit.map_or("", |visit| &visit.unit.slug));
@@ -119,7 +119,7 @@ impl Call {
         self.through().map_or_else(own, |through| through.origin.clone())
     }
 
-    /// The root that this browser should trust. A stand-in has only its own.
+    /// Returns the root certificate that this browser should trust. Fails at the gateway: a serving unit has only its own root.
     pub(crate) fn root_pem(&self) -> Result<&str, Problem> {
         if self.through().is_some() {
             let what = "O certificado só vem do computador da própria unidade.";
@@ -130,24 +130,24 @@ impl Call {
         self.app.root_pem.as_deref().ok_or_else(Problem::not_found)
     }
 
-    /// Set if the browser belongs to another unit, and has come through the door.
+    /// Returns `Some` if the browser belongs to another unit and has come through the gateway.
     pub(crate) fn through(&self) -> Option<&Through> {
         self.head.extensions.get()
     }
 
-    /// At the door, the sentence about changes that the unit's own computer may not have delivered.
+    /// Returns the warning, shown at the gateway, that the browser's own server may hold undelivered changes.
     pub(crate) fn stranded_warning(&self) -> Option<String> {
         let through = self.through()?;
         through.last_heard.warning().or_else(|| through.doubt().map(str::to_owned))
     }
 
-    /// The short name of the unit in which the browser stands.
+    /// Returns the short name of the unit where the browser is located.
     pub(crate) fn home(&self) -> &str {
         self.through().map_or(&self.sight.name, |through| &through.unit)
     }
 
-    /// Another unit's page, if this person or anybody at all could sign in there. The other units that a stand-in reaches are of
-    /// no use to its visitors.
+    /// Returns the address of another unit's web app, if this person could sign in there. Returns `None` at the gateway, because
+    /// the units that a serving unit can reach are of no use to its visitors.
     pub(crate) fn other_page(&self, visit: Option<&Visit>) -> Option<&str> {
         let has_app = visit.is_some_and(|visit| visit.person.has_authenticator);
         let other =
@@ -159,12 +159,12 @@ impl Call {
         is_outside(self.peer, &self.head.headers)
     }
 
-    /// The browser, if it comes through the gateway from a foreign address.
+    /// Returns the browser's id if it comes through the gateway from an address other than its unit's.
     pub(crate) fn away_browser(&self) -> Option<&Bytes> {
         self.through().filter(|through| through.is_away).map(|through| &through.browser)
     }
 
-    /// The visitor's address, if it counts as inside only until the upgrade is finalized.
+    /// Returns the client's IP address if it counts as inside the clinic only until the upgrade is finalized.
     pub(crate) fn router_address(&self) -> Option<String> {
         (self.peer.side == Side::Router).then(|| self.peer.address.to_string())
     }
@@ -177,17 +177,17 @@ impl Call {
         self.sight.cluster().get_session(GetSessionRequest { read: Some(LOCAL), token: token.to_owned() }).await
     }
 
-    /// Pages read the node's own copy. After a write, this waits until the copy has it.
+    /// Waits until the node that serves the pages has applied the preceding writes, because pages read that node's local state.
     pub(crate) async fn follow_writes(&self, token: &str) {
         self.wait_for(self.sight.nodes.after_writes().unwrap_or(LINEARIZABLE), token).await;
     }
 
     /// Waits until the node that answers the pages can serve `read`.
     pub(crate) async fn wait_for(&self, read: ReadOptions, token: &str) {
-        // The link may have fallen during the write. A provisional change is in the node's copy at once.
+        // The link may have failed during the write. A provisional change is readable on the node at once, so it needs no wait.
         let works_fully = self.app.sight.borrow().works_fully();
         if works_fully {
-            // The write is done either way, and the open page follows when the copy does.
+            // The write succeeded even if this wait fails, and the open page refreshes when the node catches up.
             let _ =
                 self.sight.cluster().get_session(GetSessionRequest { read: Some(read), token: token.to_owned() }).await;
         }
@@ -215,13 +215,13 @@ pub(crate) fn cookie_line(options: &Options, cookie: Cookie, value: &str, page: 
         // 400 days are the most that browsers allow.
         Cookie::Device => ("/", "SameSite=Lax; Max-Age=34560000"),
         Cookie::Key if value.is_empty() => (page, "SameSite=Lax; Max-Age=0"),
-        // The link is opened from an e-mail or a messenger, where a browser withholds strict cookies.
+        // Invitations are opened from an e-mail or a messenger, and browsers withhold strict cookies on such a navigation.
         Cookie::Key => (page, "SameSite=Lax; Max-Age=86400"),
     };
     format!("{}{value}; Path={path}; Secure; HttpOnly; {rest}", cookie_start(options, cookie))
 }
 
-/// Empty if the request has no such cookie.
+/// Returns the cookie's value, or an empty string if the request lacks the cookie.
 pub(crate) fn cookie_in<'a>(headers: &'a HeaderMap, options: &Options, cookie: Cookie) -> &'a str {
     let (start, lines) = (cookie_start(options, cookie), headers.get_all("cookie").into_iter());
     lines
@@ -231,13 +231,13 @@ pub(crate) fn cookie_in<'a>(headers: &'a HeaderMap, options: &Options, cookie: C
         .unwrap_or_default()
 }
 
-/// Browsers share cookies between the ports of a host.
+/// Returns `NAME-PORT=`. The name includes the port, because browsers share cookies between the ports of a host.
 pub(crate) fn cookie_start(options: &Options, cookie: Cookie) -> String {
     let name = match cookie {
         Cookie::Desk => "__Host-mesa",
         Cookie::People => "__Host-pessoas",
         Cookie::Device => "__Host-aparelho",
-        // `__Host-` allows no path of its own.
+        // The prefix `__Host-` would forbid scoping the cookie to the invitation's path.
         Cookie::Key => "__Secure-convite",
     };
     format!("{name}-{}=", options.https.port())

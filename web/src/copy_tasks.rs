@@ -7,12 +7,12 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, CopyRequestStage};
 use std::time::Duration;
 
-/// The newest requests that are searched. Only a clinician who is also an officer or a manager gets those of others.
+/// Only this many of the newest requests are searched. The list includes other clinicians' only for an officer or a manager.
 const SEARCHED: u32 = 200;
-/// The count is not worth a slow page.
+/// Timeout for the menu's count, which is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Those that this person may export now, the oldest first.
+/// Returns the copy requests that this person may export, oldest first.
 pub(crate) async fn own(visit: &Visit) -> Result<Vec<v1::CopyRequest>, Error> {
     let page = Some(v1::Page { size: SEARCHED, ..Default::default() });
     let mut all =
@@ -26,13 +26,12 @@ pub(crate) fn is_open(request: &v1::CopyRequest) -> bool {
     matches!(request.stage(), CopyRequestStage::AwaitsExport | CopyRequestStage::AwaitsDelivery)
 }
 
-/// Counts those that wait for their export, and renews the cache. `None` without any request.
+/// Counts the requests that await export, and refreshes the cache. Returns `None` if there is no request at all.
 pub(crate) fn count_among(visit: &Visit, own: &[v1::CopyRequest]) -> Option<usize> {
     let waiting = own.iter().filter(|one| one.stage() == CopyRequestStage::AwaitsExport).count();
     visit.call.app.copy_requests.keep(visit, (!own.is_empty()).then_some(waiting))
 }
 
-/// For the menu.
 pub(crate) async fn count(visit: &Visit) -> Option<usize> {
     if !visit.is_clinician() || !visit.works_fully() {
         return None;
@@ -40,7 +39,7 @@ pub(crate) async fn count(visit: &Visit) -> Option<usize> {
     if let Some(count) = visit.call.app.copy_requests.get(visit) {
         return count;
     }
-    // A slow node counts as one without requests, so that it is not asked again for each page.
+    // A timeout is cached as "no requests", so that a slow node is not asked again for each page.
     let read = tokio::time::timeout(PATIENCE, Box::pin(own(visit))).await;
     count_among(visit, &read.ok().and_then(Result::ok).unwrap_or_default())
 }

@@ -1,5 +1,5 @@
-//! Who is at which browser right now. A browser keeps the sessions of several people, and none of them opens a page by itself:
-//! a password turns one into a desk, which lives in this process until it is idle.
+//! Unlocked sessions, called *desks*. A browser stores the sessions of several people, and none opens a page by itself. A
+//! password unlocks one session, which stays unlocked in this process until its idle timeout.
 
 use crate::door::PASS_LIFE;
 use std::collections::HashMap;
@@ -11,10 +11,10 @@ const DESKS_MAX: usize = 2_000;
 #[derive(Clone)]
 pub(crate) struct Desk {
     pub(crate) token: String,
-    /// The short name that the person chose last.
+    /// The short name of the unit that the person chose last.
     pub(crate) unit: String,
     pub(crate) used: Instant,
-    /// Stands for the browser and the door for which this sign-in has been reported to the node.
+    /// Identifies the browser and the gateway for which this sign-in has been reported to the node.
     pub(crate) noted: Option<[u8; 32]>,
 }
 
@@ -26,7 +26,7 @@ pub(crate) struct Desks {
 #[derive(Default)]
 struct All {
     by_ticket: HashMap<String, Desk>,
-    /// The desks that were locked while a pass for them may still be valid.
+    /// The tickets of sessions that were locked while a pass for them may still be valid.
     closed: HashMap<String, Instant>,
 }
 
@@ -42,7 +42,7 @@ impl Desks {
         all.insert(ticket, Desk { token, unit: String::new(), used: Instant::now(), noted: None }, self.idle);
     }
 
-    /// Takes over a desk that a pass has brought from another page, unless it was locked here.
+    /// Accepts an unlocked session that a pass has brought from another unit's web app, unless the session was locked here.
     pub(crate) fn adopt(&self, ticket: &str, brought: Desk) {
         let mut all = self.all();
         let is_newer = all.by_ticket.get(ticket).is_none_or(|known| known.used < brought.used);
@@ -87,7 +87,7 @@ impl All {
         self.by_ticket.insert(ticket, desk);
     }
 
-    /// Each entry has cost a password, and the limit on those bounds this list.
+    /// Each locked ticket took a sign-in, so the rate limit on passwords bounds this map.
     fn remember_closed(&mut self, ticket: String) {
         self.closed.retain(|_, at| at.elapsed() < 2 * PASS_LIFE);
         self.closed.insert(ticket, Instant::now());
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_that_was_on_its_way_does_not_undo_a_lock() {
+    fn pass_in_flight_does_not_unlock_a_locked_session() {
         let [here, there] = [(); 2].map(|()| Desks::new(Duration::from_secs(60)));
         there.open("ticket".to_owned(), "token".to_owned());
         here.adopt("ticket", there.get("ticket").unwrap());

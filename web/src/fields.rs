@@ -1,4 +1,4 @@
-//! The fields of a form and of its address, as people type and paste them.
+//! The fields of a form and of its URL's query, cleaned of stray characters that people type and paste.
 
 use crate::problem::Problem;
 use axum::body::Bytes;
@@ -6,9 +6,9 @@ use plantao_client::Id;
 pub(crate) use plantao_client::readable::visible;
 use std::str::FromStr;
 
-/// What a click on a free slot chose. It travels through finding or registering the patient.
+/// The fields that a click on a free slot sets. They are carried along while the patient is found or registered.
 const SLOT: [&str; 5] = ["dia", "hora", "profissional", "sala", "vista"];
-/// A form is sent to the address of its page. That may say what it is about, but a link must not choose what a button does.
+/// The query fields that a POST accepts besides the slot. A link may name a form's subject, but must not choose its action.
 const SUBJECTS: [&str; 5] = ["id", "paciente", "agendamento", "volta", "unidade"];
 /// The one field that keeps its line breaks.
 const MULTILINE: &str = "texto";
@@ -16,7 +16,7 @@ const MULTILINE: &str = "texto";
 pub(crate) struct Fields(Vec<(String, String)>);
 
 impl Fields {
-    /// Of two fields with one name, that of the body counts.
+    /// Parses a body and a query. If both have a field of the same name, the body wins.
     pub(crate) fn parse(body: &[u8], query: &str) -> Self {
         let counts = |name: &str| body.is_empty() || SLOT.contains(&name) || SUBJECTS.contains(&name);
         let pairs = form_urlencoded::parse(body)
@@ -36,12 +36,12 @@ impl Fields {
         self.0.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
-    /// Empty if it is missing.
+    /// Returns the field's value, or an empty string if the field is missing.
     pub(crate) fn get(&self, name: &'static str) -> &str {
         self.all(name).next().unwrap_or_default()
     }
 
-    /// For a name that is made at run time. `None` if it is missing.
+    /// Looks up a field whose name is built at run time. Returns `None` if the field is missing.
     pub(crate) fn find(&self, name: &str) -> Option<&str> {
         self.0.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
@@ -58,7 +58,7 @@ impl Fields {
         self.parsed(name).map(Id::to_wire)
     }
 
-    /// Fills in what the person has not typed yet.
+    /// Sets a field unless the person has already filled it in.
     pub(crate) fn suggest(&mut self, name: &str, value: impl ToString) {
         self.0.push((name.to_owned(), value.to_string()));
     }
@@ -67,19 +67,19 @@ impl Fields {
         self.0.retain(|(key, _)| key != name);
     }
 
-    /// Overrules what the person has typed.
+    /// Sets a field, overwriting the person's input.
     pub(crate) fn replace(&mut self, name: &str, value: impl ToString) {
         self.remove(name);
         self.suggest(name, value);
     }
 
-    /// The id is part of the form, so sending the form twice creates one thing.
+    /// Adds a new object's id to the form, so that submitting the form twice creates only one object.
     pub(crate) fn suggest_new_id(&mut self) -> Result<(), Problem> {
         self.suggest("novo", Id::random().map_err(plantao_client::Error::Randomness)?);
         Ok(())
     }
 
-    /// For a form that creates several things. The first has the form's own id, and the others differ in the last byte.
+    /// Returns the id of a form's `nth` new object. The first has the form's own id, and the others differ in the last byte.
     pub(crate) fn nth_new_id(&self, nth: u8) -> Result<Bytes, Problem> {
         let mut bytes = *self.parsed::<Id>("novo")?.as_bytes();
         bytes[15] ^= nth;
@@ -95,7 +95,7 @@ impl Fields {
     }
 }
 
-/// An id as addresses and forms carry it.
+/// Formats an id for URLs and forms.
 pub(crate) fn id_text(wire: &[u8]) -> String {
     Id::from_wire(wire).map(|id| id.to_string()).unwrap_or_default()
 }
@@ -103,7 +103,7 @@ pub(crate) fn id_text(wire: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn only_a_text_keeps_its_lines() {
+    fn only_the_multiline_field_keeps_line_breaks() {
         let fields = super::Fields::parse(b"texto=a%0D%0A%0D%0Ab%00%E2%80%AEc&nome=a%0D%0Ab", "");
         assert_eq!(["texto", "nome"].map(|name| fields.get(name)), ["a\n\nb c", "a b"]);
     }

@@ -1,4 +1,4 @@
-//! Why an agenda or a chart may be incomplete, in sentences. A node reports the gaps, and knows nothing of the reader's route.
+//! Explains why an agenda or a chart may be incomplete. A node reports the gaps, unaware of whether the reader uses the gateway.
 
 use crate::door::Elsewhere;
 use crate::visit::Visit;
@@ -6,18 +6,18 @@ use plantao_client::readable::gap_sentences;
 use plantao_proto::public::v1::{Gap, GapKind};
 use plantao_text::Lang;
 
-/// For a list of accesses too, because a computer that holds no change may still hold reads.
+/// Words all gaps as the node reports them. Lists of accesses need all: a server with no changes may still hold unreported reads.
 pub(crate) fn as_reported(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
     gap_sentences(Lang::PtBr, gaps, &|ms| visit.zone.moment(ms))
 }
 
-/// For a count, a list or a report that any other unit could change. A unit that is cut off says so in its banner.
+/// Returns the warning for a count, list or report that other units could change. The banner covers this unit being cut off.
 pub(crate) fn of_other_units(visit: &Visit) -> Option<String> {
     let gaps = Vec::from_iter(visit.call.sight.gaps.iter().filter(|gap| gap.kind() != GapKind::CutOff).cloned());
     Some(as_reported(visit, &gaps).join(" ")).filter(|sentences| !sentences.is_empty())
 }
 
-/// With what the unit's browsers know of their own work. Empty only if nothing is known to be in doubt.
+/// Words the gaps, adding the browsers' reports about their own unit's work. The result is empty only if no doubt is known.
 pub(crate) fn for_staff(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
     let Some(through) = visit.call.through() else {
         let own = gaps.iter().find(|gap| gap.kind() == GapKind::CutOff).and_then(|_| work_elsewhere(visit));
@@ -30,12 +30,12 @@ pub(crate) fn for_staff(visit: &Visit, gaps: &[Gap]) -> Vec<String> {
         let since = visit.zone.recent_moment(gap.since_ms);
         format!("Se alguém trabalhou sem internet nesta unidade depois de {since}, isso ainda não aparece aqui.")
     });
-    // The node calls a unit silent only after a while.
+    // The node reports a unit as silent only after a delay, so the browser's doubt fills in until then.
     let doubt = unwitnessed.or_else(|| through.doubt().map(str::to_owned));
     heard.warning().or(doubt).into_iter().chain(as_reported(visit, &others)).collect()
 }
 
-/// The work that this unit saved through the door while its computer was away.
+/// Returns the warning that this server lacks work that its unit saved through the gateway.
 pub(crate) fn work_elsewhere(visit: &Visit) -> Option<(Elsewhere, String)> {
     let sight = &visit.call.sight;
     let elsewhere = visit.call.app.door.work_elsewhere(sight)?;

@@ -1,4 +1,4 @@
-//! What holds for every request and answer, before any page sees it.
+//! Middleware for all pages: security headers, checks of the client's address and origin, and the limit on password attempts.
 
 use crate::App;
 use crate::call::Call;
@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 const ATTEMPTS_PER_MINUTE: u32 = 30;
 const PROXY_ATTEMPTS_PER_MINUTE: u32 = 10 * ATTEMPTS_PER_MINUTE;
 const ADDRESSES_MAX: usize = 2_000;
-/// Style attributes place bookings on the grid.
+/// The content security policy allows style attributes, because they position bookings on the grid.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; style-src-attr 'unsafe-inline'; \
     img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 const HEADERS: [(&str, &str); 5] = [
@@ -31,10 +31,10 @@ const HEADERS: [(&str, &str); 5] = [
 
 /// With this header in a request, a redirect comes as status 204 and the header `plantao-location`. A script cannot read a real one.
 pub(crate) const REDIRECT_AS_HEADER: &str = "plantao-redirect";
-/// As long as a browser stays known at the door.
+/// The cookie and the cached redirect last as long as the gateway remembers a browser.
 const KNOWN_SECONDS: u32 = 30 * 86_400;
 
-/// A proxy that the operator has not named may still reveal itself by a header.
+/// Whether the request comes from outside the clinic. A header may reveal a proxy that the operator has not configured.
 pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
     !matches!(peer.side, Side::Inside | Side::Router)
         || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
@@ -42,7 +42,7 @@ pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
 
 pub(crate) fn plain(pages: Router<Arc<App>>, app: &Arc<App>) -> Router {
     let to_https = async |call: Call| {
-        // Another unit's page links to its own agenda here.
+        // Keep the path of an agenda, because another unit's web app links to its own agenda here.
         let agenda = call.head.uri.path_and_query().filter(|asked| asked.path() == "/agenda");
         Redirect::to(&format!("{}{}", call.origin(), agenda.map_or("/entrar", |asked| asked.as_str())))
     };
@@ -62,7 +62,7 @@ pub(crate) async fn only_inside(request: Request, next: Next) -> Response {
     }
 }
 
-/// No worker runs at a plain address. So a browser that has one learns for 30 days that its old bookmark leads to HTTPS.
+/// Redirects a known browser's HTTP bookmark to HTTPS, cached for 30 days, because no service worker runs over plain HTTP.
 async fn move_bookmark(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let (headers, mark) = (request.headers(), known_browser_mark(&app.options));
     let is_known =
@@ -75,7 +75,7 @@ async fn move_bookmark(State(app): State<Arc<App>>, request: Request, next: Next
         .into_response()
 }
 
-/// It grants nothing, so it may travel without TLS.
+/// Returns the cookie that marks a browser as known to the gateway. It grants nothing, so it may travel without TLS.
 pub(crate) fn known_browser_cookie(options: &Options) -> Option<(HeaderName, HeaderValue)> {
     let line = format!("{}; Path=/; HttpOnly; SameSite=Lax; Max-Age={KNOWN_SECONDS}", known_browser_mark(options));
     Some((axum::http::header::SET_COOKIE, line.try_into().ok()?))
@@ -104,7 +104,7 @@ pub(crate) async fn protect(request: Request, next: Next) -> Response {
             .into_response()
         };
     for (name, value) in HEADERS {
-        // The worker's script and the redirect of a bookmark have their own.
+        // Keep headers that are already set: the service worker's script and the bookmark's redirect have their own values.
         response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
     }
     if is_scripted && let Some(location) = response.headers_mut().remove("location") {
@@ -136,14 +136,14 @@ fn refuse_outside(peer: Peer) -> Problem {
     Problem::new(StatusCode::FORBIDDEN, "Esta página só abre dentro da clínica.", &fix)
 }
 
-/// Passwords tried from each address: each costs the network a hash and a log entry.
+/// Rate-limits password attempts by address, because each attempt costs the cluster a hash and a log entry.
 #[derive(Default)]
 pub(crate) struct Attempts(Mutex<HashMap<Counted, (Instant, u32)>>);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Counted {
     Source(IpAddr),
-    /// Behind a named proxy, by that proxy's word.
+    /// The address of a client behind a configured proxy, as the proxy reports it.
     Visitor(IpAddr),
 }
 
@@ -155,17 +155,17 @@ impl Attempts {
         Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "Tentativas demais neste computador.", "Espere um minuto."))
     }
 
-    /// For callers that count only wrong passwords.
+    /// Checks the limit without counting an attempt, for callers that count only wrong passwords.
     pub(crate) fn has_one_left(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
         self.add(0, peer, headers, now)
     }
 
-    /// Whether the sender had an attempt left.
+    /// Counts `attempts`, and returns whether the client had an attempt left.
     fn add(&self, attempts: u32, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (since, _)| now - *since < Duration::from_secs(60));
         let mut admits = |counted, most| {
-            // A full table forgets its oldest entry. If it refused, a computer with many addresses could lock all out.
+            // A full table evicts its oldest entry. Refusing instead would let a client with many addresses lock everyone out.
             if all.len() >= ADDRESSES_MAX
                 && !all.contains_key(&counted)
                 && let Some(oldest) = all.iter().min_by_key(|(_, (since, _))| *since).map(|(oldest, _)| *oldest)
@@ -175,7 +175,7 @@ impl Attempts {
             let (_, count) = all.entry(counted).or_insert((now, 0));
             std::mem::replace(count, count.saturating_add(attempts)) < most
         };
-        // Through a mere port forwarder a visitor can invent the header, so the proxy has a limit as well.
+        // Behind a mere port forwarder a visitor can forge the header, so the proxy has a limit as well.
         if peer.side == Side::Proxy {
             visitor(headers).is_none_or(|visitor| admits(Counted::Visitor(visitor), ATTEMPTS_PER_MINUTE))
                 && admits(Counted::Source(peer.source()), PROXY_ATTEMPTS_PER_MINUTE)
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn one_computer_has_thirty_attempts_each_minute() {
+    fn one_address_gets_thirty_password_attempts_per_minute() {
         let (attempts, now) = (Attempts::default(), Instant::now());
         let inside = |address, now| admitted(&attempts, Side::Inside, address, "", now);
         assert_eq!((0..50).filter(|_| inside("10.0.0.1", now)).count(), 30);
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn one_visitor_of_a_proxy_and_many_addresses_lock_nobody_else_out() {
+    fn client_behind_a_proxy_or_with_many_addresses_locks_nobody_else_out() {
         let (attempts, now) = (Attempts::default(), Instant::now());
         let through = |forwarded: String| admitted(&attempts, Side::Proxy, "10.0.0.5", &forwarded, now);
         assert_eq!((0..400).filter(|n| through(format!("2001:db8:{n}::1, 203.0.113.7"))).count(), 30);

@@ -1,4 +1,4 @@
-//! The handovers of computers' passwords that wait for a manager. The menu of every page counts them beside *Proteção*.
+//! Handovers of backup clients' passwords that await a manager's decision. The menu counts them beside *Proteção*.
 
 use crate::visit::Visit;
 use plantao_client::Error;
@@ -8,17 +8,17 @@ use plantao_proto::public::v1;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The count is not worth a slow page.
+/// Timeout for the menu's count, which is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The computers of all of this person's units, by name.
+/// Returns the backup clients of all of this person's units, sorted by name.
 pub(crate) async fn computers(visit: &Visit) -> Result<Vec<v1::Computer>, Error> {
     let clusters = if visit.person.unit_ids.is_empty() {
         vec![visit.in_whole_network()?]
     } else {
         visit.units.iter().map(|unit| visit.acting_in(unit)).collect::<Result<_, _>>()?
     };
-    // An operator sees every computer from each unit.
+    // The map removes duplicates, because an operator sees all computers from each unit.
     let mut by_name = BTreeMap::new();
     for cluster in clusters {
         let list = cluster.list_computers(v1::ListComputersRequest { read: Some(LOCAL) }).await?;
@@ -32,7 +32,7 @@ pub(crate) fn decides(visit: &Visit) -> bool {
     visit.has_role(Kind::Manager) && visit.works_fully()
 }
 
-/// Counts those that wait for this person, and renews the cache.
+/// Counts the handovers that wait for this person, and refreshes the cache.
 pub(crate) fn count_among(visit: &Visit, computers: &[v1::Computer]) -> usize {
     if !decides(visit) {
         return 0;
@@ -41,7 +41,6 @@ pub(crate) fn count_among(visit: &Visit, computers: &[v1::Computer]) -> usize {
     visit.call.app.handovers.keep(visit, count)
 }
 
-/// For the menu.
 pub(crate) async fn count(visit: &Visit) -> usize {
     if !decides(visit) {
         return 0;
@@ -49,7 +48,7 @@ pub(crate) async fn count(visit: &Visit) -> usize {
     if let Some(count) = visit.call.app.handovers.get(visit) {
         return count;
     }
-    // A slow node counts as one without handovers, so that it is not asked again for each page.
+    // A timeout is cached as "no handovers", so that a slow node is not asked again for each page.
     let read = tokio::time::timeout(PATIENCE, Box::pin(computers(visit))).await;
     count_among(visit, &read.ok().and_then(Result::ok).unwrap_or_default())
 }

@@ -7,18 +7,18 @@ use plantao_proto::public::v1;
 use std::time::Duration;
 
 const PAGE_ITEMS: u32 = 500;
-/// The count is not worth a slow page.
+/// Timeout for the menu's count, which is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// Pages that the menu counts. Those of other units may come first.
+/// The menu's count reads this many pages of held items, because other units' items may come first.
 const COUNTED_PAGES: usize = 4;
 
-/// One page of what waits, with or without a record.
+/// Returns one page of the items that imports have held back: those with a record, or those without.
 pub(crate) async fn page(visit: &Visit, with_record: bool, token: &[u8]) -> Result<v1::ListHeldResponse, Error> {
     let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
     visit.cluster.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
 }
 
-/// The items of the first `pages`, and whether there are more.
+/// Returns the held items on the first `pages` pages, and whether there are more.
 pub(crate) async fn first(visit: &Visit, with_record: bool, pages: usize) -> Result<(Vec<v1::HeldItem>, bool), Error> {
     let (mut items, mut token) = (Vec::new(), axum::body::Bytes::new());
     for _ in 0..pages {
@@ -32,7 +32,6 @@ pub(crate) async fn first(visit: &Visit, with_record: bool, pages: usize) -> Res
     Ok((items, true))
 }
 
-/// For the menu.
 pub(crate) async fn count(visit: &Visit) -> usize {
     if !visit.is_clinician() || !visit.works_fully() {
         return 0;
@@ -40,12 +39,12 @@ pub(crate) async fn count(visit: &Visit) -> usize {
     if let Some(count) = visit.call.app.held_records.get(visit) {
         return count;
     }
-    // A slow node counts as one without any, so that it is not asked again for each page.
+    // A timeout is cached as 0, so that a slow node is not asked again for each page.
     let read = tokio::time::timeout(PATIENCE, Box::pin(first(visit, true, COUNTED_PAGES))).await;
     visit.call.app.held_records.keep(visit, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
 }
 
-/// After a decision, the next page counts anew.
+/// Clears the cached count after a decision.
 pub(crate) fn forget(visit: &Visit) {
     visit.call.app.held_records.clear();
 }

@@ -1,5 +1,5 @@
-//! The pages of one unit, in Portuguese. This process stores no patient's data and has no rights of its own: each call carries the
-//! session of the person who asks, and the node decides.
+//! The web app of one unit, in Portuguese. This process stores no patient data and has no rights of its own: each call carries
+//! the user's session, and the node decides.
 //!
 //! ```text
 //! browser ─► transport ─► guard ─► Call ─► Visit (a person) ─► pages ─► client ─► node
@@ -8,7 +8,7 @@
 //! program ─► transport ─► fhir ─► client ─► node, which checks the token
 //! another unit's browser ─► the door ─► the own node ─► transport ─► door, which unwraps the request ─► guard
 //! ```
-//! While this computer is locked, `lock` answers all requests instead.
+//! While this server is locked, `lock` answers all requests instead.
 
 mod banner;
 mod blocked_tasks;
@@ -61,7 +61,7 @@ const AGENDAS_AT_ONCE: usize = 4;
 /// A patient's copy and the list of an incident may each take 100 MiB, and the service has 256.
 const EXPORTS_AT_ONCE: usize = 1;
 
-/// What all requests share.
+/// The state that all requests share.
 struct App {
     options: Arc<options::Options>,
     sight: watch::Receiver<sight::Sight>,
@@ -81,9 +81,9 @@ struct App {
     held_records: per_person::PerPerson<usize>,
     blocked: blocked_tasks::Counts,
     restic: restic::Memory,
-    /// Apart from `attempts`, so that a script with an old password keeps nobody from signing in at that computer.
+    /// A separate limit from `attempts`, so that a backup script with an old password blocks no sign-in at the same computer.
     restic_attempts: guard::Attempts,
-    /// `None` with the clinic's own certificate.
+    /// The root certificate for browsers. `None` if the clinic supplies its own certificate.
     root_pem: Option<String>,
 }
 
@@ -142,7 +142,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     recent_log::recall(&options.dir);
     let options = Arc::new(options);
     let lock = lock::Lock::new(Arc::clone(&options));
-    // The monitor learns the time, which the certificate needs. Without its key, the saved time has to do.
+    // The certificate needs the cluster time, which the monitor learns. A locked server cannot ask, and uses the saved time.
     let started = if lock.is_closed() { None } else { Some(monitor::Monitor::start(&options).await?) };
     if started.is_none() {
         saved_time::recall_without_key(&options);
@@ -171,7 +171,7 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
         Err(program::start_anew().into())
     };
     tokio::select! {
-        // A computer that is open has its pages before the first connection.
+        // Polling in order makes an unlocked server install its routes before it accepts the first connection.
         biased;
         _ = terminate.recv() => Ok(()),
         ended = working => ended,
@@ -180,9 +180,9 @@ async fn serve(options: options::Options) -> anyhow::Result<()> {
     }
 }
 
-/// All that needs the page's key. Never returns.
+/// Runs all tasks that need the web app's private key. Never returns.
 async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>) {
-    /// The end of the process leaves no upload of an import behind.
+    /// Discards all import jobs when dropped, so that no upload remains when the process ends.
     struct Imports<'a>(&'a imports::Imports);
     impl Drop for Imports<'_> {
         fn drop(&mut self) {
@@ -204,11 +204,11 @@ async fn work(app: &Arc<App>, monitor: monitor::Monitor, lock: &Arc<lock::Lock>)
     );
 }
 
-/// Requests are never logged: their addresses hold names and invitations.
+/// Writes a line to the log. Requests are never logged, because their URLs contain names and invitation tokens.
 fn log(line: std::fmt::Arguments<'_>) {
     use std::io::Write as _;
     recent_log::push(&format!("{} {line}", plantao_client::time::format_rfc3339(when::now_ms()).unwrap_or_default()));
-    // A full log must not take the page down.
-    // One write, so that the lines of two programs on one terminal stay whole.
+    // Errors are ignored, because a full log must not take the web app down.
+    // A single write keeps the lines of two programs on one terminal from interleaving.
     let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());
 }

@@ -1,4 +1,4 @@
-//! `plantao-web`, the pages of one unit.
+//! `plantao-web`, the web app of one unit.
 
 fn main() -> std::process::ExitCode {
     plantao_web::main(plantao_web::embed_manual!("../../docs"))

@@ -1,5 +1,5 @@
-//! Keeps asking the unit's node how it is and what changed. While that node is not well, other units are asked too, and pages
-//! use the best one. Pages stay with a node that holds provisional work, because no other node can show that work.
+//! Polls the unit's node for its state and for changes. While that node is unhealthy, the monitor also polls other units' nodes,
+//! and pages use the best. Pages stay with a node that holds provisional work, because no other node can show that work.
 
 use crate::options::Options;
 use crate::saved_time::SavedTime;
@@ -23,15 +23,15 @@ use tokio::sync::watch;
 
 const ASK_EVERY: Duration = Duration::from_millis(150);
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(700);
-/// One late answer is no outage.
+/// The node counts as down only after this much silence, because one late response is not an outage.
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 const RELOAD_EVERY: Duration = Duration::from_secs(60);
-/// While its node does not answer, a new certificate may be the cure.
+/// Credentials are reloaded more often while the node does not answer, because a new certificate may fix that.
 const RELOAD_UNHEARD_EVERY: Duration = Duration::from_secs(5);
 const FOLLOW_ROOT_EVERY: Duration = Duration::from_secs(2);
 const REMEMBERED_FILE: &str = "network.json";
 const OTHERS_MAX: usize = 4;
-/// When the link returns, the page reaches other units before its node does. They do not know yet who signed in meanwhile.
+/// The unit's node gets this long to rejoin. Other nodes are reachable sooner, but lack the sign-ins made during the outage.
 const RETURN_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Name, contact and the other units' peer addresses. They are needed most when the node does not start, so a file keeps them.
@@ -46,16 +46,16 @@ pub(crate) struct Monitor {
     remembered: Remembered,
     index: u64,
     heard: Instant,
-    /// Since when another node works, while pages work provisionally with the own one.
+    /// Since when another node has been healthy while pages still work provisionally with this unit's node.
     outdone: Option<Instant>,
-    /// Tells the own node that this page runs.
+    /// The web app's address, which tells this unit's node that the web app is running.
     address: String,
     fault: Option<Fault>,
     time: SavedTime,
     trusts_router: Arc<AtomicBool>,
 }
 
-/// A time in which the own node gives no answer.
+/// A period in which this unit's node does not answer.
 struct Fault {
     since: Instant,
     logged: Option<Instant>,
@@ -137,7 +137,7 @@ impl Monitor {
         }
     }
 
-    /// Takes new roots and a new certificate from the unit's node. A silent node has none.
+    /// Fetches new root certificates and a new certificate from the unit's node. A silent node changes nothing.
     async fn follow_root(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
         let current = self.tls.credentials();
         let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
@@ -147,7 +147,7 @@ impl Monitor {
                 credentials.leaf().serial
             ));
             self.tls.replace(Arc::new(credentials));
-            // Open connections would go on showing the old certificate.
+            // Reconnect, because open connections would keep presenting the old certificate.
             self.publish_remembered();
         }
         Ok(())
@@ -166,7 +166,7 @@ impl Monitor {
         if let Some(own) = answers[0].as_ref().filter(|own| !own.passed_on) {
             self.remember(own);
             if own.removed {
-                // A new process has no desks and no keys, and knows no other unit.
+                // The node was removed. A restarted process has no unlocked sessions and no keys, and knows no other unit.
                 let _ = std::fs::remove_file(&self.file);
                 crate::log(format_args!(
                     "the web app cannot restart: {}",
@@ -184,10 +184,10 @@ impl Monitor {
             let is_accepting = answers[0].as_ref().is_some_and(|own| Standing::of(own) == Standing::Provisional);
             tokio::select! {
                 others = self.ask_others() => answers.extend(others),
-                // Other desks must see the first provisional change as soon as any other.
+                // Stop waiting for other nodes, because other browsers must see the first provisional change without delay.
                 () = self.wait_for_own_work(), if is_accepting => {}
             }
-            // Silent units took their time, and the first answer has aged.
+            // Ask this unit's node again, because its response grew stale while silent units timed out.
             if answers[0].is_some() && began.elapsed() > ASK_EVERY {
                 answers[0] = self.ask(0).await.ok();
             }
@@ -218,7 +218,7 @@ impl Monitor {
         }
     }
 
-    /// The best node, except that provisional work gives the own one time to find the network again.
+    /// Returns the best node. After provisional work, this unit's node is preferred for a while, so that it can rejoin.
     fn choose<'a>(&mut self, answers: &'a [Option<GetConditionResponse>]) -> Option<(usize, &'a GetConditionResponse)> {
         let best = best_of(answers)?;
         let was_provisional = self.sight.borrow().standing == Standing::Provisional;
@@ -228,7 +228,7 @@ impl Monitor {
         Some(own.filter(|_| is_patient).map_or(best, |own| (0, own)))
     }
 
-    /// Logs why the own node does not answer, once a minute, and when it answers again.
+    /// Logs once a minute why this unit's node does not answer, and logs when it answers again.
     async fn log_fault(&mut self, error: Option<&anyhow::Error>) {
         let Some(error) = error else {
             if self.fault.take().is_some_and(|fault| fault.logged.is_some()) {
@@ -255,7 +255,7 @@ impl Monitor {
 
     fn node(&self, at: usize) -> anyhow::Result<Cluster> {
         let nodes = self.sight.borrow().nodes.clone();
-        // No deadline means one try.
+        // A deadline of zero means a single attempt.
         let once =
             RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: ANSWER_TIME_MAX, ..RetryPolicy::default() };
         let node = nodes.addresses().get(at).and_then(|address| nodes.only(address)).context("no such node")?;
@@ -293,7 +293,7 @@ impl Monitor {
         let others = own.other_units.iter().take(OTHERS_MAX).map(|unit| unit.peer_address.clone()).collect();
         let found = (own.node_name.clone(), own.contact.clone(), others);
         if found != self.remembered {
-            // Without the file, a restart merely knows less until the node answers.
+            // A failed write is harmless: after a restart, the web app only knows less until the node answers.
             let _ = std::fs::write(&self.file, serde_json::json!(found).to_string());
             self.remembered = found;
             self.publish_remembered();
@@ -318,13 +318,13 @@ impl Monitor {
     }
 }
 
-/// The own node is the first of `answers`.
+/// Returns the best response and its index. The first of `answers` is from this unit's node.
 fn best_of(answers: &[Option<GetConditionResponse>]) -> Option<(usize, &GetConditionResponse)> {
     let given = answers.iter().enumerate().filter_map(|(at, answer)| Some((at, answer.as_ref()?)));
     given.min_by_key(|(at, answer)| (!(*at == 0 && holds_work(answer)), standing_at(*at, answer), !answer.confirmed))
 }
 
-/// The node of another unit takes no provisional work of this one.
+/// Returns a node's state as this unit sees it. Another unit's node accepts no provisional work from this unit.
 fn standing_at(at: usize, answer: &GetConditionResponse) -> Standing {
     match Standing::of(answer) {
         Standing::Provisional if at != 0 => Standing::CutOff,
@@ -366,7 +366,7 @@ pub(crate) fn load(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>>
     Ok(Arc::new(credentials))
 }
 
-/// To the first address only. A call waits while the node restarts, and ends before the node's own limit of 30 s.
+/// Connects to the first address only. A call waits while the node restarts, and ends before the node's own limit of 30 s.
 fn connect_for_backups(tls: &ClientTls, addresses: &[String]) -> anyhow::Result<Cluster> {
     let time = Duration::from_secs(25);
     let retry = RetryPolicy { read_deadline: time, attempt_timeout: time, ..RetryPolicy::default() };
@@ -374,7 +374,7 @@ fn connect_for_backups(tls: &ClientTls, addresses: &[String]) -> anyhow::Result<
 }
 
 fn connect(tls: &ClientTls, addresses: &[String]) -> anyhow::Result<Cluster> {
-    // Somebody is waiting at a desk.
+    // Timeouts are short, because a person is waiting for the page.
     let retry = RetryPolicy {
         write_lifetime: Duration::from_secs(15),
         read_deadline: Duration::from_secs(8),
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_leave_their_node_for_one_that_works_only_while_nothing_waits() {
+    fn web_app_switches_to_a_healthy_node_only_if_the_outbox_is_empty() {
         let accepting = |requests, files| {
             node(false, Some(OutboxCondition { accepting: true, requests, files, ..Default::default() }))
         };

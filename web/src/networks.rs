@@ -14,7 +14,7 @@ const LINK_BITS: u32 = 64;
 pub(crate) enum Network {
     /// Private addresses. Tailscale's range is not among them, because internet providers use it too (RFC 6598).
     Local,
-    /// The IPv6 network in which the page itself was reached. It follows the provider's changes of the prefix.
+    /// The IPv6 network of the address at which the web app was reached. It follows the provider's changes of the prefix.
     OwnIpv6,
     /// The default router, and this server's own addresses except loopback. No other value includes them, because a port forwarder
     /// or a proxy brings its visitors under one of these addresses.
@@ -64,7 +64,7 @@ fn prefix(address: IpAddr, bits: u32) -> IpAddr {
     }
 }
 
-/// What the limits count as one computer on the internet.
+/// Returns the address or prefix that rate limits count as one client on the internet.
 pub(crate) fn subscriber(address: IpAddr) -> IpAddr {
     prefix(address.to_canonical(), LINK_BITS)
 }
@@ -73,9 +73,9 @@ pub(crate) fn subscriber(address: IpAddr) -> IpAddr {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Side {
     Inside,
-    /// It has the address of the router or of this server, and counts as inside until the cluster's upgrade is finalized.
+    /// The client has the router's or this server's address, and counts as inside until the cluster's upgrade is finalized.
     Router,
-    /// It carries visitors from anywhere, so they are all outside.
+    /// The client is a configured proxy. It forwards visitors from anywhere, so they all count as outside.
     Proxy,
     Outside,
 }
@@ -88,7 +88,7 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    /// What the limits count as one computer.
+    /// Returns the address or prefix that rate limits count as one client.
     pub(crate) fn source(self) -> IpAddr {
         if self.side == Side::Outside { subscriber(self.address) } else { self.address }
     }
@@ -114,7 +114,7 @@ impl Networks {
         !self.proxy.is_empty()
     }
 
-    /// `own` is the address at which the connection reached this computer.
+    /// `own` is the address at which the connection reached this server.
     pub(crate) fn peer(&self, address: IpAddr, own: IpAddr) -> Peer {
         let (address, own) = (address.to_canonical(), own.to_canonical());
         let may_forward = !address.is_loopback() && (is_default_router(address) || is_own_address(address));
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn tailscale_and_public_ipv6_are_outside_until_they_are_named() {
+    fn tailscale_and_public_ipv6_are_outside_unless_configured() {
         for (address, own, by_default, when_named) in [
             ("192.168.1.2", "10.0.0.1", Inside, Inside),
             ("::ffff:10.0.0.7", "::ffff:10.0.0.1", Inside, Inside),
@@ -167,14 +167,14 @@ mod tests {
     }
 
     #[test]
-    fn the_servers_own_address_is_outside_until_it_is_named() {
+    fn servers_own_address_is_outside_unless_configured() {
         let of = |inside, address| side(inside, "", address, address);
         assert_eq!([of("local", "10.7.7.7"), of("10.7.7.0/24", "10.7.7.7")], [Proxy, Proxy]);
         assert_eq!([of("local,router", "10.7.7.7"), of("local", "127.0.0.1")], [Inside, Inside]);
     }
 
     #[test]
-    fn named_networks_leave_the_rest_outside_and_a_proxy_is_never_inside() {
+    fn only_configured_networks_are_inside_and_a_proxy_never_is() {
         for (address, expected) in [
             ("192.168.0.20", Inside),
             ("2001:db8:7:1::1", Inside),

@@ -79,16 +79,16 @@ impl Options {
         Duration::from_secs(self.idle_seconds)
     }
 
-    /// Whether `address`, as `host:port`, is one of this page's own.
+    /// Whether `address`, as `host:port`, is one of this web app's own addresses.
     pub(crate) fn is_own(&self, address: &str) -> bool {
         let ports = [self.http.port(), self.https.port()];
         self.hosts().iter().any(|host| ports.iter().any(|port| address == format!("{host}:{port}")))
     }
 
-    /// The HTTPS address under the name that the browser used, if that is one of ours.
+    /// Returns the HTTPS origin, with the host that the browser used if that host is this server's.
     pub(crate) fn origin(&self, asked: &str) -> String {
         let mut hosts = self.hosts();
-        // After a new router, only the address that was asked for may still lead here. Any other name could be an attacker's.
+        // After a router change, only the requested IP address may still work. Any other unknown host could be an attacker's.
         let reached = asked
             .parse::<std::net::SocketAddrV4>()
             .ok()
@@ -101,13 +101,13 @@ impl Options {
         format!("https://{}:{}", known.or(hosts.first()).map_or("localhost", String::as_str), self.https.port())
     }
 
-    /// The same for a link that is opened on another computer, where `localhost` would lead nowhere.
+    /// Returns the origin for a link that is opened on another computer, where `localhost` would lead nowhere.
     pub(crate) fn origin_for_others(&self, asked: &str) -> String {
         let is_this_computer = matches!(asked.split(':').next(), Some("localhost" | "127.0.0.1"));
         self.origin(if is_this_computer { "" } else { asked })
     }
 
-    /// As they stand in an address.
+    /// Returns the configured hosts in URL form, with IPv6 addresses in brackets.
     fn hosts(&self) -> Vec<String> {
         let hosts = self.host.iter().map(ToString::to_string);
         hosts.map(|host| if host.contains(':') { format!("[{host}]") } else { host }).collect()

@@ -1,7 +1,7 @@
-//! Finds the page of another unit to which staff can turn when this one fails.
+//! Finds another unit's web app that staff can use when this one fails.
 //!
-//! Behind NAT, the address at which nodes call a unit often leads to no page. This computer shares its network with the
-//! staff, so the page offers only an address to which it has connected itself, and asks whether it counts as inside there.
+//! Behind NAT, a unit's peer address often leads to no web app. This server is on the same LAN as the staff, so it offers only an
+//! address to which it has connected itself. It also checks whether it counts as inside the clinic there.
 
 use crate::options::Options;
 use crate::sight::{OtherPage, Sight};
@@ -17,7 +17,7 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);
 const SEARCH_EVERY: Duration = Duration::from_secs(5);
 const CHECK_EVERY: Duration = Duration::from_secs(60);
 
-/// Keeps [`Sight::other_page`] up to date, and never returns. A page that stops answering stays until there is another.
+/// Keeps [`Sight::other_page`] up to date, and never returns. An address that stops answering stays until another is found.
 pub(crate) async fn follow(sight: watch::Sender<Sight>, options: &Options) {
     if options.other_page.is_some() {
         return std::future::pending().await;
@@ -33,7 +33,7 @@ pub(crate) async fn follow(sight: watch::Sender<Sight>, options: &Options) {
     }
 }
 
-/// A page at which everybody can sign in, or else the first that answers.
+/// Returns a web app at which everybody can sign in, or else the first that answers.
 async fn find(sight: &Sight, options: &Options) -> Option<OtherPage> {
     let mut first = None;
     for unit in &sight.other_units {
@@ -54,7 +54,7 @@ async fn announced_address(sight: &Sight, unit: &Ports) -> Option<String> {
 }
 
 async fn reachable_page(unit: &Ports, announced: Option<String>, options: &Options) -> Option<OtherPage> {
-    // Two units often use the same private address.
+    // Skip this server's own address, because two units often use the same private address.
     let answers = async |address: &str| {
         !options.is_own(address) && matches!(timeout(ANSWER_TIME_MAX, TcpStream::connect(address)).await, Ok(Ok(_)))
     };
@@ -69,14 +69,14 @@ async fn reachable_page(unit: &Ports, announced: Option<String>, options: &Optio
         let status = Ports { host: host.trim_matches(['[', ']']).to_owned(), first: unit.first }.http();
         return page("https", address, !counts_us_as_inside(&status).await);
     }
-    // The status page is the better one where both are on one host, because it needs no trusted certificate.
+    // Prefer the plain HTTP status page if it is on the same host, because it needs no trusted certificate.
     if !options.is_own(&unit.http()) && counts_us_as_inside(&unit.http()).await {
         return page("http", &unit.http(), false);
     }
     if answers(&unit.https()).await { page("https", &unit.https(), true) } else { None }
 }
 
-/// A status page opens only inside the clinic, and this computer leaves its network as the staff's do.
+/// Probes another unit's status page, which opens only inside the clinic. This server and its staff take the same route there.
 async fn counts_us_as_inside(status_page: &str) -> bool {
     const OK: &[u8; 12] = b"HTTP/1.1 200";
     let asking = async {
@@ -94,7 +94,7 @@ mod tests {
     use clap::Parser as _;
     use tokio::net::{TcpListener, TcpSocket};
 
-    /// A port of this test that refuses connections until it listens.
+    /// Reserves a port, which refuses connections until the test listens on it.
     fn reserve() -> (TcpSocket, std::net::SocketAddr) {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_page_that_answers_and_is_not_this_one_is_offered_and_to_all_only_if_we_are_inside_there() {
+    async fn offers_only_another_reachable_web_app_and_needs_a_code_from_outside() {
         let [(status, status_at), (named, named_at), (own, own_at)] = [(); 3].map(|()| reserve());
         let options = Options::parse_from(["plantao-web", "--host=127.0.0.1", &format!("--https={own_at}")]);
         let unit = Ports { host: "127.0.0.1".to_owned(), first: status_at.port() - 80 };

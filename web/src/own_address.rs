@@ -1,11 +1,11 @@
-//! Checks that the address in this page's links still leads to it, and tells the node.
+//! Checks that the address in the web app's links still leads to the web app, and reports the result to the node.
 //!
 //! ```text
 //! the address is this computer's      a TLS handshake there must succeed
 //! it was, and is not any more         the page has moved
 //! it never was: a router or a proxy   only a browser's request under that name shows anything
 //! ```
-//! The page does not try the way through a router, because many routers refuse it from inside.
+//! The web app does not connect to itself through a router, because many routers refuse that from inside.
 
 use crate::door::own_node;
 use crate::options::Options;
@@ -20,18 +20,18 @@ use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
 const CHECK_EVERY: Duration = Duration::from_secs(5);
-/// Long enough for a second name server.
+/// Long enough for a DNS lookup to fall back to a second name server.
 const STEP_TIME_MAX: Duration = Duration::from_secs(12);
 const REPORT_EVERY: Duration = Duration::from_secs(1);
-/// Holds the page's last address that belonged to this computer.
+/// This file holds the web app's last address that belonged to this server.
 const FILE: &str = "own-address";
 /// An address for documentation (RFC 5737). It only selects the default route, and gets no packet.
 const FAR_AWAY: &str = "192.0.2.1:9";
 
 pub(crate) struct OwnAddress {
-    /// `host:port`.
+    /// The web app's address, as `host:port`.
     address: String,
-    /// Changes with the address, and with the root that browsers must trust.
+    /// A digest of the address and of the root certificate that browsers must trust.
     pub(crate) mark: u64,
     known: Mutex<Known>,
 }
@@ -41,7 +41,7 @@ struct Known {
     checked: Option<(Finding, Instant)>,
     local: Option<IpAddr>,
     asked_at: Option<Instant>,
-    /// What the node last said of itself.
+    /// The claims about itself that the node last reported.
     claims: Vec<Claim>,
 }
 
@@ -52,7 +52,7 @@ impl OwnAddress {
         Self { address, mark: digest.first_chunk().copied().map_or(0, u64::from_be_bytes), known: Mutex::default() }
     }
 
-    /// A request has arrived under this name.
+    /// Records that a request has arrived with this host and port.
     pub(crate) fn note_request(&self, authority: &str) {
         if authority == self.address || self.address.strip_suffix(":443") == Some(authority) {
             self.known().asked_at = Some(Instant::now());
@@ -63,7 +63,7 @@ impl OwnAddress {
         self.known().claims.clone()
     }
 
-    /// Never returns.
+    /// Keeps checking the address and reporting it to the node. Never returns.
     pub(crate) async fn follow(&self, app: &App) {
         let reporting = async {
             loop {
@@ -100,7 +100,7 @@ impl OwnAddress {
         loop {
             let found = timeout(STEP_TIME_MAX, tokio::net::lookup_host(&self.address)).await;
             let found = Vec::from_iter(found.into_iter().flatten().flatten());
-            // A new name that is not this computer's is a mistake, until a browser shows that it leads here.
+            // A new name that does not resolve to this server counts as a mistake, until a request arrives under that name.
             if last_own.take_if(|own| *own != self.address && self.known().asked_at.is_some()).is_some() {
                 let _ = std::fs::remove_file(&file);
             }
@@ -126,9 +126,9 @@ impl OwnAddress {
         }
     }
 
-    /// `None` if none of these addresses is this computer's.
+    /// Tries a TLS handshake at the resolved addresses. Returns `None` if none of them belongs to this server.
     async fn try_own(&self, found: &[SocketAddr]) -> Option<Finding> {
-        // A name with a loopback address, such as `localhost`, says nothing of what browsers find.
+        // A name that resolves to loopback, such as `localhost`, does not show what browsers would reach.
         let is_literal = self.address.parse::<SocketAddr>().is_ok();
         let is_own = |at: &&SocketAddr| (is_literal || !at.ip().is_loopback()) && UdpSocket::bind((at.ip(), 0)).is_ok();
         let mut finding = None;

@@ -1,4 +1,4 @@
-//! What the menu shows to each person, kept for a moment, because each open page asks for it every two seconds.
+//! A short-lived cache of each person's menu counts, because each open page requests them every two seconds.
 
 use crate::visit::Visit;
 use std::collections::HashMap;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 const LIFETIME: Duration = Duration::from_secs(5);
 
-/// By the person's id.
+/// Cached values by the person's id.
 #[derive(Default)]
 pub(crate) struct PerPerson<T>(Mutex<HashMap<String, (Instant, T)>>);
 
@@ -21,7 +21,7 @@ impl<T: Copy> PerPerson<T> {
         value
     }
 
-    /// After a change, the next page reads the node again.
+    /// Clears the cache after a change, so that the next page reads from the node.
     pub(crate) fn clear(&self) {
         self.fresh().clear();
     }

@@ -10,18 +10,18 @@ use plantao_proto::public::v1::{self, DutyKind, ErasureStage, RotationStage};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The newest erasures that are searched for open ones: twice as many as can be open.
+/// This many of the newest erasures are searched for open ones: twice as many as can be open.
 const SEARCHED: u32 = 100;
-/// Each open page asks for the count every two seconds.
+/// The count is cached for this long, because each open page requests it every two seconds.
 const LIFETIME: Duration = Duration::from_secs(5);
-/// The count is not worth a slow page.
+/// Timeout for the menu's count, which is not worth a slow page.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The same for all officers and managers, because their rights here hold in the whole network.
+/// The open privacy matters. All officers and managers share one value, because their rights here cover the whole cluster.
 #[derive(Default)]
 pub(crate) struct OpenMatters {
     pub(crate) privacy: v1::GetPrivacyResponse,
-    /// Those that are neither carried out nor cancelled, the newest first.
+    /// The erasures that are neither carried out nor cancelled, newest first.
     pub(crate) erasures: Vec<v1::Erasure>,
     pub(crate) desk: v1::GetDeskResponse,
 }
@@ -30,7 +30,7 @@ pub(crate) struct OpenMatters {
 pub(crate) struct Cache(Mutex<Option<(Instant, Arc<OpenMatters>)>>);
 
 impl OpenMatters {
-    /// Reads them from the node, and renews the cache.
+    /// Reads the open matters from the node, and refreshes the cache.
     pub(crate) async fn read(visit: &Visit) -> Result<Arc<Self>, Error> {
         let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await?;
         let page = Some(v1::Page { size: SEARCHED, ..Default::default() });
@@ -41,7 +41,7 @@ impl OpenMatters {
         Ok(visit.call.app.privacy.keep(Self { privacy, erasures, desk }))
     }
 
-    /// The most urgent first.
+    /// Returns the duties, most urgent first.
     pub(crate) fn duties(&self) -> &[v1::Duty] {
         &self.desk.duties
     }
@@ -66,7 +66,7 @@ impl OpenMatters {
 }
 
 impl Cache {
-    /// After a change, the next page reads the node again.
+    /// Clears the cache after a change, so that the next page reads from the node.
     pub(crate) fn clear(&self) {
         *self.slot() = None;
     }
@@ -86,7 +86,7 @@ impl Cache {
     }
 }
 
-/// For the menu. It is 0 while the unit is cut off, because nobody can decide anything there.
+/// Returns the menu's count. It is 0 while the unit is cut off, because nobody can decide anything there.
 pub(crate) async fn count(visit: &Visit) -> usize {
     if !visit.offers("/privacidade") || !visit.works_fully() {
         return 0;
@@ -96,7 +96,7 @@ pub(crate) async fn count(visit: &Visit) -> usize {
         Some(open) => open,
         None => match tokio::time::timeout(PATIENCE, Box::pin(OpenMatters::read(visit))).await {
             Ok(Ok(open)) => open,
-            // A slow node is not asked again for each page.
+            // A failure is cached as "nothing open", so that a slow node is not asked again for each page.
             _ => cache.keep(OpenMatters::default()),
         },
     };
@@ -107,7 +107,7 @@ pub(crate) fn is_open(erasure: &v1::Erasure) -> bool {
     !matches!(erasure.stage(), ErasureStage::Erased | ErasureStage::Cancelled)
 }
 
-/// Whether this person can take the next step.
+/// Whether this person can take the erasure's next step.
 pub(crate) fn erasure_awaits(visit: &Visit, erasure: &v1::Erasure) -> bool {
     match erasure.stage() {
         ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => visit.has_role(Kind::Dpo),
@@ -117,7 +117,7 @@ pub(crate) fn erasure_awaits(visit: &Visit, erasure: &v1::Erasure) -> bool {
     }
 }
 
-/// Whether it is due, and this person can act on it.
+/// Whether the duty is due, and this person can act on it.
 pub(crate) fn duty_awaits(visit: &Visit, duty: &v1::Duty) -> bool {
     duty.due && (visit.has_role(Kind::Dpo) || matches!(duty.kind(), DutyKind::Alerts | DutyKind::AccessReview))
 }

@@ -1,4 +1,4 @@
-//! What went wrong and what to do, in the words of a reception desk.
+//! Errors as staff see them: the cause and the next step, worded for a receptionist.
 
 use askama::Template;
 use axum::http::StatusCode;
@@ -7,7 +7,7 @@ use plantao_client::Error;
 use plantao_message::code;
 use plantao_text::{Lang, codes};
 
-/// Of a read and of a write.
+/// The error codes for reading and for writing an erased patient's data.
 const ERASED: [u32; 2] = [code::CONTENT_ERASED, code::PATIENT_ERASED];
 
 #[derive(Template, Clone)]
@@ -16,7 +16,7 @@ pub(crate) struct Problem {
     pub(crate) status: StatusCode,
     pub(crate) what: String,
     pub(crate) fix: String,
-    /// For the call to IT.
+    /// The PLT code that staff quote when they call IT.
     pub(crate) code: Option<u32>,
 }
 
@@ -41,7 +41,7 @@ impl Problem {
         Self { code: Some(code::ALREADY_EXISTS), ..Self::invalid("Este formulário já foi salvo, com outros dados.") }
     }
 
-    /// The patient is erased, or a doubted erasure hides them.
+    /// Whether the error means that the patient is erased, or hidden by a doubted erasure.
     pub(crate) fn is_erased(&self) -> bool {
         self.status == StatusCode::GONE
     }

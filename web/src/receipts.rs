@@ -1,4 +1,4 @@
-//! What people changed in the agenda a moment ago, and how to take it back. The agenda shows a receipt as one line.
+//! Receipts of recent changes to the agenda, with the steps that undo them. The agenda shows a receipt as one line.
 //!
 //! Receipts live in this process, and an address names only a random id. So no link can make the page confirm a change that
 //! did not happen. A receipt names no patient: the agenda takes the name from the booking's card.
@@ -10,9 +10,9 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Later, the booking's history is the way back.
+/// A receipt expires after this time. Later, a change can be undone from the booking's history.
 const LIFETIME: Duration = Duration::from_secs(15 * 60);
-/// Of all receipts with their steps and blocks together; a few megabytes.
+/// The limit on all receipts, steps and blocks together, which amounts to a few megabytes.
 const ITEMS_MAX: usize = 10_000;
 
 #[derive(Default)]
@@ -23,7 +23,7 @@ pub(crate) struct Receipt {
     pub(crate) booking: Bytes,
     /// "terça, 22 de dezembro, 11:00–11:30"
     pub(crate) detail: String,
-    /// What was not done, or is left to do.
+    /// The part of the change that was not done, or is left to do.
     pub(crate) caveat: String,
     pub(crate) undo: Option<Undo>,
     /// The change is saved only in this unit.
@@ -34,13 +34,13 @@ pub(crate) enum Undo {
     Bookings(Vec<Step>),
     RemoveBlocks(Vec<v1::Block>),
     AddBlocks(Vec<v1::Block>),
-    /// The day goes back to this time, after the person has read the plan.
+    /// Restores the day to this time, after the person has read the plan.
     Day {
         at_ms: i64,
     },
 }
 
-/// A booking goes from the version that the person saw to an earlier one. Version 0 cancels it.
+/// Restores a booking from the version that the person saw to an earlier version. Version 0 cancels the booking.
 pub(crate) struct Step {
     pub(crate) booking: Bytes,
     pub(crate) seen: u32,
@@ -54,7 +54,7 @@ struct Kept {
     receipt: Arc<Receipt>,
 }
 
-/// The oldest first.
+/// The stored receipts, oldest first.
 #[derive(Default)]
 pub(crate) struct Receipts(Mutex<VecDeque<Kept>>);
 
@@ -70,7 +70,7 @@ impl Receipts {
         }
     }
 
-    /// Only for the person who made the change.
+    /// Returns a receipt only to the person who made the change.
     pub(crate) fn get(&self, id: Id, person: &[u8]) -> Option<Arc<Receipt>> {
         self.all().iter().find(|kept| kept.id == id && kept.person == person).map(|kept| Arc::clone(&kept.receipt))
     }
@@ -83,7 +83,7 @@ impl Receipts {
 }
 
 impl Undo {
-    /// Cancelling is daily work. Every other way back is a restore or a block, and needs the network.
+    /// Whether the undo only cancels, which can be provisional. Any other undo is a restore or a block, and needs a majority.
     pub(crate) fn only_cancels(&self) -> bool {
         matches!(self, Self::Bookings(steps) if steps.iter().all(|step| step.to == 0))
     }
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_receipt_is_for_its_person_and_the_oldest_makes_room() {
+    fn receipt_is_private_to_its_author_and_the_oldest_is_evicted() {
         let (receipts, julia) = (Receipts::default(), Bytes::from_static(b"julia"));
         let ids = [1, 2, 3].map(|byte| Id::from_bytes([byte; 16]));
         for id in ids {

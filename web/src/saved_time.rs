@@ -1,4 +1,4 @@
-//! Keeps the last time that the network agreed on over a restart, so that the page starts with an empty clock battery.
+//! Saves the last cluster time across restarts, so that the web app can start on a server whose clock battery is empty.
 
 use crate::options::Options;
 use crate::when::FLOOR;
@@ -15,19 +15,19 @@ pub(crate) struct SavedTime {
     file: PathBuf,
     /// The value in the file, and when it was written.
     saved: Option<(i64, Instant)>,
-    /// Nobody waits for it, because the disk may hang.
+    /// The write in progress. Nothing waits for it, because the disk may hang.
     saving: Option<JoinHandle<io::Result<()>>>,
 }
 
 impl SavedTime {
-    /// Sets the floor from the file. Without the file, a restart trusts the clock until the node answers.
+    /// Sets the time floor from the file. Without the file, a restart trusts the clock until the node answers.
     pub(crate) fn recall(options: &Options) -> Self {
         let file = options.dir.join("time");
         FLOOR.set(std::fs::read_to_string(&file).ok().and_then(|text| time(text.trim().parse().ok()?)));
         Self { file, saved: None, saving: None }
     }
 
-    /// Takes the floor that a node told. 0 stands for none.
+    /// Adopts the time floor that a node reported, and saves it when due. A value of 0 is ignored.
     pub(crate) fn follow(&mut self, floor_ms: i64) {
         let Some(floor) = time(floor_ms) else { return };
         FLOOR.set(Some(floor));
@@ -47,7 +47,7 @@ impl SavedTime {
     }
 }
 
-/// Sets the floor of a locked computer. If no time was saved, the last renewal of the page's certificate is the best guess.
+/// Sets the time floor on a locked server. If no time was saved, the last renewal of the web app's certificate is the best guess.
 pub(crate) fn recall_without_key(options: &Options) {
     drop(SavedTime::recall(options));
     FLOOR.set(FLOOR.get().or_else(|| options.credentials().certificate.metadata().ok()?.modified().ok()));

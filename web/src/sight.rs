@@ -1,4 +1,4 @@
-//! What pages know of the network. The monitor keeps it up to date.
+//! The web app's view of the cluster. The monitor keeps it up to date.
 
 use crate::standing::Standing;
 use crate::when;
@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Beyond so many counts of changes, those of hours are forgotten, and every agenda loads again once.
+/// Beyond this many change counters, the counters of hours are dropped, and every agenda reloads once.
 const COUNTS_MAX: usize = 4_096;
 
-/// The keys of one unit sort by their hour.
+/// Builds the key of a unit's change counter for one hour. The keys of one unit sort by their hour.
 fn hour_key(unit: &[u8], hour: i64) -> Vec<u8> {
     [unit, &(hour ^ i64::MIN).to_be_bytes()].concat()
 }
@@ -23,53 +23,53 @@ fn hour_key(unit: &[u8], hour: i64) -> Vec<u8> {
 pub(crate) struct Sight {
     pub(crate) standing: Standing,
     pub(crate) since_ms: i64,
-    /// Up to when the node's data is complete.
+    /// The time up to which the node's data is complete.
     pub(crate) data_ms: i64,
     pub(crate) name: String,
     pub(crate) contact: String,
     pub(crate) other_page: Option<OtherPage>,
     pub(crate) other_units: Vec<Ports>,
-    /// At the computer of this unit, whichever node answers the pages.
+    /// The state of the backup disk at this unit's server, whichever node serves the pages.
     pub(crate) disk: BackupDisk,
-    /// Of the backup to that disk.
+    /// The progress of the backup to this unit's disk.
     pub(crate) progress: BackupProgress,
-    /// Of the node that answers the pages. `None` if it never takes provisional work.
+    /// The outbox of the node that serves the pages. `None` if that node never accepts provisional work.
     pub(crate) outbox: Option<OutboxCondition>,
-    /// The current or last outage is one of the network's disks, not of this unit's line.
+    /// The current or last outage was caused by the cluster's disks, and not by this unit's internet link.
     pub(crate) writes_stall: bool,
     /// The disk of the node that answers the pages hangs or refuses writes.
     pub(crate) has_bad_disk: bool,
-    /// No other computer has confirmed the date since that node started.
+    /// No other server has confirmed the date since the node that serves the pages started.
     pub(crate) is_date_unchecked: bool,
-    /// A manager's new link will work after a wait.
+    /// A manager's new invitation link will work after a wait, without another manager's confirmation.
     pub(crate) manager_waits: bool,
     /// The data came from a backup, and some people cannot sign in until a manager confirms them.
     pub(crate) staff_await_readmission: bool,
     /// The units whose work the node may lack.
     pub(crate) gaps: Vec<plantao_proto::public::v1::Gap>,
     pub(crate) node_id: u64,
-    /// The own node comes first.
+    /// A client for all known nodes. This unit's node comes first.
     pub(crate) nodes: Cluster,
-    /// A connection of its own for backups, so that no page waits behind their bytes.
+    /// A separate connection to this unit's node, so that no page waits behind the bytes of a backup.
     pub(crate) own_node: Cluster,
-    /// The place in `nodes` of the one that answers the pages.
+    /// The index in `nodes` of the node that serves the pages.
     pub(crate) best: usize,
-    /// Counts changes for each unit; the empty id counts those that concern all. A single byte counts those of some charts,
-    /// and a unit's id with an hour those of that hour.
+    /// Change counters. The key is a unit's id, the empty id for changes that concern all units, a single byte for the charts
+    /// whose patient id ends in that byte, or a unit's id with an hour.
     pub(crate) changes: Arc<BTreeMap<Vec<u8>, u64>>,
 }
 
-/// The page of another unit, as this computer reaches it.
+/// Another unit's web app, as this server reaches it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct OtherPage {
-    /// With its scheme, and without a path.
+    /// The URL, with its scheme and without a path.
     pub(crate) address: String,
     /// This unit counts as outside there, so only a person with an authenticator gets in.
     pub(crate) needs_code: bool,
 }
 
 impl Sight {
-    /// Its calls accept provisional work. They do not fail over from a node with such work, because no other node knows it.
+    /// Returns a client that accepts provisional writes. It never fails over from a node with such work, as no other has it.
     pub(crate) fn cluster(&self) -> Cluster {
         let nodes = self.nodes.spread(self.best).accepting_provisional();
         if self.best != 0 || (self.standing != Standing::Provisional && self.waiting() == 0) {
@@ -79,7 +79,7 @@ impl Sight {
         own.unwrap_or(nodes)
     }
 
-    /// Whether the changes that need the network can be made too.
+    /// Whether all changes are possible, including those that cannot be provisional.
     pub(crate) fn works_fully(&self) -> bool {
         self.standing == Standing::Works
     }
@@ -98,7 +98,7 @@ impl Sight {
         self.outbox.as_ref().is_some_and(|outbox| outbox.extended)
     }
 
-    /// The deadline that a manager could set now.
+    /// Returns the new deadline for provisional work that a manager could set.
     pub(crate) fn extension(&self) -> Option<i64> {
         self.outbox.as_ref().map(|outbox| outbox.extension_until_ms).filter(|ms| *ms != 0 && self.best == 0)
     }
@@ -117,7 +117,7 @@ impl Sight {
         self.outbox.as_ref().map_or(0, waiting_in)
     }
 
-    /// Whether the network has decided about all that was saved provisionally.
+    /// Whether the cluster has decided on every provisional change.
     pub(crate) fn is_settled(&self) -> bool {
         self.works_fully() && self.waiting() == 0
     }
@@ -126,7 +126,7 @@ impl Sight {
         self.outbox.as_ref().filter(|outbox| outbox.unit_id == unit)
     }
 
-    /// A node takes provisional work only of its own unit.
+    /// Returns the state for work in `unit`. A node accepts provisional work only for its own unit.
     pub(crate) fn standing_in(&self, unit: &[u8]) -> Standing {
         match self.standing {
             Standing::Provisional if self.outbox_of(unit).is_none() => Standing::CutOff,
@@ -134,7 +134,7 @@ impl Sight {
         }
     }
 
-    /// The sentence below the standing's word.
+    /// Returns the sentence that explains the current state, shown below the state's headline.
     pub(crate) fn meaning(&self) -> String {
         let step = match (self.standing, self.outbox.as_ref().filter(|_| self.best == 0 && !self.writes_stall)) {
             (Standing::Down, _) if self.has_bad_disk => {
@@ -155,7 +155,7 @@ impl Sight {
         format!("{}. {step}", self.cause())
     }
 
-    /// The warning that the day shown as today may be an earlier one. Empty if another computer has confirmed the date.
+    /// Returns the warning that the day shown as today may be an earlier one. Empty if another server has confirmed the date.
     pub(crate) fn date_warning(&self) -> &'static str {
         match (self.standing == Standing::Works && !self.is_date_unchecked, when::is_clock_behind()) {
             (false, true) => {
@@ -171,7 +171,7 @@ impl Sight {
         }
     }
 
-    /// Differs whenever this patient's chart may have changed. Ids with the same last byte share a count.
+    /// Returns a version that changes whenever the patient's chart may have. Ids with the same last byte share a counter.
     pub(crate) fn chart_version(&self, patient: &[u8]) -> String {
         let changes = patient.last().and_then(|last| self.changes.get([*last].as_slice())).unwrap_or(&0);
         format!("{}-{changes}-{}", self.since_ms, self.waiting())
@@ -193,14 +193,14 @@ impl Sight {
         }
     }
 
-    /// As [`Self::version`], for an agenda that shows these milliseconds. The version names them, so a pulse need not.
+    /// Like [`Self::version`], for an agenda of this time range. The version encodes the range, so a heartbeat need not send it.
     pub(crate) fn version_of_days(&self, unit: &[u8], days: &Range<i64>) -> String {
         let [from, to] = [days.start, days.end.max(days.start)].map(|ms| hour_key(unit, ms.div_euclid(3_600_000)));
         let changes: u64 = self.changes.range(from..to).map(|(_, count)| count).sum();
         format!("{}-{changes}_{}_{}", self.version(Some(unit)), days.start, days.end)
     }
 
-    /// Today's version of the page that has the version `seen`.
+    /// Returns the current version of the page whose last version was `seen`.
     pub(crate) fn version_like(&self, unit: Option<&[u8]>, seen: &str) -> String {
         match (unit, &Vec::from_iter(seen.split('_').skip(1).flat_map(str::parse))[..]) {
             (Some(unit), &[start, end]) => self.version_of_days(unit, &(start..end)),
@@ -208,10 +208,10 @@ impl Sight {
         }
     }
 
-    /// Differs whenever an open page of this unit is outdated, whichever days it shows.
+    /// Returns a version that changes whenever all open pages of this unit are outdated, whichever days they show.
     pub(crate) fn version(&self, unit: Option<&[u8]>) -> String {
         let changes: u64 = unit.into_iter().flat_map(|unit| [unit, &[]]).filter_map(|id| self.changes.get(id)).sum();
-        // "For 3 min" ages too, but an agenda that works shows no such words.
+        // A text such as "for 3 min" outdates a page each minute, but a working agenda shows no such text.
         let works = matches!(self.standing, Standing::Works | Standing::Provisional);
         let minutes = if unit.is_some() && works { 0 } else { (when::now_ms() - self.since_ms) / 60_000 };
         let disk = if unit.is_some() {

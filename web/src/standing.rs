@@ -1,13 +1,13 @@
-//! The answer to "can we work?".
+//! The state of the service for a unit's staff: the answer to "can we work?".
 
 use plantao_proto::public::v1::GetConditionResponse;
 
-/// An election takes about this long, and writes wait for it by themselves.
+/// A leaderless period this short is not an outage: an election takes about this long, and writes wait for it.
 const ELECTION_MS: u64 = 3_000;
 /// A node that is cut off for longer accepts no session, unless it takes provisional work.
 const DATA_AGE_MS_MAX: u64 = 12 * 3_600_000;
 
-/// The best first.
+/// The variants are ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Standing {
     Works,
@@ -34,7 +34,7 @@ impl Standing {
         }
     }
 
-    /// The class that gives colour and icon.
+    /// Returns the CSS class that sets the colour and the icon.
     pub(crate) const fn tone(self) -> &'static str {
         match self {
             Self::Works => "good",
@@ -69,7 +69,7 @@ mod tests {
     use plantao_proto::public::v1::OutboxCondition;
 
     #[test]
-    fn an_election_is_no_outage_and_old_data_is_no_use() {
+    fn election_is_not_an_outage_and_stale_data_counts_as_down() {
         let node = GetConditionResponse { unsealed: true, ..Default::default() };
         let aged = |data_age_ms| Standing::of(&GetConditionResponse { data_age_ms, ..node.clone() });
         assert_eq!([2_000, 4_000, 13 * 3_600_000].map(aged), [Standing::Works, Standing::CutOff, Standing::Down]);
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_with_an_outbox_is_of_use_for_as_long_as_people_can_sign_in() {
+    fn node_with_an_outbox_is_usable_while_people_can_sign_in() {
         let after_two_days = |(accepting, signs_in)| {
             let outbox = Some(OutboxCondition { accepting, signs_in, ..Default::default() });
             let data_age_ms = 48 * 3_600_000;

@@ -10,7 +10,7 @@
 
 /// The attributes that hold an address. `action` also matches `formaction`.
 const ATTRIBUTES: [&str; 3] = ["href=\"", "src=\"", "action=\""];
-/// Files that are the same in every unit.
+/// The extensions of static files, which are the same in every unit.
 const FILE_ENDINGS: [&str; 4] = [".css", ".js", ".svg", ".crt"];
 
 /// `slug` has only letters, digits and hyphens, so it needs no escaping.
@@ -22,7 +22,7 @@ pub(crate) fn in_page(page: String, slug: &str) -> String {
     in_forms(&page, slug)
 }
 
-/// For a redirect.
+/// Adds the unit to the URL of a redirect.
 pub(crate) fn in_address(address: &str, slug: &str) -> String {
     with_unit(address, "&", slug)
 }
@@ -38,7 +38,7 @@ fn in_attribute(page: &str, attribute: &str, slug: &str) -> String {
     done
 }
 
-/// A form without an `action` needs the field, and a browser drops the query of the `action` of a `GET` form.
+/// Adds a hidden field to each form. A form may lack an `action`, and browsers drop the query from a `GET` form's `action`.
 fn in_forms(page: &str, slug: &str) -> String {
     let field = format!(r#"<input type="hidden" name="unidade" value="{slug}">"#);
     let mut done = String::with_capacity(page.len());

@@ -1,4 +1,4 @@
-//! Gives the own node this page's log, and takes an operator's order to restart from it.
+//! Sends the web app's log to this unit's node, and receives an operator's order to restart from that node.
 
 use crate::options::Options;
 use crate::{App, monitor, saved_time, transport};
@@ -10,10 +10,10 @@ use tokio::time::{sleep, timeout};
 
 const REPORT_EVERY: Duration = Duration::from_secs(1);
 const LINES_SENT_MAX: usize = 300;
-/// How long a restart waits for the forms and uploads that are on their way.
+/// How long a restart waits for the forms and uploads that are in flight.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(20);
 
-/// Returns when the page is to restart, and the installed program has shown that it can start.
+/// Returns once a restart is ordered and the installed binary has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
     let (mut delivered, mut obstacle) = (Vec::new(), None::<Text>);
     loop {
@@ -42,7 +42,7 @@ pub(crate) async fn report_until_restart(app: &App) {
 
 async fn prepare_restart(app: &App) -> Result<(), Text> {
     program::rehearse().await.map_err(Text::Literal)?;
-    // One of these forms may start an import, so the check comes last.
+    // A form in flight may start an import, so the check for imports comes after this wait.
     let _ = timeout(DRAIN_TIME_MAX, transport::posts_answered()).await;
     if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }
 }

@@ -1,4 +1,4 @@
-//! One request of a person who is signed in. Roles here only decide what a page offers; the node decides what is done.
+//! One HTTP request of a signed-in person. Roles here only decide what a page offers; the node authorizes each action.
 //!
 //! The field `unidade` chooses the unit, and `unit_links` puts it into each link and form. Only an address without it, such as a
 //! bookmark, opens the unit that the person used last.
@@ -24,9 +24,9 @@ use plantao_proto::public::v1::{Person, SessionUnit};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// `live.js` sends it: a page that refreshes itself does not keep a desk unlocked.
+/// `live.js` sets this header on background refreshes, which must not keep a session unlocked.
 const BACKGROUND: &str = "plantao-background";
-/// The same as a field, for a page that reloads itself without JavaScript.
+/// The query field that marks a background refresh, for a page that reloads itself without JavaScript.
 const RELOADED: &str = "recarga";
 
 const MENU: [(&str, &str, &[Kind]); 8] = [
@@ -46,11 +46,11 @@ pub(crate) struct Visit {
     pub(crate) units: Vec<SessionUnit>,
     pub(crate) unit: SessionUnit,
     pub(crate) zone: Zone,
-    /// Its calls name the person.
+    /// A client whose calls carry the person's session.
     pub(crate) cluster: Cluster,
-    /// For the head of a printout.
+    /// The clinic's name, for the header of a printout.
     pub(crate) clinic_name: String,
-    /// For `tab.js`, in hexadecimal.
+    /// The key for the drafts that `tab.js` stores, in hexadecimal.
     pub(crate) draft_key: String,
     /// The tasks on *Privacidade* that wait for this person.
     pub(crate) privacy_tasks: usize,
@@ -62,12 +62,12 @@ pub(crate) struct Visit {
     pub(crate) copy_tasks: Option<usize>,
     /// Why the agenda on this page may be incomplete, for the banner.
     pub(crate) agenda_gaps: Vec<String>,
-    /// The milliseconds that the agenda shows. Changes at other times do not load it again.
+    /// The time range that the agenda shows. Changes outside the range do not reload the agenda.
     pub(crate) agenda_days: Option<std::ops::Range<i64>>,
-    /// The unit's coming bookings that lie under a block.
+    /// The number of the unit's future bookings that overlap a block.
     blocked: usize,
     token: String,
-    /// One of this request's writes only waits in the node's outbox.
+    /// At least one of this request's writes is provisional, and waits in the node's outbox.
     wrote_provisionally: AtomicBool,
 }
 
@@ -79,7 +79,7 @@ impl FromRequest<Arc<App>> for Visit {
         if call.sight.standing == Standing::Down {
             return Err(Redirect::to("/").into_response());
         }
-        // A form goes on, so that it comes back with what the person typed.
+        // A POST is not redirected, so that the form comes back with the person's input.
         if call.sight.is_overdue() && call.head.method.is_safe() && call.head.uri.path() != "/agenda" {
             return Err(Redirect::to("/agenda").into_response());
         }
@@ -94,7 +94,7 @@ impl FromRequest<Arc<App>> for Visit {
 }
 
 impl Visit {
-    /// `None` without an unlocked desk whose session the node accepts.
+    /// Returns `None` unless the browser has an unlocked session that the node accepts.
     pub(crate) async fn of(call: Call) -> Result<Option<Self>, Error> {
         let Some(desk) = call.app.desks.get(call.cookie(Cookie::Desk)) else { return Ok(None) };
         let session = match call.session(&desk.token).await {
@@ -174,7 +174,7 @@ impl Visit {
         Ok(self.redirect(&next).into_response())
     }
 
-    /// As [`Self::change`], for a change that cannot be provisional.
+    /// Like [`Self::change`], for a change that cannot be provisional.
     pub(crate) async fn change_in_network(&self, change: impl Future<Output = Result<String, Problem>>) -> Answer {
         self.check_network()?;
         self.change(change).await
@@ -188,7 +188,7 @@ impl Visit {
         }
     }
 
-    /// Each write that may be provisional passes its answer through here, so that the next page says so.
+    /// Records whether a write was provisional, so that the next page says so. Call this for every write that may be.
     pub(crate) fn note(&self, written: Written) -> Written {
         self.note_provisional(written.is_provisional);
         written
@@ -198,7 +198,7 @@ impl Visit {
         self.wrote_provisionally.fetch_or(is_provisional, Ordering::Relaxed);
     }
 
-    /// A form that is sent twice writes nothing the second time, so the standing counts too.
+    /// Whether the change is provisional. A resubmitted form writes nothing, so the unit's state counts too.
     pub(crate) fn is_change_provisional(&self) -> bool {
         self.wrote_provisionally.load(Ordering::Relaxed) || self.standing() == Standing::Provisional
     }
@@ -221,7 +221,7 @@ impl Visit {
         self.units.iter().map(|unit| unit.pending).chain(u32::try_from(self.blocked)).sum()
     }
 
-    /// Stays in this unit, unless the address names another.
+    /// Returns a redirect that keeps the current unit, unless `address` names another unit.
     pub(crate) fn redirect(&self, address: &str) -> Redirect {
         Redirect::to(&unit_links::in_address(address, &self.unit.slug))
     }
@@ -231,7 +231,7 @@ impl Visit {
         self.call.wait_for(plantao_client::services::LINEARIZABLE, &self.token).await;
     }
 
-    /// For calls in another of the person's units.
+    /// Returns a client that acts in another of the person's units.
     pub(crate) fn acting_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
         self.call.sight.cluster().acting_for(&Acting::Session { token: &self.token, unit: &unit.slug })
     }
@@ -241,7 +241,7 @@ impl Visit {
         self
     }
 
-    /// Address and title.
+    /// Returns the URL and title of each menu entry for this person.
     pub(crate) fn menu(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
         MENU.iter().filter(|(.., roles)| self.has_any_role(roles)).map(|(path, title, _)| (*path, *title))
     }
@@ -256,7 +256,7 @@ impl Visit {
         }
     }
 
-    /// Whether the browser stands in this unit.
+    /// Whether the browser is located in this unit.
     pub(crate) fn is_home(&self, unit_id: &[u8]) -> bool {
         self.units.iter().any(|unit| unit.id == unit_id && unit.slug == self.call.home())
     }
@@ -265,13 +265,13 @@ impl Visit {
         self.menu().any(|(offered, _)| offered == path)
     }
 
-    /// Calls that name no unit, if the person's roles hold in the whole network. Otherwise the usual ones.
+    /// Returns a client that names no unit if the person's roles cover the whole cluster, and the usual client otherwise.
     pub(crate) fn in_whole_network(&self) -> Result<Cluster, Error> {
         let unit = if self.person.unit_ids.is_empty() { "" } else { &self.unit.slug };
         self.call.sight.cluster().acting_for(&Acting::Session { token: &self.token, unit })
     }
 
-    /// For an import into `unit`. These calls never accept provisional work, and reach all units if the person's roles do.
+    /// Returns a client for an import into `unit`. It never writes provisionally, and reaches all units if the person's roles do.
     pub(crate) fn importing_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
         let (sight, unit) = (&self.call.sight, if self.person.unit_ids.is_empty() { "" } else { &unit.slug });
         sight.nodes.spread(sight.best).acting_for(&Acting::Session { token: &self.token, unit })
@@ -298,7 +298,7 @@ impl Visit {
         self.has_any_role(&[Reception, Clinician, Manager]) && self.can_write() && self.unit.retired_ms == 0
     }
 
-    /// Blocks and the undoing of changes need the network.
+    /// Whether this person can block time and undo changes. Neither can be provisional.
     pub(crate) fn can_rearrange(&self) -> bool {
         self.can_book() && self.works_fully()
     }
@@ -342,7 +342,7 @@ fn has_any_role(person: &Person, roles: &[Kind]) -> bool {
     roles_of(person).iter().any(|own| roles.iter().any(|role| role.as_str() == own))
 }
 
-/// Officers, auditors and operators of the whole network act in no unit.
+/// Officers, auditors and operators of the whole cluster act in no unit.
 fn works_in_a_unit(person: &Person) -> bool {
     !person.unit_ids.is_empty() || has_any_role(person, &[Reception, Clinician, Finance, Manager])
 }

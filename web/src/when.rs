@@ -11,9 +11,9 @@ use std::ops::{Deref, Range};
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime};
 
-/// The last time that the network agreed on. The monitor keeps it up to date.
+/// The last time that the cluster agreed on. The monitor keeps it up to date.
 pub(crate) static FLOOR: LazyLock<TimeFloor> = LazyLock::new(TimeFloor::default);
-/// Less than this changes no day's agenda for long.
+/// A clock that lags by less than this is not reported, because it shows the wrong day's agenda only briefly.
 const BEHIND_MIN: Duration = Duration::from_secs(3_600);
 
 const WEEKDAYS: [&str; 7] = ["segunda", "terça", "quarta", "quinta", "sexta", "sábado", "domingo"];
@@ -105,7 +105,7 @@ impl Zone {
         format!("{}–{}", self.clock(start_ms), self.clock(end_ms))
     }
 
-    /// On the wall clock of `day`; earlier and later days give its edges.
+    /// Returns the wall-clock minute of `ms` within `day`. Times on other days are clamped to the day's start or end.
     pub(crate) fn minute(&self, day: Date, ms: i64) -> i64 {
         self.civil(ms).duration_since(day.into()).as_mins().clamp(0, DAY_MINUTES)
     }
@@ -133,12 +133,12 @@ pub(crate) fn now_ms() -> i64 {
     unix_ms(now())
 }
 
-/// The later of this computer's clock and the last time that the network agreed on.
+/// Returns the later of this server's clock and the last time that the cluster agreed on.
 pub(crate) fn now() -> SystemTime {
     FLOOR.raise(SystemTime::now())
 }
 
-/// Whether this computer's clock is plainly behind, as after the loss of its battery.
+/// Whether this server's clock is clearly behind, as after its battery has failed.
 pub(crate) fn is_clock_behind() -> bool {
     now().duration_since(SystemTime::now()).is_ok_and(|behind| behind >= BEHIND_MIN)
 }
@@ -162,7 +162,7 @@ pub(crate) fn in_week(day: Date) -> String {
     format!("{}, {}", WEEKDAYS[usize::from(day.weekday().to_monday_zero_offset().unsigned_abs())], day.day())
 }
 
-/// To the minute, because open pages are refreshed each minute.
+/// Formats an age to the minute, because open pages are refreshed each minute.
 pub(crate) fn ago(ms: i64) -> String {
     match (now_ms() - ms) / 60_000 {
         ..1 => "há menos de 1 min".to_owned(),

@@ -1,4 +1,4 @@
-//! Applies a log of visits as a node does, without a network, and prints the number of entries and the digest of the rows.
+//! Applies a log of visits as a node does, without a cluster, and prints the number of entries and the digest of the rows.
 //! `chaos cost` counts the instructions of [`apply_log`].
 #![expect(clippy::print_stdout, reason = "the result of the program")]
 

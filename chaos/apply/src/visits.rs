@@ -1,4 +1,4 @@
-//! Records the log of a clinic whose desks take turns. Its bytes are the same in every run.
+//! Builds the Raft log of a clinic whose reception desks interleave their visits. The log's bytes are the same in every run.
 
 use plantao_domain::agenda::{Overlap, Slot};
 use plantao_domain::audit::{Object, ReadNote};
@@ -15,10 +15,10 @@ const UNIT: UnitId = UnitId::from_bytes([2; 16]);
 const DESKS: usize = 20;
 const PATIENTS: usize = 400;
 const VISITS: usize = 2_000;
-/// As in `chaos scale --only aged`.
+/// Matches the reads per visit of `chaos scale --only aged`.
 const READS_OF_VISIT: usize = 20;
 const START_MS: i64 = 1_800_000_000_000;
-/// The log then lasts long enough for stored answers to expire.
+/// At this interval the log spans enough time for stored responses to expire.
 const ENTRY_EVERY_MS: i64 = 200;
 const SLOT_MS: i64 = 30 * 60 * 1_000;
 
@@ -82,7 +82,7 @@ impl Log {
         patient
     }
 
-    /// The booking, the arrival, the reads of the chart, a note, and the end.
+    /// Returns the commands of one visit: booking, arrival, chart reads, a note, and closing.
     fn visit(&mut self, patient: PatientId, slot: Slot) -> [(Role, Command); 5] {
         let (appointment, record) = (AppointmentId::from_bytes(self.id()), RecordId::from_bytes(self.id()));
         let change = |seen_version, state| Command::ChangeAppointmentState {
@@ -131,7 +131,7 @@ impl Log {
         ClusterTime::saturating_from_millis(START_MS + self.entries.len() as i64 * ENTRY_EVERY_MS)
     }
 
-    /// The time and then scattered bits, as the client library makes them.
+    /// Returns an id in the client library's layout: a timestamp, then pseudo-random bits.
     fn id(&mut self) -> [u8; 16] {
         self.ids += 1;
         let scattered = self.ids.wrapping_mul(0x9e37_79b9_7f4a_7c15);
@@ -147,7 +147,7 @@ fn actor(role: Role) -> Actor {
     Actor { id: ActorId::from_bytes([4; 16]), role, unit: (role == Role::Clinician).then_some(UNIT), through: None }
 }
 
-/// The rules never open a frame, so only its length matters.
+/// Returns a fake ciphertext. The rules never decrypt a frame, so only its length matters.
 fn sealed(plaintext_bytes: usize) -> Sealed {
     Sealed(vec![7; plaintext_bytes + plantao_node_store::crypto::seal::OVERHEAD_BYTES])
 }

@@ -1,5 +1,5 @@
-//! What every measurement under load looks at when the load is over: each acknowledged write on each node that opens content, the
-//! copies, and whether anybody is booked twice.
+//! Checks that follow every measurement under load: each node with the root key has every acknowledged write, all replicas are
+//! equal, and nobody is double-booked.
 
 use crate::ground::{say, yes};
 use anyhow::Context;
@@ -10,14 +10,14 @@ use plantao_node_local::local_network::load::{Ledger, Stage};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// What was found.
+/// The results of the checks after a load.
 #[derive(Debug, Default, Serialize)]
 pub struct Aftermath {
-    /// By node.
+    /// Keyed by node name.
     pub acknowledged: BTreeMap<String, AcknowledgedReport>,
-    /// Writes that nobody decided within their life.
+    /// Writes whose outcome was still unknown when their request expired.
     undecided: u64,
-    /// Writes that were refused for no reason of the load's.
+    /// Writes that failed for a reason that the load does not expect.
     failed: u64,
     first_failure: Option<String>,
     digests_equal: bool,
@@ -25,7 +25,7 @@ pub struct Aftermath {
 }
 
 impl Aftermath {
-    /// Of a load that has ended, when the network has come to rest.
+    /// Waits for the cluster to settle, then runs the checks. The load must have ended.
     pub async fn of(network: &LocalNetwork, cluster: &Cluster, stage: &Stage, ledger: Ledger) -> anyhow::Result<Self> {
         Ok(Self {
             acknowledged: acknowledged(network, cluster, stage, &ledger).await?,
@@ -37,7 +37,7 @@ impl Aftermath {
         })
     }
 
-    /// Whether nothing is lost, nothing is left open, the copies are one, and nobody is booked twice.
+    /// Whether no write is lost, undecided or failed, all replicas are equal, and nobody is double-booked.
     pub fn holds(&self) -> bool {
         self.acknowledged.values().all(AcknowledgedReport::holds)
             && (self.undecided, self.failed) == (0, 0)
@@ -45,7 +45,7 @@ impl Aftermath {
             && self.overlaps.holds()
     }
 
-    /// For people.
+    /// Prints the results.
     pub fn say(&self) {
         for (node, report) in &self.acknowledged {
             let all = report.bookings + report.records;
@@ -64,7 +64,7 @@ impl Aftermath {
     }
 }
 
-/// Looks for every acknowledged write on each node that opens content.
+/// Looks for every acknowledged write on each node that has the root key.
 pub async fn acknowledged(
     network: &LocalNetwork,
     cluster: &Cluster,
@@ -80,7 +80,7 @@ pub async fn acknowledged(
     Ok(found)
 }
 
-/// Whether every node has the same rows and the same trail, at the same place of the log.
+/// Whether all nodes have the same rows and the same audit trail at the same applied index.
 pub async fn copies_are_equal(network: &LocalNetwork) -> anyhow::Result<bool> {
     let digests = network.digests().await?;
     let of_all = digests.len() == network.nodes().len();
@@ -91,7 +91,7 @@ pub async fn copies_are_equal(network: &LocalNetwork) -> anyhow::Result<bool> {
         }))
 }
 
-/// The last lines for people.
+/// Prints whether the replicas are equal and whether anybody is double-booked.
 pub fn say_copies(are_equal: bool, overlaps: &OverlapReport) {
     say(&format!("copies equal: {}", yes(are_equal)));
     say(&format!("nobody booked twice in {} bookings: {}", overlaps.appointments, yes(overlaps.holds())));

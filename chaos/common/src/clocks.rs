@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use std::fs;
 use std::path::Path;
 
-/// Where Debian keeps it.
+/// The paths of libfaketime on Debian.
 const LIBRARIES: [&str; 2] =
     ["/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"];
 
@@ -12,7 +12,8 @@ pub fn library() -> Option<&'static Path> {
     LIBRARIES.into_iter().map(Path::new).find(|path| path.is_file())
 }
 
-/// What makes a program see the time in `file`. Timers go on by the steady clock, as on a computer whose wall clock is wrong.
+/// Returns a command prefix that makes a program read its clock offset from `file`. The monotonic clock is not faked, so timers
+/// run as on a server whose wall clock is wrong.
 pub fn words(library: &Path, file: &Path) -> Vec<String> {
     let set = |name: &str, value: &str| format!("{name}={value}");
     [
@@ -27,7 +28,7 @@ pub fn words(library: &Path, file: &Path) -> Vec<String> {
     .into()
 }
 
-/// A running program follows within a second.
+/// Writes a clock offset to `file`. A running program sees the change within a second.
 pub fn set(file: &Path, offset_ms: i64) -> anyhow::Result<()> {
     let sign = if offset_ms < 0 { '-' } else { '+' };
     let (seconds, millis) = (offset_ms.unsigned_abs() / 1_000, offset_ms.unsigned_abs() % 1_000);

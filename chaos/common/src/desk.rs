@@ -10,14 +10,14 @@ const SLOT_MS: i64 = 10 * 60 * 1_000;
 
 pub struct Desk {
     cluster: Cluster,
-    /// Without its time.
+    /// The template for bookings; each booking fills in its start and end.
     slot: v1::Slot,
     patient: Id,
     booked: Cell<i64>,
 }
 
 impl Desk {
-    /// Registers what it needs.
+    /// Registers the desk's unit, practitioner, room and first patient.
     pub async fn open(cluster: Cluster) -> anyhow::Result<Self> {
         let [unit, practitioner, room] = [Id::random()?, Id::random()?, Id::random()?];
         let (unit_id, name) = (unit.to_wire(), format!("desk-{}", &unit.to_string()[..8]));
@@ -39,7 +39,7 @@ impl Desk {
         Ok(desk)
     }
 
-    /// Registers a new patient, who gets everything that follows.
+    /// Registers a new patient, whom all later bookings and records refer to.
     pub async fn take_patient(&mut self, demographics: v1::Demographics) -> anyhow::Result<()> {
         self.patient = Id::random()?;
         let (patient_id, unit_id, demographics) =
@@ -50,7 +50,7 @@ impl Desk {
         Ok(())
     }
 
-    /// A visit as staff make it: the booking, the arrival, the chart opened so many times, a note, and the end.
+    /// Runs a visit as staff do: books, marks the arrival, opens the chart `openings` times, adds a note, and closes the visit.
     pub async fn visit(&self, openings: usize, note_bytes: usize) -> anyhow::Result<()> {
         let id = Id::random()?;
         let change = |seen_version, state: v1::AppointmentState| {
@@ -78,7 +78,7 @@ impl Desk {
         self.book_through(&self.cluster).await.map(drop)
     }
 
-    /// The same through other connections.
+    /// Books the next free slot through the given client instead of the desk's own.
     pub async fn book_through(&self, cluster: &Cluster) -> anyhow::Result<Written> {
         self.book_as(Id::random()?, cluster).await
     }

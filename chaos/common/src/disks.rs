@@ -1,5 +1,5 @@
-//! Disks of nodes that can lose what was not synced: one process of `chaos-disk` each, steered by lines (`disk/steer.rs`). Never
-//! here: which fault comes when.
+//! Disks that can lose unsynced writes. Each disk is a `chaos-disk` process, controlled by the line protocol in `disk/steer.rs`.
+//! Callers decide which fault to inject and when.
 
 use crate::ground::beside;
 use crate::wires::Cannot;
@@ -13,10 +13,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// How long a disk may take to leave what it held.
+/// How long `chaos-disk` may take to write out its files and exit.
 const END_MAX: Duration = Duration::from_secs(20);
 
-/// What is missing to mount such a disk here.
+/// Returns the missing prerequisite for mounting a lossy disk on this machine, if any.
 pub fn lacks() -> Option<&'static str> {
     if !rustix::process::geteuid().is_root() {
         Some("root, to mount disks that lose what was not synced")
@@ -29,7 +29,7 @@ pub fn lacks() -> Option<&'static str> {
     }
 }
 
-/// The disk of one node. Dropping it unmounts it; what it held stands in its directory then.
+/// The disk of one node. Dropping the value unmounts the disk and leaves its files in the directory of the mount point.
 #[derive(Debug)]
 pub struct LossyDisk {
     at: PathBuf,
@@ -39,14 +39,14 @@ pub struct LossyDisk {
 }
 
 impl LossyDisk {
-    /// Mounts an empty one at `at`, which is made and lies on the file system that takes what is synced.
+    /// Creates the directory `at` and mounts an empty disk on it. Synced data is stored on the file system that contains `at`.
     pub fn mount(at: &Path, seed: u64) -> anyhow::Result<Self> {
         let program = beside(None, "chaos-disk", "nothing: it stands beside this program")?;
         let made = DirBuilder::new().recursive(true).mode(0o700).create(at);
         made.with_context(|| format!("cannot make {}", at.display()))?;
         let mut command = Command::new(&program);
         command.arg(at).arg(at.with_extension("objects")).args(["--seed", &seed.to_string()]);
-        // A Ctrl-C at the terminal is for this program alone: the disk has to outlive the nodes on it.
+        // A separate process group keeps Ctrl-C away from the disk, which must outlive the nodes that use it.
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
         let mut child = command.spawn().with_context(|| format!("cannot start {}", program.display()))?;
         let orders = child.stdin.take();
@@ -58,7 +58,7 @@ impl LossyDisk {
         }
     }
 
-    /// Gives an order; tells the numbers of the answer, by name.
+    /// Sends one command line to the disk, and returns the `name=number` pairs of the response.
     pub fn order(&mut self, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
         let orders = self.orders.as_mut().context("a disk that takes no orders")?;
         writeln!(orders, "{line}").and_then(|()| orders.flush()).context("a disk that takes no orders")?;
@@ -79,12 +79,12 @@ impl LossyDisk {
 
 impl Drop for LossyDisk {
     fn drop(&mut self) {
-        // It ends with its orders.
+        // `chaos-disk` exits when its standard input closes.
         self.orders = None;
         let until = Instant::now() + END_MAX;
         while matches!(self.child.try_wait(), Ok(None)) {
             if Instant::now() > until {
-                // Somebody hangs on it: without it he gets an error.
+                // A process is stuck on the disk. Killing `chaos-disk` makes that process's call fail.
                 let _ = self.child.kill();
                 let _ = self.child.wait();
                 let _ = rustix::mount::unmount(&self.at, rustix::mount::UnmountFlags::DETACH);

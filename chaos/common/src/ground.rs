@@ -1,5 +1,5 @@
-//! What every command of this tool stands on: the programs that it starts, a directory for its networks, signals, lines for
-//! people, a file of figures. Never here: what is measured.
+//! Helpers for every `chaos` command: finding programs, the directory for clusters, signals, printed output and the JSON results
+//! file. The measurements themselves are elsewhere.
 
 use anyhow::{Context, bail};
 use serde::Serialize;
@@ -11,14 +11,14 @@ use std::process::ExitCode;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// It cannot be measured on this machine, or not by this user.
+/// Exit code: this machine or this user cannot run the measurement.
 pub const EXIT_CANNOT: u8 = 3;
-/// A promise did not hold.
+/// Exit code: a checked guarantee was violated.
 const EXIT_NOT_HELD: u8 = 10;
-/// Ended by a signal.
+/// Exit code: a signal interrupted the run.
 const EXIT_INTERRUPTED: u8 = 130;
 
-/// A command that runs, and its exit code.
+/// A running command, which resolves to its exit code.
 pub type CommandRun<'a> = Pin<Box<dyn Future<Output = anyhow::Result<ExitCode>> + 'a>>;
 
 /// What every command takes.
@@ -35,18 +35,18 @@ pub struct Ground {
     dir: Option<PathBuf>,
 }
 
-/// The same, found.
+/// The program and the working directory of a run, resolved from the `Ground` options.
 pub struct Standing {
-    /// `plantaod`.
+    /// The path of `plantaod`.
     pub program: PathBuf,
-    /// Absent, or empty.
+    /// The directory for the cluster; it is absent or empty at first.
     pub directory: PathBuf,
-    /// Removed with this value.
+    /// Dropping this value removes the temporary directory.
     _temporary: Option<tempfile::TempDir>,
 }
 
 impl Standing {
-    /// The same program, and a directory for one of several networks.
+    /// Returns a copy that uses the subdirectory `name`, for a run with several clusters.
     #[must_use]
     pub fn within(&self, name: &str) -> Self {
         Self { program: self.program.clone(), directory: self.directory.join(name), _temporary: None }
@@ -54,7 +54,7 @@ impl Standing {
 }
 
 impl Ground {
-    /// Finds the program and a directory.
+    /// Finds `plantaod`, and creates a temporary directory unless `--dir` was given.
     pub fn stand(&self) -> anyhow::Result<Standing> {
         let program = beside(self.program.as_deref(), "plantaod", "--program")?;
         let (directory, temporary) = match &self.dir {
@@ -67,7 +67,7 @@ impl Ground {
         Ok(Standing { program, directory, _temporary: temporary })
     }
 
-    /// Writes the figures where `--json` says.
+    /// Writes the results to the `--json` file, if one was given.
     pub fn write(&self, figures: &impl Serialize) -> anyhow::Result<()> {
         let Some(path) = &self.json else { return Ok(()) };
         let text = serde_json::to_vec_pretty(figures)?;
@@ -75,7 +75,7 @@ impl Ground {
     }
 }
 
-/// A program that was named, or the one beside this program.
+/// Returns the path in `named`, or else the program `name` in this executable's directory.
 pub fn beside(named: Option<&Path>, name: &str, option: &str) -> anyhow::Result<PathBuf> {
     let program = match named {
         Some(program) => program.to_owned(),
@@ -84,11 +84,11 @@ pub fn beside(named: Option<&Path>, name: &str, option: &str) -> anyhow::Result<
     if !program.is_file() {
         bail!("{} is not there: build it, or name it with {option}", program.display());
     }
-    // Programs are started from elsewhere too.
+    // The path must be absolute, because programs are also started from other directories.
     std::fs::canonicalize(&program).with_context(|| format!("cannot find {}", program.display()))
 }
 
-/// Runs a measurement; a signal ends it, and what it started ends with it.
+/// Runs a measurement until it ends or a signal arrives. A signal also stops the processes that the measurement started.
 pub async fn until_signal(measuring: impl Future<Output = anyhow::Result<ExitCode>>) -> anyhow::Result<ExitCode> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
@@ -99,17 +99,17 @@ pub async fn until_signal(measuring: impl Future<Output = anyhow::Result<ExitCod
     }
 }
 
-/// Whether the promise held.
+/// Returns the exit code for a check that passed or failed.
 pub fn exit(held: bool) -> ExitCode {
     if held { ExitCode::SUCCESS } else { ExitCode::from(EXIT_NOT_HELD) }
 }
 
-/// The same as a word.
+/// Returns the printed word for a check that passed or failed.
 pub fn yes(held: bool) -> &'static str {
     if held { "ok" } else { "FAILED" }
 }
 
-/// Of an even number the mean of the two in the middle, rounded up; 0 of none.
+/// Returns the median and the maximum, or zeros for no values. An even count takes the mean of the middle two, rounded up.
 pub fn median_and_worst(values: impl Iterator<Item = u64>) -> (u64, u64) {
     let mut values: Vec<u64> = values.collect();
     values.sort_unstable();
@@ -118,28 +118,26 @@ pub fn median_and_worst(values: impl Iterator<Item = u64>) -> (u64, u64) {
     (lower.saturating_add(upper).div_ceil(2), worst)
 }
 
-/// The least value that `percent` of all, which are sorted, do not exceed; 0 of none.
+/// Returns the smallest value that `percent` of the sorted values do not exceed, or 0 for no values.
 pub fn percentile(sorted: &[u64], percent: usize) -> u64 {
     let at = (sorted.len() * percent).div_ceil(100).max(1) - 1;
     sorted.get(at).copied().unwrap_or(0)
 }
 
-/// Whole milliseconds.
 pub fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Nanoseconds; more than five centuries are as many.
+/// Saturates at `u64::MAX`, which is more than five centuries.
 pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// Whole microseconds.
 pub fn micros(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
 
-/// `64KiB`, `200MB` or plain bytes.
+/// Parses a size such as `64KiB`, `200MB` or a plain number of bytes.
 pub fn bytes(text: &str) -> Result<u64, String> {
     let number = text.trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
     let unit = match &text[number.len()..] {
@@ -156,9 +154,9 @@ pub fn bytes(text: &str) -> Result<u64, String> {
     number.checked_mul(unit).ok_or_else(|| format!("{text:?} is too many"))
 }
 
-/// A line for people.
+/// Prints a line to standard output.
 pub fn say(line: &str) {
-    // A closed pipe ends nothing: the exit code and the file say the same.
+    // A closed pipe does not end the run: the exit code and the JSON file carry the same result.
     let mut out = std::io::stdout().lock();
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());
 }
@@ -168,21 +166,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_median_is_the_middle_and_the_worst_the_last() {
+    fn median_is_the_middle_value_and_worst_is_the_maximum() {
         assert_eq!(median_and_worst([5, 1, 3].into_iter()), (3, 5));
         assert_eq!(median_and_worst([4, 1, 3, 2].into_iter()), (3, 4));
         assert_eq!(median_and_worst([].into_iter()), (0, 0));
     }
 
     #[test]
-    fn a_percentile_is_never_told_too_small() {
+    fn percentile_rank_is_rounded_up() {
         let values: Vec<u64> = (1..=200).collect();
         assert_eq!((percentile(&values, 50), percentile(&values, 99), percentile(&values, 100)), (100, 198, 200));
         assert_eq!((percentile(&[7], 99), percentile(&[], 99)), (7, 0));
     }
 
     #[test]
-    fn bytes_have_units_that_are_known() {
+    fn sizes_parse_only_with_known_units() {
         for (text, expected) in [("140", 140), ("64KiB", 65_536), ("200MB", 200_000_000), ("2GiB", 2 << 30)] {
             assert_eq!(bytes(text), Ok(expected));
         }

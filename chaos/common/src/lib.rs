@@ -1,6 +1,5 @@
 //! What the checks and the measurements of `chaos` share: common options and figures, seeds, network namespaces, disks, and the
 //! checks after a run.
-#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod aftermath;
 pub mod clocks;

@@ -1,5 +1,5 @@
-//! The operator's tool `plantao` against a network of this program, as a person runs it: a process of its own, timed from its
-//! start to its end, and the resident memory of nodes, as the operating system counts it.
+//! Runs the CLI `plantao` against a test cluster as an operator does: in its own process, timed from start to exit. Also reads a
+//! node's resident memory from the operating system.
 
 use anyhow::{Context, bail};
 use plantao_node_local::local_network::{LocalNetwork, Node};
@@ -9,17 +9,17 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
-/// `plantao`, with the contexts of one network.
+/// The CLI, configured with the contexts of one cluster.
 pub struct Operator {
     program: PathBuf,
     contexts: PathBuf,
-    /// What starts it on another computer, such as `ip netns exec NAME`.
+    /// A command prefix that runs the CLI on another simulated server, such as `ip netns exec NAME`.
     words: Vec<String>,
 }
 
-/// How one command went.
+/// The result of one CLI command.
 pub struct Told {
-    /// `None`: a signal.
+    /// `None` if a signal ended the command.
     pub code: Option<i32>,
     pub took: Duration,
     pub stdout: String,
@@ -27,12 +27,12 @@ pub struct Told {
 }
 
 impl Operator {
-    /// Of a network that [`LocalNetwork::create`] made.
+    /// Returns the CLI for a cluster that [`LocalNetwork::create`] made.
     pub fn of(network: &LocalNetwork, program: &Path) -> Self {
         Self { program: program.to_owned(), contexts: network.contexts_file(), words: Vec::new() }
     }
 
-    /// The same on the computer that these words lead to.
+    /// Makes the CLI run behind the command prefix `words`.
     #[must_use]
     pub fn through(self, words: Vec<String>) -> Self {
         Self { words, ..self }
@@ -41,7 +41,7 @@ impl Operator {
     /// Runs one command to its end.
     pub async fn run<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<Told> {
         let mut process = command(&self.words, &self.program);
-        // What the caller's own environment says is not meant for this network.
+        // The caller's own `PLANTAO_` variables are not meant for the test cluster.
         for (name, _) in
             std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(|it| it.starts_with("PLANTAO_")))
         {
@@ -59,7 +59,7 @@ impl Operator {
         })
     }
 
-    /// The same; anything but 0 is an error.
+    /// Runs one command, and fails unless its exit code is 0.
     pub async fn done<A: AsRef<OsStr>>(&self, arguments: &[A]) -> anyhow::Result<Told> {
         let told = self.run(arguments).await?;
         if told.code != Some(0) {
@@ -70,7 +70,7 @@ impl Operator {
     }
 }
 
-/// `program`, started by way of `words`.
+/// Builds a command that runs `program` behind the command prefix `words`.
 pub fn command(words: &[String], program: &Path) -> Command {
     let Some((first, rest)) = words.split_first() else { return Command::new(program) };
     let mut command = Command::new(first);
@@ -78,7 +78,7 @@ pub fn command(words: &[String], program: &Path) -> Command {
     command
 }
 
-/// The most resident memory that a node had since its start, in bytes (`VmHWM`).
+/// Returns a node's peak resident memory since its start, in bytes (`VmHWM`).
 pub fn resident_peak(node: &Node) -> anyhow::Result<u64> {
     let pid = node.pid().with_context(|| format!("{} does not run", node.name()))?;
     let status = std::fs::read_to_string(format!("/proc/{pid}/status"))?;
@@ -87,7 +87,7 @@ pub fn resident_peak(node: &Node) -> anyhow::Result<u64> {
     Ok(kib << 10)
 }
 
-/// Bytes that a node's calls read from files so far, from memory or disk (`rchar`).
+/// Returns the bytes that a node has read from files so far, from the page cache or the disk (`rchar`).
 pub fn read_bytes(node: &Node) -> anyhow::Result<u64> {
     let pid = node.pid().with_context(|| format!("{} does not run", node.name()))?;
     let io = std::fs::read_to_string(format!("/proc/{pid}/io"))?;

@@ -1,4 +1,4 @@
-//! Chance that a seed decides: the same seed gives the same numbers on every machine, for ever. Not for keys.
+//! Seeded random numbers: a seed gives the same numbers on every machine and in every version. Do not use them for keys.
 
 use plantao_client_core::Id;
 use std::time::Duration;
@@ -8,14 +8,14 @@ use std::time::Duration;
 pub struct Chance(u64);
 
 impl Chance {
-    /// The stream `stream` of a seed: streams of one seed have nothing to do with each other.
+    /// Returns the generator for stream `stream` of a seed. The streams of a seed are independent.
     pub fn of(seed: u64, stream: u64) -> Self {
         let mut chance = Self(seed);
         let mixed = chance.word() ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         Self(mixed)
     }
 
-    /// 64 bits.
+    /// Returns 64 random bits.
     pub fn word(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut word = self.0;
@@ -24,30 +24,30 @@ impl Chance {
         word ^ word >> 31
     }
 
-    /// From 0 to `below`, without it; 0 where there is nothing below.
+    /// Returns a number in `0..below`, or 0 if `below` is 0.
     pub fn below(&mut self, below: u64) -> u64 {
-        // The bias of a remainder is 2^-50 for the small numbers that are asked for here.
+        // The modulo bias is 2^-50 for the small bounds that callers use.
         self.word().checked_rem(below).unwrap_or(0)
     }
 
-    /// One of `all`; `None` of none.
+    /// Picks a random element; returns `None` if `all` is empty.
     pub fn one_of<'a, T>(&mut self, all: &'a [T]) -> Option<&'a T> {
         let at = self.below(all.len() as u64);
         all.get(usize::try_from(at).unwrap_or(0))
     }
 
-    /// True `percent` times of a hundred.
+    /// Returns true with a probability of `percent` in 100.
     pub fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
-    /// From the one to the other, in whole milliseconds.
+    /// Returns a duration from `least` to `most` inclusive, in whole milliseconds.
     pub fn between(&mut self, least: Duration, most: Duration) -> Duration {
         let span = u64::try_from(most.saturating_sub(least).as_millis()).unwrap_or(u64::MAX);
         least + Duration::from_millis(self.below(span.saturating_add(1)))
     }
 
-    /// 16 opaque bytes, never all zero.
+    /// Returns a random id, which is never all zeros.
     pub fn id(&mut self) -> Id {
         let mut bytes = [0; 16];
         bytes[..8].copy_from_slice(&self.word().to_be_bytes());
@@ -60,9 +60,9 @@ impl Chance {
 mod tests {
     use super::*;
 
-    // A seed that a commit names must say the same years later.
+    // A seed quoted in a commit message must reproduce the same run years later.
     #[test]
-    fn a_seed_gives_the_same_numbers_for_ever_and_streams_differ() {
+    fn seed_output_is_stable_and_streams_differ() {
         let mut chance = Chance(0);
         assert_eq!([chance.word(), chance.word()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
         let first = |seed, stream| Chance::of(seed, stream).word();
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_keep_to_their_bounds() {
+    fn random_numbers_stay_within_their_bounds() {
         let mut chance = Chance::of(1, 1);
         let (least, most) = (Duration::from_millis(5), Duration::from_millis(7));
         let mut seen = std::collections::BTreeSet::new();

@@ -1,5 +1,5 @@
-//! Wires between the nodes of a network on one machine: a network namespace for each node, all on one bridge, and the last one
-//! behind a thin line where that is wanted. Needs Linux, `ip` and `tc` of iproute2, and the rights of root. Never here: nodes.
+//! A virtual IP network for a cluster on one machine: a network namespace per node, all on one bridge, and optionally a slow link
+//! to the last node. Needs Linux, root, and `ip` and `tc` from iproute2. This module starts no nodes.
 //!
 //! ```text
 //! this program 198.18.N.254 ── veth ──┐ namespace of its own: bridge
@@ -8,74 +8,74 @@
 //!       │                             └─ veth ── namespace of node 3   198.18.N.3    tc tbf on both ends
 //!       └──────── 198.19.N.1 ── veth ─────────── the same   198.19.N.2    open: what is asked loads no line
 //! ```
-//! The bridge has a namespace because a computer that runs containers filters what its own bridges forward.
-//! These addresses are those of benchmarks (RFC 2544). Names carry the number of this process, and all of it is removed with
-//! the value, whatever happened.
+//! The bridge has its own namespace because a host that runs containers filters what its own bridges forward.
+//! The addresses are those reserved for benchmarks (RFC 2544). Names contain this process's id, and dropping `Wires` removes
+//! every namespace and link, also after a failure.
 
 use plantao_node_local::local_network::Endpoints;
 use std::io::{self, Write};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::process::{Command, Stdio};
 
-/// Why there are no wires.
+/// The reason why the virtual network could not be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum Cannot {
-    /// The program is not here.
+    /// A required program could not be started.
     #[error("`{program}` cannot be started: install iproute2")]
     NoProgram {
         program: &'static str,
         #[source]
         source: io::Error,
     },
-    /// It did not do it.
+    /// A command ran and failed.
     #[error(
         "`{command}` failed: {said}; namespaces and shaped lines need root (or CAP_NET_ADMIN and CAP_SYS_ADMIN) and a kernel \
          with veth, bridge and sch_tbf"
     )]
     Refused {
-        /// With its arguments.
+        /// The command line, with its arguments.
         command: String,
-        /// Its own words.
+        /// The command's error output.
         said: String,
     },
 }
 
-/// A line that is thin: what `tc tbf` is told, on both of its ends.
+/// The `tc tbf` parameters of a slow link, applied at both ends.
 #[derive(Clone, Debug)]
 pub struct Line {
-    /// As `1mbit`.
+    /// The bandwidth, such as `1mbit`.
     pub rate: String,
-    /// As `16kb`: what may pass at once.
+    /// The bytes that may pass in one burst, such as `16kb`.
     pub burst: String,
-    /// As `400ms`: how long a packet may wait in the queue before it is dropped.
+    /// How long a packet may wait in the queue before it is dropped, such as `400ms`.
     pub latency: String,
 }
 
-/// The wires of one network.
+/// The namespaces and virtual links of one cluster.
 pub struct Wires {
-    /// Namespace of the bridge, and this computer's end of the wire to it.
+    /// The name of the bridge's namespace, and also of the host's end of the link to the bridge.
     hub: String,
-    /// Third number of its addresses.
+    /// The third octet of all addresses.
     net: u8,
-    /// By node; of those that were made.
+    /// The namespaces created so far, in node order.
     namespaces: Vec<String>,
     management: String,
-    /// Whether the last node is behind a thin line.
+    /// Whether the last node is behind a slow link.
     is_thin: bool,
     is_laid: bool,
 }
 
 const BRIDGE: &str = "hub";
 
-/// Ports of each node; each has an address of its own.
+/// All nodes use the same ports, because each node has its own address.
 const PUBLIC: u16 = 7_400;
 const ADMIN: u16 = 7_401;
 const PEER: u16 = 7_402;
 const METRICS: u16 = 7_403;
 
 impl Wires {
-    /// Wires for `count` nodes (at most 250), the last one behind `line` if there is one. `nth` (0 or 1) tells networks of one
-    /// process apart.
+    /// Creates namespaces and links for `count` nodes (at most 250). The last node is behind `line`, if given. `nth` (0 or 1)
+    /// distinguishes the clusters of one process.
     pub fn lay(nth: u8, count: u8, line: Option<&Line>) -> Result<Self, Cannot> {
         let pid = std::process::id();
         let net = u8::try_from(pid % 120).unwrap_or(0) * 2 + nth % 2;
@@ -116,7 +116,8 @@ impl Wires {
         Ok(wires)
     }
 
-    /// A wire of its own for questions, off the bridge, so that neither end answers for the other's address there.
+    /// Adds an unshaped link for admin and metrics requests. The link bypasses the bridge, so that neither end answers there for
+    /// the other's address.
     fn lay_management(&self, namespace: &str) -> Result<(), Cannot> {
         let outer = &self.management;
         ip(&["link", "add", outer, "type", "veth", "peer", "name", "mgmt", "netns", namespace])?;
@@ -126,7 +127,7 @@ impl Wires {
         ip(&["-n", namespace, "link", "set", "mgmt", "up"])
     }
 
-    /// Where the node at position `at` listens.
+    /// Returns the listening addresses of the node at position `at`.
     pub fn endpoints(&self, at: usize) -> Endpoints {
         let is_thin = self.is_thin && at + 1 == self.namespaces.len();
         let own = IpAddr::V4(self.address(at));
@@ -151,7 +152,7 @@ impl Wires {
         Ipv4Addr::new(198, 18, self.net, 254)
     }
 
-    /// What starts a program in the namespace of the node at position `at`.
+    /// Returns the command prefix that runs a program in the namespace of the node at position `at`.
     pub fn words(&self, at: usize) -> Vec<String> {
         let namespace = self.namespaces.get(at).cloned().unwrap_or_default();
         ["ip".to_owned(), "netns".to_owned(), "exec".to_owned(), namespace].to_vec()
@@ -159,25 +160,25 @@ impl Wires {
 }
 
 impl Wires {
-    /// Gives the node at position `at` these rules of nftables, in place of those it had.
+    /// Replaces the nftables rules of the node at position `at`.
     pub fn filter(&self, at: usize, rules: &str) -> Result<(), Cannot> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         run("ip", &["netns", "exec", namespace, "nft", "-f", "-"], rules)
     }
 
-    /// Does `ip address VERB` for a further address of the node at position `at`.
+    /// Runs `ip address VERB` for an additional address of the node at position `at`.
     pub fn change_address(&self, at: usize, verb: &str, address: Ipv4Addr) -> Result<(), Cannot> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         ip(&["-n", namespace, "address", verb, &format!("{address}/32"), "dev", "eth0"])
     }
 
-    /// The firewall of the node at position `at` forgets every connection. Needs `conntrack`.
+    /// Flushes the connection tracking table of the node at position `at`. Needs `conntrack`.
     pub fn forget_connections(&self, at: usize) -> Result<(), Cannot> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         run("ip", &["netns", "exec", namespace, "conntrack", "--flush"], "")
     }
 
-    /// What the node at position `at` sends passes a line of so many kilobits a second; `None`: as much as it likes.
+    /// Limits the outgoing traffic of the node at position `at` to `kbit` kilobits per second. `None` removes the limit.
     pub fn thin(&self, at: usize, kbit: Option<u32>) -> Result<(), Cannot> {
         let namespace = self.namespaces.get(at).map(String::as_str).unwrap_or_default();
         match kbit {
@@ -193,13 +194,13 @@ impl Wires {
 
 impl Drop for Wires {
     fn drop(&mut self) {
-        // The kernel removes a namespace's links only later, when the next network may already want their names.
+        // The kernel removes a namespace's links asynchronously, and the next cluster may need their names before that.
         if self.is_laid {
             for link in [&self.hub, &self.management] {
                 let _ = ip(&["link", "delete", link]);
             }
         }
-        // What cannot be removed here has nobody else to be told to.
+        // Errors are ignored, because `drop` cannot report them.
         for namespace in &self.namespaces {
             let _ = ip(&["netns", "delete", namespace]);
         }
@@ -217,13 +218,13 @@ fn tc(arguments: &[&str]) -> Result<(), Cannot> {
     run("tc", arguments, "")
 }
 
-/// Runs a program to its end; it reads `input`, which is small.
+/// Runs a program to completion with `input`, which must be small, as its standard input.
 fn run(program: &'static str, arguments: &[&str], input: &str) -> Result<(), Cannot> {
     let running = || {
         let mut process = Command::new(program);
         process.args(arguments).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
         let mut process = process.spawn()?;
-        // One that ended without reading says why.
+        // A write error is ignored: a program that exits without reading gives the reason on stderr.
         let _ = process.stdin.take().map(|mut stdin| stdin.write_all(input.as_bytes()));
         process.wait_with_output()
     };

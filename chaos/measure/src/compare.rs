@@ -1,7 +1,7 @@
-//! `chaos compare`: a network of ours and three members of etcd, on the same machine, disk and certificates, in turn, with the
-//! same programs. Ours does more for each operation: it seals and audits, checks the clinic's rules, and keeps digests. What a
-//! node of ours did not keep up with counts as well: speed that leaves the off-site copy behind is none. How fast one program
-//! alone is served depends on whether its node leads, so it is measured at both.
+//! `chaos compare`: benchmarks a Plantão cluster and three etcd members alternately, with the same machine, disk, certificates
+//! and client load. Plantão does more per operation: it encrypts, audits, checks the clinic's rules and keeps digests. A lagging
+//! node fails the run, because throughput that leaves the off-site replica behind does not count. A single client's speed depends
+//! on whether its node is the leader, so a single client is measured at both the leader and a follower.
 //!
 //! ```text
 //! for each kind and number of programs:   etcd, ours, etcd, ours, …   medians of the rates, CPU of the three servers
@@ -17,7 +17,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-/// What was done in so long a node may still have before it when programs end.
+/// When the clients stop, a node may lag by at most the entries written in this time.
 const BEHIND_MAX: Duration = Duration::from_millis(500);
 
 /// What, with how many, how often.
@@ -50,9 +50,9 @@ struct Row {
     place: Place,
     etcd: Side,
     plantao: Side,
-    /// Ours by theirs.
+    /// Plantão's throughput divided by etcd's.
     rate_ratio: f64,
-    /// Entries that the slowest node of ours had not applied when the programs ended; the worst of the runs.
+    /// Entries that Plantão's slowest node had not applied when the clients stopped, in the worst run.
     behind: u64,
 }
 
@@ -67,7 +67,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Compare) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -136,7 +135,7 @@ impl Row {
     }
 }
 
-/// One program has one node, and that leads or does not; more talk to all.
+/// A single client talks to one node, so it is measured at the leader and at a follower. Several clients talk to all nodes.
 fn places(clients: &[u16]) -> Vec<(u16, Place)> {
     let of = |clients: &u16| match clients {
         1 => vec![(1, Place::Leader), (1, Place::Follower)],

@@ -15,11 +15,11 @@ use std::process::ExitCode;
 
 const GROWTH_PERCENT_MAX: u64 = 10;
 const APPLYING: &str = "chaos_apply::apply_log";
-/// The task of one call, from its headers to its answer. Raft and the connection have other tasks.
+/// The task that serves one RPC, from its headers to its response. Raft and the connection run in other tasks.
 const ANSWERING: &str = "<hyper::proto::h2::server::H2Stream<*> as core::future::future::Future>::poll";
 const CALLS: u64 = 400;
 const NOTE_BYTES: usize = 700;
-/// Together enough to fill the caches of the log and the engine.
+/// The desks together write enough to fill the caches of the log and the storage engine.
 const DESKS: usize = 8;
 const VISITS_OF_DESK: usize = 150;
 const REPORT_BYTES: usize = 30_000;
@@ -34,7 +34,6 @@ pub struct Cost {
     ground: Ground,
 }
 
-/// Runs it.
 pub fn run(arguments: &Cost) -> CommandRun<'_> {
     Box::pin(async move { until_signal(measure(arguments, &arguments.ground.stand()?)).await })
 }
@@ -87,7 +86,7 @@ async fn of_call(standing: &Standing) -> anyhow::Result<u64> {
 }
 
 async fn peak_bytes(standing: &Standing) -> anyhow::Result<u64> {
-    // The number of processors decides that of the threads, and each thread has a heap.
+    // Pins the node to one CPU: the CPU count sets the number of threads, and each thread has its own heap.
     let one_processor = ["taskset", "--cpu-list", &rustix::thread::sched_getcpu().to_string()].map(String::from);
     let network = one_node(standing, "memory", one_processor.into()).await?;
     let work = async |_| {
@@ -111,7 +110,7 @@ async fn one_node(standing: &Standing, name: &str, launcher: Vec<String>) -> any
     Ok(network)
 }
 
-/// The words that count a program's instructions inside one function.
+/// Returns the command prefix that counts a program's instructions inside `function`.
 fn callgrind(function: &str, profile: &Path) -> Vec<String> {
     let (only, to) = (format!("--toggle-collect={function}"), format!("--callgrind-out-file={}", profile.display()));
     ["valgrind", "--quiet", "--tool=callgrind", &only, &to].map(String::from).into()

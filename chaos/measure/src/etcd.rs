@@ -1,5 +1,5 @@
-//! Three members of etcd on loopback with the certificates of three nodes, default fsync and timers, and programs that wait
-//! for each answer. Only for comparison; nothing else knows of etcd.
+//! Runs three etcd members on loopback, with the nodes' certificates and default fsync and timers, and clients that wait for each
+//! response. etcd serves only as a benchmark baseline.
 
 mod wire;
 
@@ -31,16 +31,16 @@ use wire::{
     TxnRequest, TxnResponse,
 };
 
-/// Until three members have a leader.
+/// How long the three members may take to elect a leader.
 const START_MAX: Duration = Duration::from_secs(60);
-/// Of one operation: far above what any takes.
+/// The request timeout, far above the time that any operation takes.
 const OPERATION_MAX: Duration = Duration::from_secs(30);
 /// Keys that puts and gets choose from.
 const KEYS: u64 = 100_000;
-/// Of a value and of a booking.
+/// The size of a value and of a booking.
 const VALUE_BYTES: usize = 256;
 
-/// Why there is no etcd.
+/// The etcd program could not be started.
 #[derive(Debug, thiserror::Error)]
 #[error("`{}` cannot be started: install etcd (Debian's etcd-server), or name it with --etcd", program.display())]
 pub struct NoEtcd {
@@ -49,7 +49,7 @@ pub struct NoEtcd {
     source: io::Error,
 }
 
-/// What is done over and over.
+/// The operation that a benchmark client repeats.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Deed {
     /// Puts 256 bytes under one of 100,000 keys.
@@ -60,7 +60,7 @@ pub(crate) enum Deed {
     Get,
 }
 
-/// What a run gave.
+/// The results of one benchmark run.
 #[derive(Debug)]
 pub(crate) struct Answers {
     pub(crate) ops_per_second: f64,
@@ -70,14 +70,14 @@ pub(crate) struct Answers {
     pub(crate) ops: u64,
 }
 
-/// Three members; dropping it kills them.
+/// Three etcd members. Dropping the value kills them.
 pub(crate) struct Etcd {
-    /// Each with the command that starts it again.
+    /// Each member's process, with the command that restarts it.
     members: Vec<(Child, Command)>,
     directory: PathBuf,
     clients: Vec<u16>,
     tls: ClientTls,
-    /// Numbers operations over all runs: no slot is taken twice.
+    /// Numbers the operations across all runs, so that no slot is booked twice.
     next: Arc<AtomicU64>,
 }
 
@@ -146,7 +146,7 @@ impl Etcd {
         }
     }
 
-    /// Numbers of the members' processes.
+    /// Returns the members' process ids.
     pub(crate) fn processes(&self) -> Vec<u32> {
         self.members.iter().filter_map(|(member, _)| member.id()).collect()
     }
@@ -204,7 +204,7 @@ impl Etcd {
         Ok(ports)
     }
 
-    /// Sends the leader `signal` and begins a put at another member `every` so often. Returns the time until one is acknowledged.
+    /// Sends `signal` to the leader, starts a put at a follower once per `every`, and returns the time until one succeeds.
     pub(crate) async fn interrupt(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
         let (leader, followers) = (self.ports(Place::Leader).await?[0], self.ports(Place::Follower).await?);
         let channels = self.channels(&followers, followers.len())?;
@@ -226,7 +226,7 @@ impl Etcd {
         self.ready().await.map(|()| took)
     }
 
-    /// So many programs for so long after `warmup`, over at most `connections` to the members in `place`.
+    /// Runs `programs` clients for `duration` after `warmup`, over at most `connections` connections to the members in `place`.
     pub(crate) async fn run(
         &self,
         place: Place,
@@ -275,7 +275,7 @@ async fn work(deed: Deed, channel: &Channel, next: &AtomicU64, begin: Instant, e
             Deed::Book => book(channel, nth).await,
         };
         let finished = Instant::now();
-        // Only what was answered within the measured time counts, as with our own.
+        // Only responses within the measured interval count, as in Plantão's benchmark.
         if finished < begin || finished >= end {
             continue;
         }
@@ -286,7 +286,7 @@ async fn work(deed: Deed, channel: &Channel, next: &AtomicU64, begin: Instant, e
     }
 }
 
-/// Neighbours in time are no neighbours in the store.
+/// Spreads consecutive operations over the key space.
 const fn scattered(nth: u64) -> u64 {
     nth.wrapping_mul(0x9e37_79b9_7f4a_7c15) % KEYS
 }

@@ -1,7 +1,7 @@
-//! `chaos failover`: two units and an off-site node, a write begun every 5 ms through both units, and the leader killed
-//! (SIGKILL) or frozen (SIGSTOP) again and again. The interruption is what a program sees: the longest time between two
-//! acknowledged writes around the fault. At the end every acknowledged write is looked for, and the copies are compared.
-//! If etcd is installed, its leader gets the same fault after each round.
+//! `chaos failover`: repeatedly kills (SIGKILL) or freezes (SIGSTOP) the leader of two units and an off-site node, while a write
+//! starts every 5 ms through both units. The interruption is measured as a client sees it: the longest gap between two
+//! acknowledged writes around the fault. At the end the command looks for every acknowledged write and compares the replicas. If
+//! etcd is installed, its leader gets the same fault after each round.
 
 use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
@@ -21,10 +21,10 @@ use std::time::{Duration, Instant};
 /// Acknowledged writes between two faults: a second of the load.
 const FLOWING: usize = 200;
 const CHECKED_EVERY: Duration = Duration::from_millis(20);
-/// A voter suspects a leader only after it has heard it for two seconds, and stands once in that time.
+/// A voter suspects a leader only after it has heard that leader for two seconds, and campaigns only once in that time.
 const SETTLING: Duration = Duration::from_millis(2_500);
 
-/// What the median must not exceed, with any timers: voters find the end of the leader's process without waiting for its lease.
+/// The limit for the median interruption with any timers: voters detect a dead leader process without waiting for its lease.
 const MEDIAN_MAX: Duration = Duration::from_millis(300);
 /// A frozen leader closes no connection, so voters wait for a late heartbeat and a probe.
 const FROZEN_MEDIAN_MAX: Duration = Duration::from_millis(900);
@@ -48,14 +48,14 @@ pub struct Failover {
     ground: Ground,
 }
 
-/// One kill.
+/// The result of one fault of the leader.
 #[derive(Debug, Serialize)]
 struct Round {
     killed: String,
     took_over: String,
-    /// From the last acknowledged write before to the first one after.
+    /// The time from the last acknowledged write before the fault to the first one after it.
     writes_failed_ms: u64,
-    /// From the start of the killed node's process to its ready line.
+    /// The time from restarting the killed node until it prints its ready line.
     restart_ms: u64,
 }
 
@@ -73,7 +73,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Failover) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -90,7 +89,7 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
         Err(error) if error.is::<NoEtcd>() => None,
         started => Some(started?),
     };
-    // Its writes are the ones that are looked for at the end.
+    // The final check looks for the writes of this load.
     let load = Load::start(&cluster, &LoadOptions { every: CHECKED_EVERY, ..LoadOptions::default() }).await?;
     let signal = if arguments.freeze { Signal::STOP } else { Signal::KILL };
     let (fault, median_max) = if arguments.freeze { ("freeze", FROZEN_MEDIAN_MAX) } else { ("kill -9", MEDIAN_MAX) };
@@ -99,8 +98,8 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
     let (mut rounds, mut theirs) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
         tokio::time::sleep(SETTLING).await;
-        // A client stays with the node that answered last, and would then measure its own patience with a frozen one.
-        // New clients begin in both units again.
+        // A client sticks to the node that answered last, so with a frozen node it would measure its own timeout. New clients
+        // start out spread over both units.
         let fresh = Load::start(&cluster, &LoadOptions::default()).await?;
         let round = round(&mut network, &fresh, arguments.freeze).await?;
         fresh.stop().await?;
@@ -138,7 +137,7 @@ async fn measure(arguments: &Failover, standing: &Standing) -> anyhow::Result<Ex
     Ok(exit(figures.held))
 }
 
-/// The load flows, the leader dies, the load flows again, the dead one comes back and catches up.
+/// Runs one round: kills or freezes the leader under load, waits for writes to resume, restarts the node and lets it catch up.
 async fn round(network: &mut LocalNetwork, load: &Load, freeze: bool) -> anyhow::Result<Round> {
     load.acknowledged_after(Instant::now(), FLOWING).await?;
     let leader = network.leader().await?;

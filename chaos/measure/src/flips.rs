@@ -1,6 +1,6 @@
-//! `chaos flips`: one random bit of one random file of a stopped node is flipped, again and again, over every kind of file of a
-//! data directory. Each time the node must refuse with what and why, or come back as if nothing had been: never silently other
-//! than it was, never with a panic.
+//! `chaos flips`: repeatedly flips one random bit in a random file of a stopped node, across every kind of file in a data
+//! directory. Each time the node must either refuse and name the damage, or recover completely. It must never change silently or
+//! panic.
 //!
 //! ```text
 //! a network under load, killed ─► its directories, kept
@@ -27,12 +27,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Writes of the load before the network is killed: several files of the log, checkpoints, snapshots.
+/// Writes before the cluster is killed, enough for several log files, checkpoints and snapshots.
 const WRITES: usize = 1_500;
-/// Images that are stored, and how long each is.
+/// The number of stored images, and the size of each.
 const IMAGES: usize = 4;
 const IMAGE_BYTES: usize = 1_300_000;
-/// How long a node may take to have every copy of an image again.
+/// How long a node may take to repair its copy of an image.
 const HEALED_MAX: Duration = Duration::from_secs(120);
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
 
@@ -52,17 +52,17 @@ pub struct Flips {
     ground: Ground,
 }
 
-/// What became of the flips of one kind of file.
+/// Counts the outcomes of the flips in one kind of file.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 struct Verdicts {
     flips: u64,
-    /// Refused, or named as damage, with a reason.
+    /// The node refused to start or reported damage, and gave a reason.
     told: u64,
-    /// As if nothing had been: another copy counts, or nobody reads that bit.
+    /// The flip had no effect: a redundant copy was used, or nothing reads that bit.
     same: u64,
-    /// Rows of some entries ago, and it says of how many: its log, which is whole, brings them again.
+    /// The rows fell back by some entries, and `verify` reports how many. The intact log replays those entries.
     older: u64,
-    /// Something is other than it was, and nobody says so.
+    /// The data changed, and nothing reported it.
     silent: u64,
     panics: u64,
 }
@@ -71,19 +71,18 @@ struct Verdicts {
 struct Figures {
     schema_version: u32,
     seed: u64,
-    /// By kind of file: judged by `plantaod verify`.
+    /// Outcomes judged by `plantaod verify`, by kind of file.
     stopped: BTreeMap<String, Verdicts>,
-    /// By kind of file: judged by the running network.
+    /// Outcomes judged by the running cluster, by kind of file.
     running: BTreeMap<String, Verdicts>,
-    /// Every text of a refusal, paths and numbers left out.
+    /// Every distinct refusal message, without paths and numbers.
     refusals: BTreeSet<String>,
-    /// The seed's flips that were silent or a panic.
+    /// Descriptions of the flips that caused silent damage or a panic.
     bad: Vec<String>,
     took_ms: u64,
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Flips) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -91,7 +90,7 @@ pub fn run(arguments: &Flips) -> CommandRun<'_> {
     })
 }
 
-/// A network with everything that a disk of it can hold, and what was told to programs.
+/// A cluster whose disks hold every kind of file, and the writes that it acknowledged.
 struct Clinic {
     network: LocalNetwork,
     cluster: Cluster,
@@ -103,7 +102,7 @@ struct Clinic {
 async fn make(standing: &Standing) -> anyhow::Result<Clinic> {
     let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let mut options = NetworkOptions::clinic(standing.program.clone(), name, Timers::Lan);
-    // Small snapshots, soon; every copy is looked at again while the network runs.
+    // Makes nodes take small snapshots early, and scrub every copy during the run.
     options.settings = ["raft.snapshot_entries=300", "chunks.scrub_interval=5s", "chunks.simulated_media=true"]
         .map(ToOwned::to_owned)
         .to_vec();
@@ -120,7 +119,7 @@ async fn make(standing: &Standing) -> anyhow::Result<Clinic> {
     for _ in 0..IMAGES {
         images.push(gallery.put(&cluster).await?);
     }
-    // Reading fills the journals.
+    // Reads fill the nodes' read journals.
     for node in network.nodes().iter().filter(|node| node.spec().keyed) {
         let only = cluster.only(&node.public()).context("a unit is not among the endpoints")?;
         ensure!(look_for(&only, &stage, &ledger).await?.holds(), "a write is lost without any fault");
@@ -162,7 +161,7 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
         verdicts.flips += 1;
         match verify(&clinic, standing, at).await? {
             Said::Whole(report) if report == untouched[&at] => verdicts.same += 1,
-            // Cut like an end that a crash tore, and said.
+            // The damage was truncated like a tail torn by a crash, and reported.
             Said::Whole(report) if report.contains("as a crash leaves them") => verdicts.told += 1,
             Said::Whole(report) if is_older(&report, &untouched[&at]) => verdicts.older += 1,
             Said::Whole(report) => {
@@ -198,7 +197,7 @@ async fn measure(arguments: &Flips, standing: &Standing) -> anyhow::Result<ExitC
     Ok(exit(figures.held))
 }
 
-/// One flip on a node of the running network.
+/// Kills one node of the running cluster, flips one bit on its disk, restarts it and records the outcome.
 async fn on_running(
     clinic: &mut Clinic,
     chance: &mut Chance,
@@ -221,7 +220,7 @@ async fn on_running(
         Err(other) => return Err(other.into()),
     };
     if refused.is_some() {
-        // It told nobody anything: what it was before the flip is what it is.
+        // A node that refused to start sent nothing to its peers, so its directory from before the flip is still current.
         fs::remove_dir_all(&data)?;
         copy(&aside, &data)?;
         clinic.network.start(at).await?;
@@ -261,7 +260,7 @@ async fn digests(network: &LocalNetwork) -> anyhow::Result<Vec<(u64, Vec<u8>, Ve
 }
 
 impl Clinic {
-    /// Every node has the same rows, every unit every write, and every node good copies of every image.
+    /// Checks that all nodes have the same rows, every unit has every write, and every node has a good copy of every image.
     async fn whole(&self, digests: &[(u64, Vec<u8>, Vec<u8>)]) -> anyhow::Result<()> {
         ensure!(digests.len() == 3 && digests.windows(2).all(|pair| pair[0] == pair[1]), "the nodes' rows differ");
         for node in self.network.nodes().iter().filter(|node| node.spec().keyed) {
@@ -286,7 +285,7 @@ impl Clinic {
     }
 }
 
-/// One bit.
+/// The position of a bit to flip.
 #[derive(Debug)]
 struct Flip {
     kind: &'static str,
@@ -303,12 +302,11 @@ impl Flip {
         file.read_exact_at(&mut byte, self.byte).with_context(told)?;
         byte[0] ^= 1 << self.bit;
         file.write_all_at(&byte, self.byte).with_context(told)?;
-        // As rot looks to a reader: the time of the last change is what it was.
         Ok(())
     }
 }
 
-/// What a file of a data directory is, by its place. `None`: it holds nothing.
+/// Classifies a file by its path inside the data directory. `None` means that the file is not flipped.
 fn kind(place: &Path) -> Option<&'static str> {
     let text = place.to_str()?;
     let first = place.components().next()?.as_os_str().to_str()?;
@@ -330,7 +328,7 @@ fn kind(place: &Path) -> Option<&'static str> {
     })
 }
 
-/// A kind, one of its files, a bit of it.
+/// Picks a random kind of file, then a file of that kind, then a bit in that file.
 fn draw(chance: &mut Chance, data: &Path) -> anyhow::Result<Option<Flip>> {
     let mut kinds: BTreeMap<&'static str, Vec<(PathBuf, u64)>> = BTreeMap::new();
     for path in files(data)? {
@@ -342,7 +340,7 @@ fn draw(chance: &mut Chance, data: &Path) -> anyhow::Result<Option<Flip>> {
     let names: Vec<_> = kinds.keys().copied().collect();
     let Some(kind) = chance.one_of(&names).copied() else { return Ok(None) };
     let Some((path, length)) = kinds.get(kind).and_then(|files| chance.one_of(files)).cloned() else { return Ok(None) };
-    // Most of some files is space that nothing was written to yet: four of five flips are in the part that is not.
+    // Some files are mostly unwritten space, so four of five flips target only the written part.
     let bytes = fs::read(&path)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).map_or(length, |last| last as u64 + 1);
     let within = if chance.percent(80) { used } else { length };
@@ -386,14 +384,14 @@ fn restore(clinic: &Clinic, kept: &Path, at: usize) -> anyhow::Result<()> {
     copy(&kept.join(below), node.data_dir())
 }
 
-/// What `plantaod verify` makes of a directory.
+/// The verdict of `plantaod verify` on a data directory.
 #[derive(Debug)]
 enum Said {
-    /// No damage, and what is there.
+    /// No damage was found. Holds the report.
     Whole(String),
-    /// Damage, and which.
+    /// Damage was found. Holds its description.
     Damage(String),
-    /// It broke.
+    /// `verify` panicked or died from a signal.
     Panic(String),
 }
 
@@ -404,7 +402,7 @@ async fn verify(clinic: &Clinic, standing: &Standing, at: usize) -> anyhow::Resu
     let output = tokio::time::timeout(HEALED_MAX, command.output()).await.context("verify does not end")??;
     let (out, error) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     Ok(match output.status.code() {
-        // A panic inside of an engine is caught, and its state set aside: that is damage, and verify says so.
+        // A panic inside a storage engine is not counted here: `verify` catches it, sets the state aside and reports damage.
         None | Some(101) => Said::Panic(error.into_owned()),
         Some(0) => Said::Whole(out.into_owned()),
         Some(9) => {
@@ -420,7 +418,7 @@ async fn verify(clinic: &Clinic, standing: &Standing, at: usize) -> anyhow::Resu
     })
 }
 
-/// How many entries of the log the rows of a report lack, and the report without what it says of rows.
+/// Returns how many log entries the rows lag behind in `report`, and the report without its finding about the rows.
 fn lacking(report: &str) -> Option<(u64, serde_json::Value)> {
     let mut report: serde_json::Value = serde_json::from_str(report).ok()?;
     let rows = report["checks"].as_array_mut()?.iter_mut().find(|check| check["part"] == "state")?;
@@ -432,7 +430,7 @@ fn lacking(report: &str) -> Option<(u64, serde_json::Value)> {
     Some((lacking, report))
 }
 
-/// Whether nothing differs but that rows are further behind their log.
+/// Whether the reports differ only in that the rows lag further behind the log.
 fn is_older(report: &str, untouched: &str) -> bool {
     match (lacking(report), lacking(untouched)) {
         (Some((more, rest)), Some((less, rest_of_untouched))) => more > less && rest == rest_of_untouched,
@@ -440,7 +438,7 @@ fn is_older(report: &str, untouched: &str) -> bool {
     }
 }
 
-/// Without what differs from flip to flip.
+/// Masks the paths and numbers in a message, which differ from flip to flip.
 fn shortened(text: &str) -> String {
     let word = |word: &str| match word {
         word if word.contains('/') && word.len() > 8 => "PATH".to_owned(),
@@ -473,7 +471,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_are_older_only_where_the_log_has_what_they_lack_and_nothing_else_differs() {
+    fn report_is_older_only_if_rows_lag_the_log_and_nothing_else_differs() {
         let report = |log: &str, rows: &str| {
             serde_json::json!({ "checks": [{ "part": "log", "found": log }, { "part": "state", "found": rows }] })
                 .to_string()
@@ -487,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn each_file_is_of_one_kind_and_only_what_differs_is_left_out_of_a_refusal() {
+    fn files_are_classified_by_path_and_refusals_are_normalized() {
         let of = |text: &str| kind(Path::new(text)).unwrap_or("none");
         assert_eq!(of("log/r-00_000.wal"), "log");
         assert_eq!(of("state/CHECKPOINT"), "checkpoint");

@@ -4,16 +4,16 @@ use anyhow::Context;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// It cannot be measured here.
+/// This machine or this user cannot create control groups.
 #[derive(Debug, thiserror::Error)]
 #[error("no control group with a limit of threads and one of memory can be made under /sys/fs/cgroup: it needs root")]
 pub struct NoGroups {
     source: Option<std::io::Error>,
 }
 
-/// A control group of one process, of either version of the interface; gone when dropped.
+/// A cgroup (v1 or v2) for one process. Dropping the value removes the cgroup.
 pub(crate) struct Group {
-    /// The group that it stands in, to which its process goes back.
+    /// The parent cgroup, to which the process returns at the end.
     parent: PathBuf,
     directory: PathBuf,
     limit: &'static str,
@@ -28,7 +28,7 @@ impl Group {
         Self::create("threads", "pids", ["pids.max"; 2])
     }
 
-    /// In the first version it stands below this process's own group. The second forbids that while a group has processes.
+    /// With cgroup v1 the new group goes below this process's own group. v2 forbids that while a group has processes.
     fn create(name: &str, controller: &str, [of_first, of_second]: [&'static str; 2]) -> anyhow::Result<Self> {
         let (root, groups) = (Path::new("/sys/fs/cgroup"), fs::read_to_string("/proc/self/cgroup")?);
         let own = groups.lines().find_map(|line| line.split_once(&format!(":{controller}:/")));
@@ -52,7 +52,7 @@ impl Group {
         self.write("cgroup.procs", &pid.to_string())
     }
 
-    /// The words that start a program inside it.
+    /// Returns the command prefix that starts a program inside the cgroup.
     pub(crate) fn launcher(&self) -> Vec<String> {
         let processes = self.directory.join("cgroup.procs").display().to_string();
         ["sh", "-c", r#"echo $$ >"$0" && exec "$@""#, &processes].map(String::from).into()
@@ -62,7 +62,7 @@ impl Group {
         self.write(self.limit, &most.to_string())
     }
 
-    /// Gives enough again, and lets the process go.
+    /// Lifts the limit and moves the process out of the cgroup.
     pub(crate) fn release(self) -> anyhow::Result<()> {
         self.write(self.limit, if self.limit == "memory.limit_in_bytes" { "-1" } else { "max" })
     }
@@ -70,7 +70,7 @@ impl Group {
 
 impl Drop for Group {
     fn drop(&mut self) {
-        // A group with a process in it stays; this is the last that knows of it.
+        // A cgroup that contains a process cannot be removed, and nothing else would clean it up later.
         let inside = fs::read_to_string(self.directory.join("cgroup.procs")).unwrap_or_default();
         for pid in inside.lines() {
             let _ = fs::write(self.parent.join("cgroup.procs"), pid);

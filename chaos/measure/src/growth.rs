@@ -1,12 +1,12 @@
-//! `chaos growth`: the same load on a network that holds a million records and a hundred thousand bookings and on one with a tenth
-//! of it, in turn on one machine. What an operation costs must not grow with what is held, nor memory beyond its bound.
+//! `chaos growth`: alternates the same load between a cluster with a million records and 100,000 bookings and a cluster with a
+//! tenth of that, on one machine. The cost of an operation must not grow with the data, and memory must stay within its limit.
 //!
 //! ```text
 //! fill both ─► writes, bookings, reads:  small, large, large, small, …  medians ─► writes while the large one makes a snapshot
 //!          └► how long nodes of the large one take to start
 //! ```
-//! The small one is not empty: a network in its first minute has no answers to forget and no tables to merge yet, which every write
-//! costs later, however much is held. A snapshot reads everything and comes seldom, so it is measured by itself.
+//! The small cluster is not empty, because a new cluster has no stored responses to expire and no tables to compact. Later every
+//! write pays for both, whatever the amount of data. A snapshot reads everything and is rare, so it is measured separately.
 
 use crate::starts::{self, Starts};
 use crate::turns::{self, Place, Side, Turn, ratio, side, word};
@@ -24,27 +24,26 @@ use std::process::ExitCode;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// What is compared.
 const KINDS: [BenchKind; 3] = [BenchKind::Write, BenchKind::Book, BenchKind::Read];
-/// The small network holds one of so many.
+/// The large cluster holds this many times the data of the small cluster.
 const SMALL_SHARE: u64 = 10;
-/// Of the small network's rate that the large one keeps at least.
+/// The large cluster must reach at least this fraction of the small cluster's throughput.
 const RATE_MIN: f64 = 0.8;
-/// How many times as long one write of a hundred may take while a snapshot is made.
+/// A snapshot may raise the p99 write latency by at most this factor.
 const SNAPSHOT_P99_MAX: f64 = 2.0;
-/// Writes after which a node has made a snapshot, however much it holds, with some to spare.
+/// After this many writes a node of any size has made a snapshot. The number includes a margin.
 const SNAPSHOT_WRITES_MAX: u64 = 600_000;
-/// How long one may take.
+/// How long a snapshot may take.
 const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
-/// Of a node of the large network while it is measured.
+/// The memory limit for a node of the large cluster during the measurement.
 const MEMORY_MAX: u64 = 300 << 20;
-/// After it was filled: nodes give memory back when they need it no more, but not at once.
+/// The pause after filling. Nodes return unused memory to the system, but not at once.
 const REST: Duration = Duration::from_secs(30);
-/// Programs that fill it.
+/// The number of clients that fill a cluster.
 const FILLERS: usize = 256;
-/// How long they work at most before it is said how far they are.
+/// The longest step of filling; progress is printed after each step.
 const FILL_SECONDS_MAX: u64 = 20;
-/// What they add in a second, about: the last step is as short as what is left.
+/// The approximate writes per second during filling, used to shorten the last step.
 const FILL_RATE: u64 = 3_000;
 
 /// How much, with how many, how often.
@@ -77,45 +76,45 @@ struct Row {
     kind: BenchKind,
     small: Side,
     large: Side,
-    /// The large network's by the small one's.
+    /// The large cluster's throughput divided by the small cluster's.
     rate_ratio: f64,
 }
 
-/// Writes on the large network while a snapshot of it is made.
+/// Write performance of the large cluster during a snapshot.
 #[derive(Debug, Serialize)]
 struct Meanwhile {
     write: Side,
-    /// One write of a hundred, by the same without a snapshot.
+    /// The p99 latency during a snapshot, divided by the p99 latency without a snapshot.
     p99_ratio: f64,
 }
 
 /// Resident bytes of a node.
 #[derive(Clone, Copy, Debug, Serialize)]
 struct Memory {
-    /// The most while it was measured.
+    /// The peak during the measurement.
     most: u64,
-    /// The most since it was started: while it was filled as fast as it goes, and while snapshots were made.
+    /// The peak since the node started, including filling at full speed and snapshots.
     ever: u64,
 }
 
 #[derive(Debug, Serialize)]
 struct Figures {
     schema_version: u32,
-    /// What the large network held before the first turn.
+    /// The records in the large cluster before the first run.
     records: u64,
     bookings: u64,
     clients: u16,
     rows: Vec<Row>,
-    /// `None`: no snapshot took as long as a turn.
+    /// `None` if no snapshot lasted long enough for a run.
     during_snapshot: Option<Meanwhile>,
-    /// Of each node of the large network.
+    /// The memory of each node of the large cluster.
     memory: BTreeMap<String, Memory>,
     memory_goal_bytes: u64,
     starts: Starts,
     held: bool,
 }
 
-/// With `--starts-only`.
+/// The results with `--starts-only`.
 #[derive(Debug, Serialize)]
 struct StartFigures {
     schema_version: u32,
@@ -125,7 +124,6 @@ struct StartFigures {
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Growth) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -155,7 +153,7 @@ async fn measure(arguments: &Growth, standing: &Standing) -> anyhow::Result<Exit
     fill(&small, BenchKind::Book, arguments.bookings / SMALL_SHARE).await?;
     let records = fill(&large, BenchKind::Write, arguments.records).await?;
     let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
-    // What it takes to be filled as fast as it goes is told apart, once it was given back.
+    // The memory used for filling at full speed is reported separately, so the nodes get time to release it.
     quiet([&small, &large]).await?;
     sleep(REST).await;
     say(&format!(
@@ -216,7 +214,7 @@ async fn network(standing: &Standing, name: &str) -> anyhow::Result<LocalNetwork
     Ok(LocalNetwork::create(&standing.directory.join(name), &options).await?)
 }
 
-/// Adds until there are at least so many; gives how many.
+/// Runs operations of `kind` until at least `count` succeeded, and returns their number.
 async fn fill(network: &LocalNetwork, kind: BenchKind, count: u64) -> anyhow::Result<u64> {
     let mut held = 0;
     while held < count {
@@ -229,14 +227,14 @@ async fn fill(network: &LocalNetwork, kind: BenchKind, count: u64) -> anyhow::Re
     Ok(held)
 }
 
-/// As much as it takes.
+/// Runs operations of `kind` at full speed for `seconds`.
 async fn work(network: &LocalNetwork, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
     let duration = Duration::from_secs(seconds);
     let options = BenchOptions { clients: FILLERS, duration, warmup: Duration::ZERO, ..BenchOptions::new(kind) };
     Ok(bench::run(&network.connect(&ConnectOptions::default())?, &options).await?)
 }
 
-/// Whether a node writes a snapshot just now.
+/// Whether any node is writing a snapshot.
 fn makes_snapshot(network: &LocalNetwork) -> bool {
     network.nodes().iter().any(|node| {
         let files = fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
@@ -244,7 +242,7 @@ fn makes_snapshot(network: &LocalNetwork) -> bool {
     })
 }
 
-/// Waits until nobody makes a snapshot.
+/// Waits until no node is writing a snapshot.
 async fn quiet(networks: [&LocalNetwork; 2]) -> anyhow::Result<()> {
     let ended = async {
         while networks.into_iter().any(makes_snapshot) {
@@ -254,7 +252,7 @@ async fn quiet(networks: [&LocalNetwork; 2]) -> anyhow::Result<()> {
     timeout(SNAPSHOT_TIME_MAX, ended).await.context("a snapshot does not end")
 }
 
-/// Writes until a snapshot is made, and then as the turns before did for as long as it takes.
+/// Writes until a snapshot starts, then repeats the write benchmark while the snapshot lasts.
 async fn during_snapshot(arguments: &Growth, large: &LocalNetwork, usual: &Side) -> anyhow::Result<Option<Meanwhile>> {
     let mut written = 0;
     while !makes_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
@@ -270,7 +268,7 @@ async fn during_snapshot(arguments: &Growth, large: &LocalNetwork, usual: &Side)
     Ok((!taken.is_empty()).then(|| Meanwhile { write, p99_ratio: write.p99_ms / usual.p99_ms }))
 }
 
-/// The most resident bytes of each node since the call before.
+/// Returns each node's peak resident bytes since the previous call.
 fn peaks(network: &LocalNetwork) -> anyhow::Result<BTreeMap<String, u64>> {
     let nodes = network.nodes().iter().map(|node| {
         let peak = resident_peak(node)?;
@@ -281,7 +279,7 @@ fn peaks(network: &LocalNetwork) -> anyhow::Result<BTreeMap<String, u64>> {
     nodes.collect()
 }
 
-/// Of each node, from what it had while it was measured, before and after.
+/// Combines each node's peak during the measurement with its peaks before and after.
 fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) -> BTreeMap<String, Memory> {
     let nodes = measured.iter().map(|(name, most)| {
         let ever = others.iter().filter_map(|peaks| peaks.get(name)).fold(*most, |ever, peak| ever.max(*peak));
@@ -290,7 +288,7 @@ fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) ->
     nodes.collect()
 }
 
-/// Kind after kind in each round, so that no kind has an hour of its own; who is first changes from round to round.
+/// Each round runs every kind of operation, so that drift affects all kinds alike. The cluster that goes first alternates.
 async fn compare(arguments: &Growth, networks: [&LocalNetwork; 2]) -> anyhow::Result<Vec<Row>> {
     let duration = Duration::from_secs(arguments.seconds);
     let clients = usize::from(arguments.clients);

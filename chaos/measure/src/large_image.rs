@@ -1,5 +1,5 @@
-//! `chaos large-image`: one image of 2 GiB in and out with `plantao image put` and `get`, its SHA-256 compared, and the most
-//! resident memory that each node had meanwhile.
+//! `chaos large-image`: uploads and downloads a 2 GiB image with `plantao image put` and `get`, compares the SHA-256, and reports
+//! each node's peak resident memory.
 
 use anyhow::{Context, bail};
 use plantao_chaos_common::ground::{CommandRun, Ground, Standing, beside, bytes, exit, millis, say, until_signal, yes};
@@ -18,11 +18,11 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Goal.
+/// The goal for a node's peak resident memory.
 const MEMORY_MAX: u64 = 256 << 20;
-/// Bytes of the image that are made at once.
+/// The test image is generated in pieces of this size.
 const PIECE: usize = 1 << 20;
-/// Smallest image of a gallery, which is only there for its consent.
+/// The smallest image size of a `Gallery`. The gallery is created only for its consent.
 const SMALL: usize = 140;
 
 /// How large.
@@ -47,14 +47,13 @@ struct Figures {
     put_mb_per_second: f64,
     get_mb_per_second: f64,
     same_sha256: bool,
-    /// By node: before the image, and the most until its end.
+    /// Each node's peak memory before the upload; the next field has the peak after the download.
     resident_before_bytes: BTreeMap<String, u64>,
     resident_peak_bytes: BTreeMap<String, u64>,
     memory_goal_bytes: u64,
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &LargeImage) -> CommandRun<'_> {
     Box::pin(async move {
         if arguments.bytes < PIECE as u64 || arguments.bytes > plantao_client::images::IMAGE_BYTES_MAX {
@@ -114,7 +113,7 @@ fn peaks(network: &LocalNetwork) -> anyhow::Result<BTreeMap<String, u64>> {
     network.nodes().iter().map(|node| Ok((node.name().to_owned(), resident_peak(node)?))).collect()
 }
 
-/// A file that passes for DICOM, of bytes that differ everywhere and do not compress.
+/// Writes a file with a DICOM header and pseudo-random, incompressible content.
 fn make(path: &Path, bytes: u64) -> anyhow::Result<()> {
     let mut file = File::create_new(path)?;
     let mut state = u64::from_le_bytes(Id::random()?.as_bytes()[..8].try_into()?) | 1;

@@ -2,7 +2,6 @@
 //!
 //! The test build does not optimise this crate. Each `run` returns a boxed future, so that its code is compiled here and not in
 //! the optimised crate that awaits it. Take figures from a release build.
-#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod compare;
 pub mod cost;

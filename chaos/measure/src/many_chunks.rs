@@ -1,6 +1,6 @@
-//! `chaos many-chunks`: two units and an off-site node that hold many chunks of images; how long `plantao status` and
-//! `plantao compliance 321` take then, how much of its budget the scrub of each node uses, and how much memory a node has.
-//! With `--dir` the network stays, and another run only adds what lacks.
+//! `chaos many-chunks`: fills two units and an off-site node with many image chunks. It then measures the time of `plantao
+//! status` and `plantao compliance 321`, each node's scrub rate against its budget, and each node's memory. With `--dir` the
+//! cluster is kept, and a later run adds only the missing chunks.
 
 use anyhow::{Context, bail};
 use plantao_chaos_common::ground::{
@@ -20,24 +20,24 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// Goals.
+/// The next three limits are the goals that the run checks.
 const STATUS_MAX: Duration = Duration::from_secs(1);
 const PROOF_MAX: Duration = Duration::from_secs(5);
 const MEMORY_MAX: u64 = 256 << 20;
-/// How often each is run.
+/// How many times `status` and `compliance 321` are run.
 const STATUSES: usize = 5;
 const PROOFS: usize = 3;
-/// The scrub is watched for so long.
+/// The length of one measurement of the scrub rate.
 const SCRUB_TIME: Duration = Duration::from_secs(20);
-/// After a start a node also compares what should be there with what is: it is watched again until that is over, at most so
-/// often.
+/// After a start, a node also reads to compare its expected chunks with its stored ones. The scrub rate is measured again until
+/// that ends, at most this many times.
 const SCRUB_LOOKS: usize = 6;
-/// What a node reads beside its scrub, and the second of budget that may have been saved up, in parts of the budget.
+/// The factor by which reads may exceed the scrub budget. It covers a node's other reads and one second of saved-up budget.
 const SCRUB_TOLERANCE: f64 = 1.15;
 /// How long copies may take to be everywhere once all images are acknowledged.
 const COPIES_MAX: Duration = Duration::from_secs(900);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// Between two lines about how far it is.
+/// Progress is printed after this many images.
 const TELL_EVERY: u64 = 10_000;
 
 /// How many, and of what size.
@@ -64,13 +64,13 @@ pub struct ManyChunks {
 
 #[derive(Debug, Serialize)]
 struct NodeFigures {
-    /// Chunks that it should hold, all with a receipt.
+    /// The chunks that the node should hold; each has a receipt.
     chunks: u64,
-    /// From the start of its process, with all of them there, until it is ready.
+    /// The time from process start until the node is ready, with all chunks stored.
     start_ms: u64,
-    /// Bytes a second that it read while nobody asked anything.
+    /// The bytes per second that the node read while no client sent requests.
     scrub_bytes_per_second: u64,
-    /// The most memory while images were stored, and since the start after that.
+    /// The peak memory while images were stored; the next field has the peak since the restart that followed.
     resident_storing_bytes: u64,
     resident_peak_bytes: u64,
 }
@@ -81,25 +81,24 @@ struct Figures {
     chunks: u64,
     image_bytes: u64,
     stored: u64,
-    /// From the first upload to the last acknowledgement.
+    /// The time from the first upload to the last acknowledgement.
     storing_ms: u64,
-    /// Then, until every node had its copies.
+    /// The time from the last acknowledgement until every node had its copies.
     copying_ms: u64,
     status_ms: Vec<u64>,
     status_goal_ms: u64,
     proof_ms: Vec<u64>,
     proof_goal_ms: u64,
-    /// What the proofs ended with: 0 holds.
+    /// The exit codes of `plantao compliance 321`; 0 means that the rule holds.
     proof_codes: Vec<Option<i32>>,
     scrub_budget: u64,
-    /// From the start of the nodes until they read for their scrub alone.
+    /// The time from the nodes' start until only the scrub was reading.
     calm_after_ms: u64,
     memory_goal_bytes: u64,
     nodes: BTreeMap<String, NodeFigures>,
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &ManyChunks) -> CommandRun<'_> {
     Box::pin(async move {
         if !(140..=1 << 20).contains(&arguments.bytes) {
@@ -151,7 +150,7 @@ async fn measure(arguments: &ManyChunks, standing: &Standing) -> anyhow::Result<
         copying.as_secs_f64()
     ));
     let while_storing: Vec<u64> = network.nodes().iter().map(resident_peak).collect::<anyhow::Result<_>>()?;
-    // From here on a copy is due again at once, so that the scrub always has something to do.
+    // After the restart a scrubbed copy is due again at once, so that the scrub always has work.
     let rate = format!("chunks.scrub_rate={} B", arguments.scrub_rate);
     network.stop_all().await?;
     network.set(vec![simulated(), rate, "chunks.scrub_interval=1s".to_owned()]);
@@ -209,7 +208,7 @@ async fn measure(arguments: &ManyChunks, standing: &Standing) -> anyhow::Result<
     Ok(exit(figures.held))
 }
 
-/// Chunks that every node should hold at least, and receipts that are missing on all nodes together, as a unit knows.
+/// Asks a unit for the smallest number of chunks that any node should hold, and for the missing receipts summed over all nodes.
 async fn copies(cluster: &Cluster) -> anyhow::Result<(u64, u64)> {
     let status = cluster.admin_nodes().first().context("no admin plane")?.get_status().await?;
     let images = status.images.as_ref().context("a unit knows nothing of images")?;
@@ -217,7 +216,7 @@ async fn copies(cluster: &Cluster) -> anyhow::Result<(u64, u64)> {
     Ok((expected, images.nodes.iter().map(|node| node.backlog_chunks).sum()))
 }
 
-/// Stores so many images, through both units, as programs do.
+/// Uploads `count` images through both units, as clients do.
 async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow::Result<()> {
     let stage = Stage::prepare(cluster, Work::Ordinary).await?;
     let size = usize::try_from(arguments.bytes)?;
@@ -252,7 +251,7 @@ async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow:
     Ok(())
 }
 
-/// Bytes a second that each node reads while nobody asks anything, and when what a start does beside was over.
+/// Returns each idle node's read rate in bytes per second, and the time until the extra reads after a start had ended.
 async fn scrub(network: &LocalNetwork, budget: u64) -> anyhow::Result<(Vec<u64>, Duration)> {
     let read = || network.nodes().iter().map(read_bytes).collect::<anyhow::Result<Vec<u64>>>();
     let mut rates = Vec::new();
@@ -270,7 +269,7 @@ async fn scrub(network: &LocalNetwork, budget: u64) -> anyhow::Result<(Vec<u64>,
     Ok((rates, begun.elapsed()))
 }
 
-/// Whether a scrub reads, and no more than its budget.
+/// Whether the scrub is reading, and stays within its budget.
 fn within(rate: u64, budget: u64) -> bool {
     rate > 0 && (rate as f64) < budget as f64 * SCRUB_TOLERANCE
 }

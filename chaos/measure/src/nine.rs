@@ -1,12 +1,12 @@
-//! `chaos nine`: a network of three that grows to nine processes while it works, and shrinks back. In the middle of every step a
-//! node gets `kill -9`: the leader while it grows and while votes change, a follower while nodes go. The operator's part is
-//! done by `plantao`, as a person does it.
+//! `chaos nine`: grows a cluster from three to nine processes under load, and shrinks it back. In the middle of every step a node
+//! gets `kill -9`: the leader while nodes join or the voters change, and a follower while learners leave. Join tokens come from
+//! the CLI, as for an operator.
 //!
 //! ```text
 //! 3 voters ─ six join, one by one ─► 9 nodes, 3 voters ─ two get votes ─► 9 nodes, 5 voters ─ six go ─► 3 voters
 //! ```
-//! Who leads in which term is looked at all the time, and read off what each node wrote down. Acknowledged writes are looked
-//! for on every node that opens content, at nine and at three.
+//! The leader of each term is polled throughout, and also read from the nodes' logs. At nine nodes and at three, every node with
+//! the root key is checked for all acknowledged writes.
 
 use anyhow::{Context, bail, ensure};
 use plantao_chaos_common::ground::{CommandRun, Ground, Standing, beside, exit, millis, say, until_signal, yes};
@@ -24,16 +24,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::task::JoinHandle;
 
-/// The first three are a clinic's; two of the rest get votes.
+/// The first three nodes are a standard clinic. Two of the others become voters.
 const NAMES: [&str; 9] = ["centro", "jardins", "cofre", "moema", "lapa", "tatuape", "santana", "ipiranga", "butanta"];
 const VOTERS_FIRST: usize = 3;
-/// Three or five vote, whatever the number of nodes (`docs/decisions/replication.md`).
+/// A cluster has three or five voters, whatever the number of nodes (`docs/decisions/replication.md`).
 const VOTERS_MOST: usize = 5;
-/// How long a step may take on a slow machine whose leader dies meanwhile.
+/// How long a step may take on a slow machine when the leader is killed during the step.
 const STEP_MAX: Duration = Duration::from_secs(300);
-/// Six joins, and two changes of votes.
+/// The leader is killed in six joins and in two changes of voters.
 const LEADERS_FALL: usize = 8;
-/// Between two looks at who leads.
+/// The polling interval, for the leader and for retries.
 const LOOK: Duration = Duration::from_millis(100);
 /// Acknowledged writes before and after each step.
 const FLOWING: usize = 20;
@@ -54,18 +54,18 @@ pub struct Nine {
     ground: Ground,
 }
 
-/// One change of the members, with its kill.
+/// One membership change, and the node that was killed during it.
 #[derive(Debug, Serialize)]
 struct Step {
     what: String,
     killed: String,
     killed_led: bool,
     took_ms: u64,
-    /// The longest time without an acknowledged write meanwhile.
+    /// The longest time without an acknowledged write during the step.
     writes_failed_ms: u64,
 }
 
-/// What was found where everything had to be.
+/// The results of checking every running node for the acknowledged writes.
 #[derive(Debug, Serialize)]
 struct Found {
     nodes: usize,
@@ -87,14 +87,13 @@ struct Figures {
     failed: u64,
     first_failure: Option<String>,
     overlaps: OverlapReport,
-    /// Terms in which somebody led.
+    /// The number of terms that had a leader.
     terms: usize,
-    /// Terms in which more than one did.
+    /// The terms that had more than one leader.
     terms_with_two_leaders: Vec<u64>,
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Nine) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -154,7 +153,7 @@ struct Growing {
     load: Load,
     operator: Operator,
     leaders: Leaders,
-    /// Removed for good; they are not started again.
+    /// The positions of removed nodes, which are not restarted.
     gone: BTreeSet<usize>,
     steps: Vec<Step>,
 }
@@ -167,7 +166,7 @@ impl Growing {
         let votes: Vec<_> =
             NAMES[VOTERS_FIRST..VOTERS_MOST].iter().map(|name| (*name, admin::Standing::Voter)).collect();
         self.change("two get votes", &votes, true, (NAMES.len(), VOTERS_MOST)).await?;
-        // What is under way is answered; then nothing moves but the copies.
+        // Pauses the load and lets requests in flight finish, so that only replication goes on during the check.
         self.load.rest(true);
         let ledger = quiet(&self.load).await?;
         let found = found(&self.network, self.load.stage(), &ledger, VOTERS_MOST).await?;
@@ -183,7 +182,7 @@ impl Growing {
         self.change("the other four go", &rest, false, (VOTERS_FIRST, VOTERS_FIRST)).await
     }
 
-    /// A token of `plantao member add`, spent by `plantaod join`; the leader dies while the node is let in.
+    /// Adds a node with `plantao member add` and `plantaod join`, and kills the leader while the node is admitted.
     async fn join(&mut self, name: &str) -> anyhow::Result<()> {
         let begun = self.begin().await?;
         let spec = NodeSpec { voter: false, prefer_leader: false, ..NodeSpec::unit(name) };
@@ -192,7 +191,7 @@ impl Growing {
         let token: Value = serde_json::from_str(&token)?;
         let token = token["join_token"]["token"].as_str().context("`member add` printed no token")?.to_owned();
         self.network.join(at, &token).await?;
-        // The number is given, the node is in the log, and nobody replicates to it yet.
+        // The node has an id and is registered in the log, but no leader replicates to it yet.
         let (killed, led) = self.kill(true).await?;
         self.network.start(at).await?;
         self.network.publish()?;
@@ -202,7 +201,7 @@ impl Growing {
         self.end(begun, format!("{name} joins"), killed, led).await
     }
 
-    /// Decided by the operators' plane; before it is done, a node dies.
+    /// Requests a membership change through the admin API, and kills a node before the change completes.
     async fn change(
         &mut self,
         what: &str,
@@ -222,7 +221,7 @@ impl Growing {
         };
         let deadline = Instant::now() + STEP_MAX;
         loop {
-            // Asked again, what is decided already stays so.
+            // Retrying is safe: a change that is already decided stays decided.
             let answer = match self.admins()?.leader().await {
                 Some((leader, _)) => leader.change_members(request.clone()).await.map_err(anyhow::Error::new),
                 None => Err(anyhow::anyhow!("nobody leads")),
@@ -245,13 +244,13 @@ impl Growing {
         self.end(begun, what.to_owned(), killed, led).await
     }
 
-    /// Writes flow before each step.
+    /// Waits until writes succeed, and returns the step's start time.
     async fn begin(&self) -> anyhow::Result<Instant> {
         self.load.acknowledged_after(Instant::now(), FLOWING).await?;
         Ok(Instant::now())
     }
 
-    /// They flow after it, and who died is back.
+    /// Waits until writes succeed again, restarts the killed node, and records the step.
     async fn end(&mut self, begun: Instant, what: String, killed: usize, killed_led: bool) -> anyhow::Result<()> {
         let took_ms = millis(begun.elapsed());
         self.load.acknowledged_after(Instant::now(), FLOWING).await?;
@@ -267,7 +266,7 @@ impl Growing {
         Ok(())
     }
 
-    /// Kills the leader, or a voter of the first three that follows.
+    /// Kills the leader if `leads`, and otherwise a follower among the first three voters.
     async fn kill(&mut self, leads: bool) -> anyhow::Result<(usize, bool)> {
         let leader = self.network.leader().await?;
         let follows = (0..VOTERS_FIRST).find(|at| *at != leader && self.network.nodes()[*at].pid().is_some());
@@ -276,14 +275,14 @@ impl Growing {
         Ok((at, leads))
     }
 
-    /// The tool, again while it says that it is not the moment.
+    /// Runs the CLI, and retries while it reports a temporary failure.
     async fn patiently(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let deadline = Instant::now() + STEP_MAX;
         loop {
             let told = self.operator.run(arguments).await?;
             match told.code {
                 Some(0) => return Ok(told.stdout),
-                // No leader, an unknown outcome, no answer in time.
+                // These exit codes mean no leader, unknown outcome, and timeout.
                 Some(5 | 12 | 124) if Instant::now() < deadline => tokio::time::sleep(LOOK).await,
                 code => bail!("`plantao {}` ended with {code:?}: {}", arguments.join(" "), told.stderr),
             }
@@ -294,7 +293,7 @@ impl Growing {
         Ok(self.network.connect(&ConnectOptions::default())?)
     }
 
-    /// Waits until so many are members and so many of them vote, by the leader's word, and no step is left.
+    /// Waits until the leader reports `members` members, `voters` voters and no pending membership step.
     async fn until_members(&self, members: usize, voters: usize) -> anyhow::Result<()> {
         let deadline = Instant::now() + STEP_MAX;
         let admins = self.admins()?;
@@ -319,7 +318,7 @@ impl Growing {
     }
 }
 
-/// Waits until no write was answered for a while: all of them were.
+/// Waits until no write has completed for two seconds, which means that none is in flight.
 async fn quiet(load: &Load) -> anyhow::Result<Ledger> {
     let mut seen = usize::MAX;
     for _ in 0..600 {
@@ -356,7 +355,7 @@ impl Found {
 
 type Terms = BTreeMap<u64, BTreeSet<u64>>;
 
-/// Who was seen to lead in which term.
+/// Polls all nodes, and records the leaders seen in each term.
 struct Leaders {
     nodes: Arc<Mutex<Vec<AdminNode>>>,
     seen: Arc<Mutex<Terms>>,
@@ -390,14 +389,14 @@ impl Leaders {
         Ok(leaders)
     }
 
-    /// Looks at all nodes of the network from now on.
+    /// Updates the polled nodes to the cluster's current nodes.
     fn look_at(&self, network: &LocalNetwork) -> anyhow::Result<()> {
         let now = network.connect(&ConnectOptions::default())?.admin_nodes().to_vec();
         *self.nodes.lock().unwrap_or_else(PoisonError::into_inner) = now;
         Ok(())
     }
 
-    /// With what each node wrote down of the terms in which it led.
+    /// Returns the leaders by term, from the polling and from the nodes' own logs.
     fn end(&self, network: &LocalNetwork) -> anyhow::Result<Terms> {
         let mut told = 0;
         let mut terms = self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -409,13 +408,13 @@ impl Leaders {
                 terms.entry(term).or_default().insert(node.id());
             }
         }
-        // Each leader that fell had led, and one led at the end.
+        // The logs must show every killed leader, plus the final leader.
         ensure!(told > LEADERS_FALL, "the logs tell of {told} leaders only: they are not what is read here");
         Ok(terms)
     }
 }
 
-/// The term of a line that says that its node leads.
+/// Returns the term from a log line in which a node reports that it became leader.
 fn term_led(line: &str) -> Option<u64> {
     let line: Value = serde_json::from_str(line).ok()?;
     (line["message"] == "this node leads").then(|| line["term"].as_u64()).flatten()
@@ -459,7 +458,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_line_that_says_so_names_a_term() {
+    fn term_is_parsed_only_from_the_leader_log_line() {
         let line =
             |message: &str| format!(r#"{{"level":"INFO","message":"{message}","term":7,"from":1,"cause":"Silence"}}"#);
         assert_eq!(term_led(&line("this node leads")), Some(7));

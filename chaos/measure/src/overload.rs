@@ -1,5 +1,5 @@
-//! `chaos overload`: more than a node can serve, from callers with good certificates and from callers with none, all at the
-//! leader's public port. Does it lead on, do the others' writes go on, and how much memory does it take?
+//! `chaos overload`: overloads the leader's public port, from clients with and without valid certificates. Checks that the node
+//! stays leader, that other clients' writes continue, and that memory stays bounded.
 //!
 //! ```text
 //! nothing ─► ten times the programs ─► connections that say nothing ─► connections that ask nothing ─► readers that do not read
@@ -29,27 +29,27 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
-/// As many again as a network of fifty units has at its busiest.
+/// This many clients are added, as many as a cluster of fifty units has at its peak.
 const PROGRAMS: usize = 2_560;
 const SILENT: usize = 10_000;
-/// A silent one that was turned away comes back after so long.
+/// A silent or idle client reconnects this long after the node closed its connection.
 const SILENT_AGAIN: Duration = Duration::from_secs(5);
 const IDLE: usize = 2_000;
-/// Handshakes of idle ones at a time.
+/// The number of concurrent TLS handshakes of idle clients.
 const IDLE_AT_ONCE: usize = 64;
 const READERS: usize = 32;
-/// Reads of an image that each asks for.
+/// The number of image reads that each slow reader requests.
 const READS: u32 = 64;
 const IMAGE_BYTES: usize = 8 << 20;
-/// Callers that reset, or send empty frames.
+/// The number of clients that reset streams or send empty frames.
 const RUDE: usize = 8;
 const RESETS_AT_ONCE: u32 = 100;
 const EMPTY_AT_ONCE: u32 = 1_000;
 const CONNECTIONS: usize = 16;
 
-/// No longer may the ordinary load's writes stand still: what an election takes, with its pre-votes.
+/// The longest allowed pause in the ordinary load's writes: the time of one election, including pre-votes.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
-/// As in `chaos run`.
+/// The same limit as in `chaos run`.
 const MEMORY_MAX: u64 = 512 << 20;
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// Acknowledged writes between two phases.
@@ -65,7 +65,7 @@ pub struct Overload {
     ground: Ground,
 }
 
-/// What comes on top of the ordinary load.
+/// The kind of overload that a phase adds to the ordinary load.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Burden {
@@ -95,20 +95,20 @@ impl Burden {
     }
 }
 
-/// One phase.
+/// The results of one kind of overload.
 #[derive(Debug, Serialize)]
 struct Phase {
     burden: Burden,
-    /// Of the burden: writes that were done, connections, calls or frames.
+    /// The writes, connections, calls or frames that the overload achieved.
     made: u64,
-    /// What was told to come later, turned away or cut off.
+    /// The requests and connections of the overload that the node deferred, rejected or closed.
     turned_away: u64,
-    /// Of the ordinary load.
+    /// The acknowledged writes of the ordinary load.
     acknowledged: u64,
     silence_ms: u64,
-    /// Leaders that came after the one at its begin.
+    /// The number of terms that began during the phase.
     elections: u64,
-    /// The most that each node had while it lasted, by name.
+    /// Each node's peak resident memory during the phase, by node name.
     resident_bytes: BTreeMap<String, u64>,
     held: bool,
 }
@@ -124,7 +124,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Overload) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -166,7 +165,7 @@ async fn measure(arguments: &Overload, standing: &Standing) -> anyhow::Result<Ex
     Ok(exit(figures.held))
 }
 
-/// Who leads, and for how many terms somebody has.
+/// The leader's position and its term.
 struct Lead {
     at: usize,
     term: u64,
@@ -221,7 +220,7 @@ async fn phase(
     })
 }
 
-/// A node that does not run has none.
+/// Updates each node's peak memory in `seen`. A node that is not running gets 0.
 fn most(network: &LocalNetwork, seen: &mut BTreeMap<String, u64>) {
     for node in network.nodes() {
         let now = node.resident_bytes().unwrap_or(0);
@@ -230,14 +229,14 @@ fn most(network: &LocalNetwork, seen: &mut BTreeMap<String, u64>) {
     }
 }
 
-/// How much of a burden was taken.
+/// How much of an overload the node accepted and rejected.
 #[derive(Clone, Copy, Debug, Default)]
 struct Pressed {
     made: u64,
     turned_away: u64,
 }
 
-/// Counted by many tasks.
+/// Counters that the client tasks share.
 #[derive(Debug, Default)]
 struct Counts {
     made: AtomicU64,
@@ -251,7 +250,7 @@ impl Counts {
     }
 }
 
-/// The burden, until then.
+/// Applies `burden` to the leader until `until`.
 async fn press(
     network: &LocalNetwork,
     leader: usize,
@@ -294,7 +293,7 @@ async fn press(
         });
     }
     tokio::time::sleep_until(until.into()).await;
-    // Ends the connections with them.
+    // Aborting the tasks also closes their connections.
     callers.shutdown().await;
     Ok(Pressed { made: counts.made.load(Ordering::Relaxed), turned_away: counts.turned_away.load(Ordering::Relaxed) })
 }
@@ -314,7 +313,7 @@ async fn programs(network: &LocalNetwork, leader: usize, duration: Duration) -> 
     Ok(Pressed { made: report.ops, turned_away: report.errors })
 }
 
-/// Connects, says nothing, and comes back when it was turned away.
+/// Connects, sends nothing, and reconnects after the node closes the connection.
 async fn silent(door: &Door, counts: &Counts) {
     loop {
         if let Ok(mut stream) = TcpStream::connect(&door.address).await {
@@ -327,7 +326,7 @@ async fn silent(door: &Door, counts: &Counts) {
     }
 }
 
-/// Shows a good certificate, and calls nothing.
+/// Completes the TLS handshake with a valid certificate, and sends no request.
 async fn idle(door: &Door, counts: &Counts, gates: &tokio::sync::Semaphore) {
     loop {
         let opened = {
@@ -344,7 +343,7 @@ async fn idle(door: &Door, counts: &Counts, gates: &tokio::sync::Semaphore) {
     }
 }
 
-/// Asks for a large image many times over, and takes nothing of it.
+/// Requests a large image many times, and never reads the responses.
 async fn slow_reader(door: &Door, counts: &Counts, image: Id) {
     let asked = async {
         let mut speaker = door.speak_only().await?;
@@ -354,11 +353,11 @@ async fn slow_reader(door: &Door, counts: &Counts, image: Id) {
     };
     let asked = asked.await;
     counts.note(asked.is_ok(), u64::from(READS));
-    // Held until the phase is over.
+    // Keeps the connection open until the phase ends.
     std::future::pending::<()>().await;
 }
 
-/// A connection, or after a moment none.
+/// Opens a connection. On failure it counts a rejection, pauses briefly and returns `None`.
 async fn speaker(door: &Door, counts: &Counts) -> Option<hostile::Speaker<tokio::io::WriteHalf<ClientConnection>>> {
     let speaker = door.speak().await.ok();
     if speaker.is_none() {

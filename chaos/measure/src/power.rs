@@ -1,8 +1,8 @@
-//! `chaos power`: two units and an off-site node on disks that lose what was not synced. Under load the power of all nodes is cut
-//! at once, again and again: every process killed, and of what waited on each disk nothing, a first part, or any sectors kept. After
-//! each cut all nodes must start by themselves and take writes; no acknowledged write may be lost, on any of them.
+//! `chaos power`: repeatedly cuts the power of all nodes at once under load. The two units and the off-site node run on disks
+//! that lose unsynced writes. A cut kills every process, and each disk keeps nothing, a prefix, or random sectors of its unsynced
+//! writes. After each cut all nodes must start unaided and accept writes, and no node may lose an acknowledged write.
 //!
-//! `--lie`: every disk says that it synced and does not. That must be found, or this command finds nothing.
+//! With `--lie`, every disk fakes its syncs. That run must fail, which shows that the checks detect lost writes.
 
 use anyhow::Context;
 use plantao_chaos_common::aftermath::{self, Aftermath};
@@ -22,15 +22,15 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Acknowledged writes between two cuts, at least.
+/// The minimum number of acknowledged writes between two cuts.
 const FLOWING: usize = 40;
-/// And a while more, so that cuts come at any place.
+/// The limit of a random extra delay before a cut, so that cuts hit any point of the work.
 const LONGER_MAX: Duration = Duration::from_millis(600);
-/// Cuts between two looks for every acknowledged write.
+/// All acknowledged writes are checked after this many cuts.
 const LOOK_EVERY: u32 = 25;
-/// Cuts between two lines for people.
+/// Progress is printed after this many cuts.
 const SAY_EVERY: u32 = 10;
-/// What a node's log says when its rows did not survive.
+/// A node logs this text when its rows did not survive.
 const SET_ASIDE: &str = "the state was set aside";
 
 /// How often, and how.
@@ -69,11 +69,11 @@ struct Figures {
     cuts: u64,
     /// What happened to unsynced changes, over all cuts and disks.
     unsynced: BTreeMap<String, u64>,
-    /// From the start of the processes until the last one is ready.
+    /// The median and the worst time from starting the processes until the last node is ready.
     restart_ms: (u64, u64),
-    /// From there to the first acknowledged write.
+    /// The median and the worst time from all nodes being ready to the first acknowledged write.
     first_write_ms: (u64, u64),
-    /// By node: how often a start did not trust its own rows. The log brings them again; it costs time.
+    /// How often each node distrusted its own rows at a start. Replaying the log restores the rows, but takes time.
     set_aside: BTreeMap<String, u64>,
     #[serde(flatten)]
     aftermath: Aftermath,
@@ -85,7 +85,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Power) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -93,7 +92,7 @@ pub fn run(arguments: &Power) -> CommandRun<'_> {
     })
 }
 
-/// Fields are dropped in their order: nodes live on disks.
+/// Fields drop in declaration order, so the nodes stop before their disks are unmounted.
 struct Clinic {
     network: LocalNetwork,
     disks: Vec<LossyDisk>,
@@ -106,7 +105,7 @@ impl Clinic {
         }
         let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
         let mut options = NetworkOptions::clinic(standing.program.clone(), name, arguments.timers);
-        // Small snapshots and archives, soon, so that cuts meet them too.
+        // Makes snapshots and archive runs small and frequent, so that cuts interrupt them too.
         options.settings = vec!["raft.snapshot_entries=700".to_owned(), "archive.interval=1s".to_owned()];
         let network = LocalNetwork::begin(&standing.directory, &options)?;
         let mut clinic = Self { network, disks: Vec::new() };
@@ -124,7 +123,7 @@ impl Clinic {
         Ok(clinic)
     }
 
-    /// Every process dies, then every disk.
+    /// Kills every process, then makes every disk lose power.
     async fn cut(
         &mut self,
         arguments: &Power,
@@ -235,7 +234,7 @@ async fn measure(arguments: &Power, standing: &Standing) -> anyhow::Result<ExitC
     Ok(exit(figures.held))
 }
 
-/// A replay compares its rows with the digests that the node had at each run of its archive. Blocks.
+/// Replays a node's archive, and compares the rows with the digest that the node recorded at each archive run. Blocks.
 fn replay_archive(data: &Path, paper: &Path, scratch: &Path, index: u64) -> anyhow::Result<()> {
     let secret = Secret::Paper(RecoveryPhrase::parse(fs::read_to_string(paper)?.trim())?);
     let sources =

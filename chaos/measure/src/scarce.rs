@@ -1,6 +1,6 @@
-//! `chaos scarce`: a node runs out of what the operating system gives: descriptors, threads, memory. The leader, and another
-//! unit, one after the other, under an ordinary load. It may end, and then it must start again by itself as soon as there is
-//! enough; nothing that was acknowledged may be gone, and the others must not notice.
+//! `chaos scarce`: starves a node of file descriptors, threads or memory under an ordinary load, first the leader and then
+//! another unit. The node may exit, but must then start unaided once resources return. No acknowledged write may be lost, and the
+//! other nodes must be unaffected.
 //!
 //! ```text
 //! writes flow ─► nothing left for one node, and callers that want more of it ─► given back ─► started again if it ended
@@ -26,14 +26,15 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
-/// What a node has, and so many more. Of memory, what it has stays where it was counted: this is for what it asks for then.
+/// The headroom above the node's current use. Memory already in use stays charged to the old cgroup, so the memory limit covers
+/// only new allocations.
 const DESCRIPTORS_LEFT: u64 = 4;
 const THREADS_LEFT: u64 = 1;
 const MEMORY_LEFT: u64 = 4 << 20;
-/// Callers that come to the node meanwhile and say nothing, and programs that write through it.
+/// During the shortage, these silent connections and writing clients make the node need more resources.
 const CALLERS: usize = 256;
 const PROGRAMS: usize = 128;
-/// The longest pause of writes, whichever node runs out: one failover, and the restart of a node at the same time.
+/// The longest allowed pause in writes, whichever node is starved: one failover together with a node's restart.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Acknowledged writes between two phases.
@@ -49,7 +50,7 @@ pub struct Scarce {
     ground: Ground,
 }
 
-/// What there is no more of.
+/// The resource that runs out.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Shortage {
@@ -70,22 +71,22 @@ impl Shortage {
     }
 }
 
-/// One phase.
+/// The results of one shortage on one node.
 #[derive(Debug, Serialize)]
 struct Phase {
     shortage: Shortage,
     node: String,
     led: bool,
-    /// Whether its process ended meanwhile.
+    /// Whether the node's process exited during the shortage.
     ended: bool,
-    /// What it said last, if it ended; nothing where the system ended it.
+    /// The node's last error line, if it exited. `None` if the operating system killed it.
     said: Option<String>,
-    /// From its new start to its ready line, if it ended.
+    /// The time from the restart to the ready line, if the node exited.
     restart_ms: Option<u64>,
-    /// Of the ordinary load.
+    /// The acknowledged writes of the ordinary load.
     acknowledged: u64,
     silence_ms: u64,
-    /// Others that ended.
+    /// The number of other nodes that exited.
     others_ended: usize,
     held: bool,
 }
@@ -100,7 +101,6 @@ struct Figures {
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Scarce) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -109,7 +109,7 @@ pub fn run(arguments: &Scarce) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &Scarce, standing: &Standing) -> anyhow::Result<ExitCode> {
-    // Before a network is made.
+    // Fails early, before a cluster is created, if control groups are unavailable.
     drop((Group::for_threads()?, Group::for_memory("scarce")?));
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
@@ -192,7 +192,7 @@ async fn phase(
     })
 }
 
-/// Callers that want something of the node, so that it needs more.
+/// Starts clients that load the node, so that it needs more resources.
 fn want(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>> {
     let mut wanting = JoinSet::new();
     for _ in 0..CALLERS {
@@ -216,13 +216,13 @@ fn want(network: &LocalNetwork, node: &Node) -> anyhow::Result<JoinSet<()>> {
         ..BenchOptions::new(BenchKind::Write)
     };
     wanting.spawn(async move {
-        // Ends with its errors, or with the phase.
+        // The benchmark runs until it fails or the phase ends.
         let _ = bench::run(&cluster, &options).await;
     });
     Ok(wanting)
 }
 
-/// The last thing that a node's log says was wrong, after so many bytes of it.
+/// Returns the last error line in a node's log after byte offset `after`.
 fn last_words(log: &Path, after: u64) -> anyhow::Result<Option<String>> {
     let text = fs::read_to_string(log)?;
     let new = usize::try_from(after).ok().and_then(|after| text.get(after..)).unwrap_or(&text);
@@ -233,7 +233,7 @@ fn pid_of(node: &Node) -> anyhow::Result<u32> {
     node.pid().with_context(|| format!("{} does not run", node.name()))
 }
 
-/// A node that gets nothing more, until it ends.
+/// A resource limit on a node, in force until `end` lifts it.
 enum Squeeze {
     Descriptors { pid: Pid, before: Rlimit },
     Group(Group),
@@ -244,7 +244,7 @@ impl Squeeze {
         let entries = |what: &str| anyhow::Ok(fs::read_dir(format!("/proc/{pid}/{what}"))?.count() as u64);
         if shortage == Shortage::Descriptors {
             let number = Pid::from_raw(i32::try_from(pid)?).context("no process has the number 0")?;
-            // The directory that is read here is not among them.
+            // This process opens the directory, so reading it adds no descriptor to the node's count.
             let current = Some(entries("fd")?.saturating_add(DESCRIPTORS_LEFT));
             let maximum = getrlimit(Resource::Nofile).maximum;
             let before = prlimit(Some(number), Resource::Nofile, Rlimit { current, maximum })?;
@@ -261,7 +261,7 @@ impl Squeeze {
     fn end(self) -> anyhow::Result<()> {
         match self {
             Self::Descriptors { pid, before } => match prlimit(Some(pid), Resource::Nofile, before) {
-                // It is gone, and its limits with it.
+                // `SRCH` means that the process has exited, so no limit is left to restore.
                 Ok(_) | Err(rustix::io::Errno::SRCH) => Ok(()),
                 Err(error) => Err(error.into()),
             },

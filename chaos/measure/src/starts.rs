@@ -1,5 +1,5 @@
-//! How long a network that holds much takes to come back: one node whose vote is needed, and all nodes at once. After a start a node
-//! verifies every row; it votes, takes entries and passes requests on before it is through.
+//! Measures the restart of a large cluster: of one node that is needed for a majority, and of all nodes at once. After a start a
+//! node verifies every row, but it votes, accepts entries and forwards requests before the verification ends.
 
 use anyhow::Context;
 use plantao_chaos_common::ground::{millis, say, yes};
@@ -12,33 +12,33 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-/// How long a write may wait for a node that comes back.
+/// How long a write may wait for a restarting node.
 const WRITE_TIME_MAX: Duration = Duration::from_secs(3);
-/// After that it is given up.
+/// The measurement fails if no write succeeds within this time.
 const START_TIME_MAX: Duration = Duration::from_secs(600);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// From the start of the processes.
+/// The times of one restart, measured from the start of the processes.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(crate) struct Start {
-    /// Until a write was acknowledged through each unit that was started.
+    /// The time until a write was acknowledged through each restarted unit.
     write_ms: u64,
-    /// Until all rows were verified.
+    /// The time until all rows were verified.
     ready_ms: u64,
 }
 
-/// Both cases.
+/// The times for restarting one node and for restarting all nodes.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(crate) struct Starts {
-    /// A unit comes back while the third node is away, so that nothing is written without it.
+    /// A unit restarts while the third node is down, so no write can commit without that unit.
     one: Start,
-    /// All nodes lost power.
+    /// All nodes restart, as after a power cut.
     all: Start,
     write_max_ms: u64,
     pub(crate) held: bool,
 }
 
-/// Kills and starts nodes; all of them run again at the end.
+/// Kills and restarts nodes to measure both cases. All nodes are running again at the end.
 pub(crate) async fn measure(network: &mut LocalNetwork) -> anyhow::Result<Starts> {
     let leader = network.leader().await?;
     let others: Vec<usize> = (0..network.nodes().len()).filter(|at| *at != leader).collect();
@@ -92,7 +92,7 @@ async fn start(network: &mut LocalNetwork, which: &[usize]) -> anyhow::Result<St
     Ok(Start { write_ms, ready_ms })
 }
 
-/// Returns once one is acknowledged.
+/// Retries a write until it is acknowledged.
 async fn write(through: Cluster) -> anyhow::Result<()> {
     loop {
         let id = Id::random()?;

@@ -1,5 +1,5 @@
-//! `chaos straggler`: the off-site node is away while units write, up to a million entries, and comes back while they write on.
-//! How long until it has everything, through a snapshot, and how much disk does each node need meanwhile?
+//! `chaos straggler`: stops the off-site node while the units write up to a million entries, then restarts it while writes
+//! continue. Measures how long the node takes to catch up through a snapshot, and how much disk space each node needs.
 //!
 //! ```text
 //! off-site node stopped ─► programs write N entries ─► disks looked at ─► started, programs write on ─► caught up, copies equal
@@ -18,16 +18,16 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 const PROGRAMS: usize = 64;
-/// And while it catches up: an ordinary day, not a benchmark.
+/// The clients while the node catches up: an ordinary day's load, not a benchmark.
 const PROGRAMS_LATER: usize = 4;
-/// One run of the programs, after which it is looked how far they got.
+/// The length of one burst of writes, after which progress is checked.
 const RUN: Duration = Duration::from_secs(10);
-/// A node that is no more than so many entries behind is there.
+/// A node has caught up when it lags by at most this many entries.
 const CAUGHT_UP: u64 = 100;
 const CATCH_UP_MAX: Duration = Duration::from_secs(1_800);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// Times the bytes of the rows and a snapshot of them, where they take the least, may any node need, and besides so much: a log
-/// between two snapshots, and what an engine has not joined yet.
+/// A node may use `DISK_TIMES` the smallest size of rows plus snapshot on any node, plus `DISK_BESIDES` for the log between two
+/// snapshots and for data that the engine has not compacted yet.
 const DISK_TIMES: u64 = 2;
 const DISK_BESIDES: u64 = 2 << 30;
 
@@ -41,7 +41,7 @@ pub struct Straggler {
     ground: Ground,
 }
 
-/// Bytes of a node's files.
+/// The disk usage of a node, in bytes.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 struct Disk {
     log: u64,
@@ -67,22 +67,21 @@ impl Disk {
 #[derive(Debug, Serialize)]
 struct Figures {
     schema_version: u32,
-    /// How far it was behind when it started.
+    /// The entries by which the off-site node lagged when it restarted.
     behind: u64,
     writes_per_second: f64,
-    /// Of its process, until it says that it is ready.
+    /// The time from the start of the node's process until it reports ready.
     start_ms: u64,
     catch_up_ms: u64,
-    /// Acknowledged meanwhile, by an ordinary number of programs.
+    /// The entries committed under the ordinary load while the node caught up.
     writes_meanwhile: u64,
-    /// By node, when it starts and when it has caught up.
+    /// Each node's disk usage when the off-site node restarts; the next field has the usage after it caught up.
     disk_before: BTreeMap<String, Disk>,
     disk_after: BTreeMap<String, Disk>,
     digests_equal: bool,
     held: bool,
 }
 
-/// Runs it.
 pub fn run(arguments: &Straggler) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -140,7 +139,7 @@ async fn measure(arguments: &Straggler, standing: &Standing) -> anyhow::Result<E
         digests.windows(2).all(|pair| pair[0].content == pair[1].content && pair[0].chain == pair[1].chain);
     let disk_after = disks(&network);
     say_disks("it has caught up", &disk_after);
-    // The same rows everywhere, held by two engines.
+    // All nodes hold the same rows, in two different engines, so the smallest size is the baseline.
     let live = disk_after.values().map(|disk| disk.state + disk.snapshots).min().unwrap_or(0);
     let is_bounded = |disks: &BTreeMap<String, Disk>| disks.values().all(|disk| disk.is_bounded(live));
     let figures = Figures {
@@ -184,7 +183,7 @@ fn disks(network: &LocalNetwork) -> BTreeMap<String, Disk> {
     network.nodes().iter().map(|node| (node.name().to_owned(), Disk::of(node))).collect()
 }
 
-/// Of all files; what goes away meanwhile counts nothing.
+/// Returns the total size of the files below `directory`. Files that vanish during the walk count as 0.
 fn bytes_below(directory: &Path) -> u64 {
     let Ok(entries) = fs::read_dir(directory) else { return 0 };
     let sizes = entries.flatten().map(|entry| match entry.file_type() {

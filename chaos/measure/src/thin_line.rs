@@ -1,8 +1,8 @@
-//! `chaos thin-line`: two networks side by side on one machine, each of two units and an off-site node behind a line of
-//! 1 Mbit/s (`tc tbf` on both ends). One has images waiting for the off-site node, the other has none. An ordinary day of
-//! bookings and records runs on them by turns, so that whatever else the machine does meets both. Compared are the times of
-//! bookings; and for every acknowledged write, until the off-site node says that it has applied it, which it is asked over a
-//! wire of its own.
+//! `chaos thin-line`: runs two clusters side by side, each with two units and an off-site node behind a 1 Mbit/s link (`tc tbf`
+//! on both ends). In one cluster a backlog of images waits for the off-site node; the other has none. An ordinary load of
+//! bookings and records alternates between them, so that noise on the machine affects both alike. The command compares booking
+//! latency, and the lag until the off-site node has applied each acknowledged write. It polls that node over a separate, unshaped
+//! link.
 //!
 //! ```text
 //! pair      1                                  2 ...
@@ -29,23 +29,23 @@ use tokio::task::{JoinHandle, JoinSet};
 
 /// Position of the off-site node.
 const OFF_SITE: usize = 2;
-/// Of each image that waits: one chunk, because the backlog shrinks by whole images.
+/// Each image of the backlog is one chunk, because the backlog shrinks by whole images.
 const IMAGE_BYTES: u64 = 1_000_000;
-/// Images that are stored at once.
+/// The number of concurrent image uploads.
 const STORING: usize = 4;
-/// A load begins to count after so long.
+/// Measuring starts after each cluster has had the load for this long.
 const WARM_UP: Duration = Duration::from_secs(1);
-/// How long one network has the load before the other has it: short against what else a machine does.
+/// How long one cluster has the load before the other gets it. A turn is short compared with other activity on the machine.
 const TURN: Duration = Duration::from_millis(500);
-/// From the last write of a turn to the first one of the other network: its answer is there by then.
+/// The pause between turns, long enough for the response to a turn's last write to arrive.
 const TURN_GAP: Duration = Duration::from_millis(50);
-/// Between two questions to the off-site node: the error of each lag.
+/// The interval of polling the off-site node, which is also the resolution of each measured lag.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// Goal: so much slower may the 99th percentile be at most.
+/// Goal: the backlog raises the p99 latency by less than this percentage.
 const CHANGE_MAX_PERCENT: f64 = 10.0;
-/// Goal: so long may an acknowledged write take to the off-site node.
+/// Goal: an acknowledged write reaches the off-site node within this time.
 const LAG_MAX: Duration = Duration::from_secs(60);
-/// Then it is given up.
+/// The run stops waiting for the off-site node after this time.
 const LAG_WAIT_MAX: Duration = Duration::from_secs(120);
 /// Repair begins ten seconds after an image was committed.
 const BULK_WAIT_MAX: Duration = Duration::from_secs(120);
@@ -81,26 +81,26 @@ pub struct ThinLine {
     ground: Ground,
 }
 
-/// One run.
+/// The results of one run on one cluster.
 #[derive(Debug, Serialize)]
 struct Run {
     pair: u32,
     with_backlog: bool,
-    /// Bookings that count.
+    /// The number of bookings after the warm-up.
     bookings: usize,
     p50_us: u64,
     p99_us: u64,
     max_us: u64,
-    /// Writes that count, and from the acknowledgement of each until it was on the off-site node.
+    /// The number of writes after the warm-up. A write's lag runs from its acknowledgement until the off-site node applies it.
     writes: usize,
     lag_median_ms: u64,
     lag_max_ms: u64,
-    /// Bytes of images that waited, before and after.
+    /// The bytes of waiting images before the run; the next field has those after the run.
     backlog_before: u64,
     backlog_after: u64,
-    /// Neither acknowledged nor refused for a taken slot, which nobody wants twice here: none is expected.
+    /// Writes that failed, were refused or stayed undecided. None is expected, because no slot is booked twice here.
     failed: u64,
-    /// Raft's, before and after: another one means that the leader changed.
+    /// The Raft term before and after the run. A different term means that the leader changed.
     terms: (u64, u64),
 }
 
@@ -113,28 +113,27 @@ struct Figures {
     writes_per_second: u32,
     seconds: u64,
     runs: Vec<Run>,
-    /// Medians of the runs' 99th percentiles.
+    /// The median of the runs' p99 latencies without a backlog; the next field has the median with a backlog.
     p99_without_us: u64,
     p99_with_us: u64,
     change_percent: f64,
     change_max_percent: f64,
-    /// From the best to the worst run without, of their median.
+    /// The spread between the best and the worst run without a backlog, as a percentage of their median.
     spread_without_percent: f64,
     lag_max_ms: u64,
     lag_goal_ms: u64,
-    /// Images waited in every run with a backlog, and some left meanwhile.
+    /// Whether the backlog lasted through every run that had one, and some images were transferred.
     waited: bool,
     held: bool,
 }
 
-/// A network and its wires. The network is dropped first: its processes live in the wires' namespaces.
+/// A cluster and its virtual network. The cluster drops first, because its processes run in the namespaces of `Wires`.
 struct Site {
     network: LocalNetwork,
     cluster: Cluster,
     _wires: Wires,
 }
 
-/// Runs it.
 pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -145,7 +144,7 @@ pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
 async fn measure(arguments: &ThinLine, standing: &Standing) -> anyhow::Result<ExitCode> {
     let mut without = Site::make(arguments, standing, 0, "without").await?;
     let mut with = Site::make(arguments, standing, 1, "with").await?;
-    // What leaves while the runs last, so that so much waits in the last one too. The cap is the most that leaves.
+    // Adds the most that the link can transfer during all runs, so that the last run still has the full backlog.
     let whole = (WARM_UP + Duration::from_secs(arguments.seconds)) * 4 * arguments.pairs;
     let stored = with.fill(arguments.backlog + whole.as_secs() * 125_000).await?;
     say(&format!("{stored} images of {IMAGE_BYTES} bytes are on both units and wait for a line of {}", arguments.rate));
@@ -171,7 +170,7 @@ async fn measure(arguments: &ThinLine, standing: &Standing) -> anyhow::Result<Ex
     Ok(exit(figures.held))
 }
 
-/// Gives the load to one network and the other by turns, until each had it for `each`.
+/// Alternates the load between the two clusters until each has had it for `each`.
 async fn by_turns(a: &Load, b: &Load, each: Duration) {
     let turns = each.as_millis().div_ceil(TURN.as_millis());
     for turn in 0..turns {
@@ -196,7 +195,7 @@ impl Site {
         for (at, spec) in options.nodes.into_iter().enumerate() {
             network.prepare(spec, wires.endpoints(at))?;
             network.start_through(at, wires.words(at))?;
-            // Both ends have to know what the line is.
+            // The nodes at both ends of the slow link need its bandwidth cap.
             let whom = if at == OFF_SITE { "*" } else { "cofre" };
             let caps = format!("\n[links]\nbulk = \"{whom} = else {}\"\n", arguments.bulk);
             let config = network.nodes()[at].config();
@@ -211,7 +210,7 @@ impl Site {
         Ok(Self { network, cluster, _wires: wires })
     }
 
-    /// Stores images of at least so many bytes; gives how many.
+    /// Stores images that total at least `bytes`, and returns their number.
     async fn fill(&self, bytes: u64) -> anyhow::Result<u64> {
         let stage = Stage::prepare(&self.cluster, Work::Ordinary).await?;
         let patient = *stage.patients().first().context("a stage without patients")?;
@@ -233,7 +232,7 @@ impl Site {
         Ok(count)
     }
 
-    /// Waits until images leave over the line: before that there is nothing that bookings could notice.
+    /// Waits until images cross the slow link. Before that, no transfer could affect the bookings.
     async fn bulk_moves(&self) -> anyhow::Result<()> {
         let (start, deadline) = (self.backlog().await?, Instant::now() + BULK_WAIT_MAX);
         while self.backlog().await? >= start {
@@ -245,7 +244,7 @@ impl Site {
         Ok(())
     }
 
-    /// Bytes that the off-site node has no receipt for, as a unit knows.
+    /// Asks a unit for the bytes of images for which the off-site node has no receipt.
     async fn backlog(&self) -> anyhow::Result<u64> {
         let status = self.admin(0)?.get_status().await?;
         let off_site = self.network.nodes()[OFF_SITE].id();
@@ -263,7 +262,7 @@ impl Site {
     }
 }
 
-/// A load on one network, and what its off-site node says meanwhile.
+/// A load on one cluster, and the progress that its off-site node reports during the load.
 struct Running<'a> {
     site: &'a Site,
     load: Load,
@@ -273,7 +272,7 @@ struct Running<'a> {
 }
 
 impl<'a> Running<'a> {
-    /// Begins with a rest.
+    /// Starts the load in the paused state.
     async fn start(site: &'a Site, arguments: &ThinLine) -> anyhow::Result<Self> {
         let options = LoadOptions {
             work: Work::Ordinary,
@@ -287,7 +286,7 @@ impl<'a> Running<'a> {
         Ok(Self { site, load, applied, backlog_before, term })
     }
 
-    /// Ends it and waits for the off-site node; writes that were sent from `begin` on count.
+    /// Stops the load and waits for the off-site node. Only writes sent from `begin` on are measured.
     async fn end(self, pair: u32, with_backlog: bool, begin: Instant) -> anyhow::Result<Run> {
         let (_, ledger) = self.load.stop().await?;
         let last = ledger.acknowledged.iter().map(|write| write.index).max().context("nothing was acknowledged")?;
@@ -322,10 +321,10 @@ fn failed(ledger: &Ledger) -> u64 {
     ledger.failed + ledger.refused + ledger.undecided.len() as u64
 }
 
-/// What the off-site node said, and when: times and indexes that grow.
+/// The off-site node's applied indexes, each with the time when it was first seen, in increasing order.
 type Seen = Vec<(Instant, u64)>;
 
-/// Asks the off-site node again and again how far it is.
+/// Polls the off-site node for its applied index.
 struct Applied {
     seen: Arc<Mutex<Seen>>,
     asking: JoinHandle<()>,
@@ -348,7 +347,7 @@ impl Applied {
                 ticks.tick().await;
                 if let Ok(status) = node.get_status().await {
                     let mut seen = into.lock().unwrap_or_else(PoisonError::into_inner);
-                    // Only what is new, so that the list stays short.
+                    // Records only increases, so that the list stays short.
                     if seen.last().is_none_or(|(_, index)| *index < status.applied_index) {
                         seen.push((Instant::now(), status.applied_index));
                     }
@@ -358,7 +357,7 @@ impl Applied {
         Self { seen, asking }
     }
 
-    /// Waits until the node has applied `index`, or for as long as that is waited for.
+    /// Waits until the node has applied `index`, for at most `LAG_WAIT_MAX`.
     async fn reach(&self, index: u64) {
         let deadline = Instant::now() + LAG_WAIT_MAX;
         while Instant::now() < deadline {
@@ -375,7 +374,7 @@ impl Applied {
     }
 }
 
-/// From an acknowledgement until the node was seen to have it; [`LAG_WAIT_MAX`] when it never was.
+/// Returns the time from a write's acknowledgement until a poll showed it applied, or [`LAG_WAIT_MAX`] if none did.
 fn lag(seen: &Seen, index: u64, acknowledged: Instant) -> Duration {
     let at = seen.partition_point(|(_, applied)| *applied < index);
     seen.get(at).map_or(LAG_WAIT_MAX, |(at, _)| at.saturating_duration_since(acknowledged))
@@ -393,7 +392,7 @@ impl Figures {
         let change_percent = percent(p99_with_us as f64 - p99_without_us as f64);
         let of_backlog = || runs.iter().filter(|run| run.with_backlog);
         let lag_max_ms = of_backlog().map(|run| run.lag_max_ms).max().unwrap_or(0);
-        // Images must have waited in every run, and some must have left meanwhile: else there was nothing to notice.
+        // The comparison means nothing unless the backlog lasted through every run and some images were transferred.
         let (first, last) = (of_backlog().next(), of_backlog().next_back());
         let moved = first.map(|run| run.backlog_before) > last.map(|run| run.backlog_after);
         let waited = moved && of_backlog().all(|run| run.backlog_after >= arguments.backlog);
@@ -474,7 +473,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lag_ends_with_the_first_sight_and_never_before_the_acknowledgement() {
+    fn lag_ends_at_the_first_poll_that_shows_the_write_and_is_never_negative() {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
         let seen: Seen = [(at(100), 10), (at(200), 20)].to_vec();

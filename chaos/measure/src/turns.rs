@@ -1,5 +1,5 @@
-//! Turns: a few seconds of load on one side, then on the other, again and again. The speed of a machine drifts by more than most
-//! things are apart, so what is compared is measured in turn, and the median of each side counts.
+//! Compares two systems by loading them alternately, for a few seconds (a turn) each. A machine's speed drifts by more than most
+//! of the measured differences, so the systems alternate and each is judged by the median of its turns.
 
 use anyhow::Context;
 use plantao_client::bench::{self, BenchKind, BenchOptions};
@@ -8,26 +8,24 @@ use plantao_node_local::local_network::{LocalNetwork, Node};
 use serde::Serialize;
 use std::time::Duration;
 
-/// As the figures that were published for orientation were made.
+/// The connection count with which the published reference figures were measured.
 pub(crate) const CONNECTIONS: usize = 16;
 pub(crate) const WARMUP: Duration = Duration::from_secs(1);
-/// Of `/proc/<pid>/stat`: what Linux counts processor time in, on every machine that runs it.
+/// The unit of CPU time in `/proc/<pid>/stat`, which is the same on every Linux machine.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// Whom programs talk to.
+/// The nodes that benchmark clients connect to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Place {
-    /// Everybody in turn.
+    /// All nodes, round-robin.
     All,
-    /// Who leads.
     Leader,
-    /// A node that does not lead.
     Follower,
 }
 
 impl Place {
-    /// Whether a program talks to this one.
+    /// Whether clients connect to a node with this role.
     pub(crate) const fn takes(self, is_leader: bool) -> bool {
         match self {
             Self::All => true,
@@ -37,29 +35,29 @@ impl Place {
     }
 }
 
-/// What one turn gave.
+/// The results of one turn.
 pub(crate) struct Turn {
     pub(crate) ops_per_second: f64,
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
     pub(crate) ops: u64,
     pub(crate) errors: u64,
-    /// Processor time of all servers from before it until nothing was left to do.
+    /// The CPU time of all servers, from before the turn until they finished the turn's work.
     pub(crate) server_seconds: f64,
 }
 
-/// One side: medians over its turns.
+/// The medians over the turns of one compared system.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(crate) struct Side {
     pub(crate) ops_per_second: f64,
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
-    /// Of the three servers, for a thousand operations; what the programs use is not in it.
+    /// The CPU time of the three servers per 1,000 operations, without the clients' CPU time.
     pub(crate) server_cpu_seconds_per_1000: f64,
     pub(crate) errors: u64,
 }
 
-/// A turn on a network of ours, and how many entries its slowest node had still before it when the programs ended.
+/// Runs one turn on a Plantão cluster. Also returns how many entries the slowest node had not applied when the clients stopped.
 pub(crate) async fn ours(
     network: &LocalNetwork,
     place: Place,
@@ -80,7 +78,7 @@ pub(crate) async fn ours(
     let before = processor_seconds(&servers)?;
     let report = bench::run(&cluster, &options).await?;
     let behind = network.behind().await?.into_values().max().unwrap_or(0);
-    // The processor's time of what is left to do belongs to what was done.
+    // Waits for the nodes to catch up, because that CPU time belongs to this turn's operations.
     network.settle().await?;
     let turn = Turn {
         ops_per_second: report.ops_per_second,
@@ -93,8 +91,8 @@ pub(crate) async fn ours(
     Ok((turn, behind))
 }
 
-/// The processor's time covers warming up and preparing too, the operations only the measured time: the warm-up counts with the
-/// same rate, what is prepared (at most 1,200 operations) is not told apart.
+/// Returns the medians of `turns`. CPU time includes warm-up and setup, but the operation count does not. The warm-up is
+/// discounted at the measured rate; the setup (at most 1,200 operations) is not discounted.
 pub(crate) fn side(turns: &[Turn], duration: Duration) -> Side {
     let stretch = (duration + WARMUP).as_secs_f64() / duration.as_secs_f64();
     let middle = |value: fn(&Turn) -> f64| {
@@ -112,12 +110,12 @@ pub(crate) fn side(turns: &[Turn], duration: Duration) -> Side {
     }
 }
 
-/// How many times as fast; 0 where there is nothing to compare with.
+/// Returns the throughput of `side` divided by that of `than`, or 0 if `than` has no throughput.
 pub(crate) fn ratio(side: &Side, than: &Side) -> f64 {
     if than.ops_per_second > 0.0 { side.ops_per_second / than.ops_per_second } else { 0.0 }
 }
 
-/// The word for a kind in tables.
+/// Returns the label of a benchmark kind in printed tables.
 pub(crate) const fn word(kind: BenchKind) -> &'static str {
     match kind {
         BenchKind::Write => "write",
@@ -126,7 +124,7 @@ pub(crate) const fn word(kind: BenchKind) -> &'static str {
     }
 }
 
-/// Seconds that these processes have used in all, in and for the system.
+/// Returns the total user and system CPU time of `processes`, in seconds.
 pub(crate) fn processor_seconds(processes: &[u32]) -> anyhow::Result<f64> {
     let mut ticks = 0;
     for process in processes {
@@ -137,7 +135,7 @@ pub(crate) fn processor_seconds(processes: &[u32]) -> anyhow::Result<f64> {
     Ok(ticks as f64 / TICKS_PER_SECOND)
 }
 
-/// The 14th and the 15th field; the 2nd, the program's name, may hold spaces and ends with the last bracket.
+/// Sums fields 14 and 15 (user and system time). Field 2, the program's name, may contain spaces and ends at the last `)`.
 fn ticks_in(stat: &str) -> Option<u64> {
     let (_, rest) = stat.rsplit_once(')')?;
     let mut fields = rest.split_ascii_whitespace().skip(11);
@@ -152,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_found_whatever_the_program_is_called() {
+    fn cpu_times_are_parsed_whatever_the_program_name() {
         let stat = "7 (a ) b) S 1 7 7 0 -1 4194560 1 0 0 0 120 34 0 0 20 0 1 0 5 6 7";
         assert_eq!(ticks_in(stat), Some(154));
         assert_eq!(ticks_in("7 (a"), None);
@@ -171,7 +169,7 @@ mod tests {
         };
         let side = side(&[turn(1_000, 2.0), turn(3_000, 3.0), turn(2_000, 8.0)], Duration::from_secs(1));
         assert_eq!((side.ops_per_second, side.errors), (2_000.0, 3));
-        // Half of it was the warm-up.
+        // Half of the CPU time belongs to the warm-up.
         assert_eq!(side.server_cpu_seconds_per_1000, 1.0);
     }
 }

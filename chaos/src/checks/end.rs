@@ -1,5 +1,5 @@
-//! What the network says when all is over, held against the history: the trail decided again by the rules, and what every node
-//! shows. Asked as any program asks, so it knows of no world.
+//! The final checks of a run: replays the audit trail through the rules, and compares the result and every node's data with the
+//! history. The checks use only the client API, so they work with real processes and in the simulation.
 
 use super::oracle::{self, Entry, Finale, Noted, Replay};
 use super::provisional::{self, Break};
@@ -17,43 +17,43 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::time::Duration;
 
-/// Reads are noted on the node that shows them before they are shown, and soon after in the trail.
+/// How long a read may take to reach the audit trail. A node journals each read first, and adds it to the trail later.
 const NOTES_MAX: Duration = Duration::from_secs(5);
-/// One after another, fifty nodes would be asked for longer than they worked.
+/// Nodes are queried concurrently, because querying fifty in sequence would take longer than the run itself.
 const NODES_AT_ONCE: usize = 10;
 
-/// A network at the end, and what was done in it.
+/// The cluster at the end of a run, and everything that the workload recorded.
 pub(crate) struct End<'a> {
-    /// Reads the trail.
+    /// A client with the auditor's role, which reads the audit trail.
     pub(crate) auditor: Cluster,
-    /// Reads the rest.
+    /// The client for all other reads.
     pub(crate) programs: Cluster,
-    /// Name and public address of every node that opens content.
+    /// The name and public address of every node that has the root key.
     pub(crate) nodes: Vec<(String, String)>,
     pub(crate) clinic: &'a Clinic,
     pub(crate) calls: &'a [Call],
     pub(crate) seed: u64,
-    /// What photographers stored and saw.
+    /// The images that the workload uploaded and read.
     pub(crate) album: Album,
-    /// Nodes that keep images.
+    /// The number of nodes that store images.
     pub(crate) holders: usize,
-    /// Somebody who followed all changes.
+    /// A client that watched all changes during the run.
     pub(crate) screen: Screen,
-    /// All days that programs booked in, from and to.
+    /// The start and end of the period that covers all of the workload's bookings.
     pub(crate) whole: (i64, i64),
-    /// Disks that lied.
+    /// The periods in which a disk acknowledged syncs without performing them.
     pub(crate) lies: Vec<Lie>,
-    /// When clerks were parted from their outboxes.
+    /// The events that separated a clerk from its outbox.
     pub(crate) breaks: Vec<Break>,
 }
 
-/// Compares the trail and each node's rows with what programs were told. Nothing of unknown outcome may still come, and the outboxes
-/// must be empty. Returns the calls as [`provisional::settle`] leaves them.
+/// Compares the audit trail and each node's rows with the responses that clients got. The outboxes must be empty, and no request
+/// of unknown outcome may still take effect. Returns the calls as [`provisional::settle`] leaves them.
 ///
 /// # Errors
-/// The network does not answer.
+/// The cluster does not respond.
 pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::Result<Vec<Call>> {
-    // Notes of the last reads are on their way.
+    // The last reads may not have reached the audit trail yet.
     tokio::time::sleep(NOTES_MAX).await;
     let Trail { entries: trail, noted, images_noted, changes } =
         trail(&end.auditor, end.calls).await.context("cannot read the audit trail")?;
@@ -85,10 +85,10 @@ pub(crate) async fn compare(end: &End<'_>, findings: &mut Findings) -> anyhow::R
     Ok(settled)
 }
 
-/// What one node shows.
+/// The data that one node returned at the end.
 struct Looked {
     finale: Finale,
-    /// What it did not show, and why.
+    /// The reads that failed on this node, each with its error.
     silent: Vec<String>,
     trail: v1::VerifyTrailResponse,
 }
@@ -115,16 +115,16 @@ async fn look(end: &End<'_>, (name, address): &(String, String), records: &[Id])
     Ok(Looked { finale, silent, trail: check.with_context(|| format!("{name} does not check its trail"))? })
 }
 
-/// The network's own account.
+/// The audit trail, split into the parts that the checks need.
 #[derive(Default)]
 struct Trail {
-    /// Requests that were decided.
+    /// The requests that the cluster decided.
     entries: Vec<Entry>,
-    /// How often each version of a record was shown.
+    /// The number of audited reads of each version of a record.
     noted: Noted,
-    /// How often each image was.
+    /// The number of audited reads of each image.
     images_noted: images::Noted,
-    /// What a screen must have seen.
+    /// The changes that a watching client must have seen.
     changes: Vec<Change>,
 }
 
@@ -135,7 +135,7 @@ async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_clien
     let asked: BTreeSet<Id> = calls.iter().filter_map(|call| call.request).collect();
     let mut repeated = RepeatedRegistrations::default();
     while let Some(entry) = entries.try_next().await? {
-        // It says that a request waits for a person, and decides nothing.
+        // A pending item only says that a request waits for a person; it decides nothing.
         if entry.module() == v1::Module::Pending {
             continue;
         }
@@ -143,7 +143,7 @@ async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_clien
             let (action, object) = (entry.action.clone(), entry.object_id.to_vec());
             trail.changes.push(Change { index: entry.index, action, object, version: entry.version });
         }
-        // What nodes do by themselves has a request too, and none of the workload's.
+        // Entries that nodes propose themselves also have a request id, which matches no call of the workload.
         if let Ok(mut request) = Id::from_wire(&entry.request_id) {
             if (entry.object_kind.as_str(), entry.action.as_str()) == ("patient", "create") {
                 if entry.refusal == refusal::INVALID {
@@ -169,8 +169,8 @@ async fn trail(auditor: &Cluster, calls: &[Call]) -> Result<Trail, plantao_clien
     Ok(trail)
 }
 
-/// A node repeats a registration under an id of its own if a rotation has ended the epoch of the patient's key. These are the
-/// refused requests whose repetition the trail has not shown yet, by patient, each with the node that proposed it.
+/// The refused patient registrations whose retry has not appeared in the audit trail yet, by patient, each with the proposing
+/// node. A node retries a registration under a new request id if a key rotation has ended the epoch of the patient's key.
 #[derive(Default)]
 struct RepeatedRegistrations(BTreeMap<Vec<u8>, Vec<(u64, Id)>>);
 
@@ -179,7 +179,8 @@ impl RepeatedRegistrations {
         self.0.entry(patient.to_vec()).or_default().push((node, request));
     }
 
-    /// The request that `node` repeats. Another node may have proposed it: a program that gets no answer retries elsewhere.
+    /// Removes and returns the refused request that `node` retries. Another node may have proposed that request, because a client
+    /// that gets no response retries elsewhere.
     fn take_first(&mut self, patient: &[u8], node: u64) -> Option<Id> {
         let refused = self.0.get_mut(patient).filter(|refused| !refused.is_empty())?;
         let at = refused.iter().position(|(proposer, _)| *proposer == node).unwrap_or(0);
@@ -192,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_repeated_registration_belongs_to_a_refused_request_of_that_patient_through_whichever_node() {
+    fn retried_registration_matches_a_refused_request_of_the_patient_from_any_node() {
         let (mut repeated, [one, other]) = (RepeatedRegistrations::default(), [1, 2].map(|n| Id::from_bytes([n; 16])));
         repeated.note_refusal(b"ana", 1, one);
         repeated.note_refusal(b"ana", 3, other);

@@ -1,7 +1,7 @@
-//! Takes a history apart into objects that have nothing to do with each other, and asks of each for an order of its calls. A
-//! record is one object; so are all bookings of one day in all units, because no call of the workload leaves its day.
+//! Splits a history into independent objects, and checks each object for linearizability. A record is one object. All bookings of
+//! one day in all units are also one object, because no call of the workload spans two days.
 //!
-//! A provisional call takes part once [`super::provisional::settle`] has closed it. An object with an open one is undecided.
+//! A provisional call is checked once [`super::provisional::settle`] has resolved it. Until then its object is undecided.
 
 use super::Findings;
 use super::linear::{self, Specification, Timed, Verdict};
@@ -12,10 +12,10 @@ use plantao_client::Id;
 use plantao_proto::provisional::is_provisional;
 use std::collections::BTreeMap;
 
-/// Tries of a call for one object. Ordinary ones need some hundred; the bound keeps a build without optimisation to seconds.
+/// The search steps allowed per object. Typical objects need a few hundred; the limit keeps an unoptimised build to seconds.
 const STEPS_MAX: usize = 50_000;
 
-/// Clocks of nodes that nothing is wrong with may be some seconds apart: a shorter life may be over when it begins.
+/// Healthy nodes' clocks may differ by some seconds, so a request with a shorter lifetime may be expired on arrival.
 const LIFE_MS_MIN: i64 = 8_000;
 
 type Told = Timed<(Operation, Outcome)>;
@@ -29,7 +29,7 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
         if let Some((one, other)) = double_booking_in(&call.outcome, calls) {
             findings.add("double booking", format!("an agenda showed {} and {} together", one.id, other.id));
         }
-        // The same request again is no further write, and a local read may be old.
+        // A repeated request is not another write, and a local read may be stale.
         if call.again || call.operation.is_local() || matches!(call.outcome, Outcome::Unfit { .. }) {
             continue;
         }
@@ -71,8 +71,9 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
     }
 }
 
-/// When the link returns, a forecast may show a provisional booking beside a confirmed one that has won its slot. A provisional
-/// check-in gives that winner a provisional version too. Two confirmed bookings never overlap, nor do two that wait for their slots.
+/// Finds two overlapping bookings in one agenda response. When the link returns, a forecast may show a provisional booking beside
+/// the confirmed one that won its slot, and a provisional check-in gives that winner a provisional version too. So an overlap
+/// counts only between two confirmed bookings, or between two that still wait for their slots.
 fn double_booking_in(outcome: &Outcome, calls: &[Call]) -> Option<(Booking, Booking)> {
     match outcome {
         Outcome::Agenda { bookings, .. } => double_booking(bookings),
@@ -87,7 +88,7 @@ fn double_booking_in(outcome: &Outcome, calls: &[Call]) -> Option<(Booking, Book
     }
 }
 
-/// Whether an outbox took a request for this slot, and the log had not granted it at `index`.
+/// Whether an outbox accepted a request for the booking's slot that the log had not granted by `index`.
 fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
     calls.iter().any(|call| {
         let (Operation::Book { appointment, slot, .. } | Operation::Move { appointment, slot, .. }) = &call.operation
@@ -104,8 +105,8 @@ fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
     })
 }
 
-/// Forecasts and requests without an effect have no place in an order. Nor has a note for a patient whose provisional registration
-/// was lost, because the model of a record knows no patients.
+/// Whether the linearizability check skips a call. It skips forecasts and requests without an effect. It also skips a note for a
+/// patient whose provisional registration was lost, because the model of a record knows no patients.
 fn says_nothing_of_its_object(call: &Call) -> bool {
     match (&call.operation, &call.outcome) {
         (_, Outcome::Forecast(_) | Outcome::WithoutEffect) => true,
@@ -114,8 +115,8 @@ fn says_nothing_of_its_object(call: &Call) -> bool {
     }
 }
 
-/// A delivered request took effect after every write before it in the log had begun, and before any write after it was answered.
-/// If it stayed open until the end of the run, the search would have to try far more orders.
+/// Returns the interval in which a delivered request took effect: after every earlier write in the log had begun, and before any
+/// later write was acknowledged. An interval that stayed open until the end of the run would make the search try far more orders.
 fn time_of_delivery(calls: &[Call], delivered: &Call, index: u64) -> (u64, Option<u64>) {
     let (mut from_ns, mut to_ns) = (delivered.invoked_ns, u64::MAX - 1);
     for call in calls {
@@ -128,7 +129,7 @@ fn time_of_delivery(calls: &[Call], delivered: &Call, index: u64) -> (u64, Optio
     (from_ns, Some(to_ns.max(from_ns)))
 }
 
-/// Without faults, nothing is refused as late that was sent in time: a clock that was wrong once must not be felt for ever.
+/// Checks that no timely write is refused as expired after healing. A clock that was wrong once must have no lasting effect.
 pub(crate) fn fresh(calls: &[Call], healed_ns: u64, findings: &mut Findings) {
     let in_time = |call: &&Call| {
         let took = call.returned_ns.map(|returned| returned.saturating_sub(call.invoked_ns));
@@ -191,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stale_read_is_found_where_it_may_not_be_and_passed_where_it_may() {
+    fn stale_read_is_a_violation_unless_the_read_is_local() {
         let yes = |version| Outcome::Confirmed { version, changed: true, index: 1 };
         let add = Operation::AddRecord { record: id(1), patient: id(2), unit: id(3), value: 7 };
         let amend = Operation::AmendRecord { record: id(1), seen: 1, value: 8 };
@@ -206,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_double_booking_shows_in_two_acknowledgements_and_in_one_agenda() {
+    fn double_booking_is_detected_from_two_acknowledgements_or_one_agenda() {
         let slot = |room| Slot { unit: id(1), practitioner: id(1), room: id(room), start_ms: 10, end_ms: 20 };
         let book = |n, from| {
             let operation = Operation::Book { appointment: id(n), patient: id(n), slot: slot(n) };
@@ -220,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forecast_may_show_a_loser_beside_the_winner_but_not_two_that_wait() {
+    fn forecast_may_overlap_a_confirmed_booking_but_not_two_waiting_ones() {
         let slot = Slot { unit: id(1), practitioner: id(1), room: id(1), start_ms: 10, end_ms: 20 };
         let book = |n, outcome| call(1, Some(2), Operation::Book { appointment: id(n), patient: id(n), slot }, outcome);
         let booking = |n| Booking { id: id(n), patient: id(n), slot, stage: Stage::Booked, version: (1 << 31) + 1 };

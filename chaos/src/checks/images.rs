@@ -1,4 +1,4 @@
-//! Images: whatever was acknowledged is there, on every node that opens content, byte for byte, and in time on three disks.
+//! Checks that every acknowledged image is readable, byte for byte, on nodes with the root key, and eventually has three copies.
 
 use super::end::End;
 use super::{Findings, Lie};
@@ -13,22 +13,22 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-/// Copies that an image has in time, where there are so many nodes.
+/// The copies that an image must eventually have, if the cluster has that many nodes.
 const COPIES: usize = 3;
-/// Each image is looked at through so many nodes, other ones for each: in a network of fifty not through all.
+/// Each image is read through at most this many nodes, which rotate from image to image. This bounds the cost in large clusters.
 const NODES_EACH: usize = 5;
-/// One of them shows all of it, the others so many bytes from anywhere: where each disk has every chunk is asked by other means.
+/// The first node returns the whole image, the others a random range of this size. `copies` checks every chunk on each disk.
 const PIECE: usize = 4_096;
-/// The stream of the seed that says from where.
+/// The random stream that picks the ranges.
 const STREAM: u64 = 1 << 36;
-/// How often it is asked whether all copies are there and good, with a pause before each.
+/// How many times an image's copies are verified, with a pause in between, before the check fails.
 const TRIES: u32 = 180;
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// How often each image was shown, by the network's own account.
+/// The number of reads of each image according to the audit trail.
 pub(crate) type Noted = BTreeMap<Id, u64>;
 
-/// What programs saw while faults came.
+/// Checks the image reads that clients made during the faults, and that the audit trail has each successful read.
 pub(crate) fn check_looks(album: &Album, noted: &Noted, lies: &[Lie], findings: &mut Findings) {
     let stored = album.stored();
     let mut shown: BTreeMap<Id, u64> = BTreeMap::new();
@@ -58,10 +58,10 @@ pub(crate) fn check_looks(album: &Album, noted: &Noted, lies: &[Lie], findings: 
     }
 }
 
-/// What every node shows when all is over. What was never acknowledged is there on all nodes or on none.
+/// Checks every image at the end of the run. An unacknowledged image must be present on all nodes or on none.
 ///
-/// The check ends with the first bad image. Each one costs a long wait, so the run would otherwise be reported as one that does
-/// not end, and name no image.
+/// The check stops at the first bad image. Each bad image costs a long wait, so the run would otherwise time out without naming
+/// an image.
 ///
 /// # Errors
 /// A node is not among the endpoints.
@@ -98,7 +98,7 @@ fn piece(length: usize, chance: &mut Chance) -> Range<usize> {
     start..length.min(start + PIECE)
 }
 
-/// Without faults a copy that is rotten here is had elsewhere, at the second look at the latest.
+/// Reads an image, retrying while it is unavailable. Without faults, a node replaces a corrupt copy by the second try.
 async fn last_look(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize>) -> Sight {
     let mut sight = Sight::NotToBeHad;
     for _ in 0..3 {
@@ -111,14 +111,14 @@ async fn last_look(only: &Cluster, image: Id, stored: &Bytes, part: &Range<usize
     sight
 }
 
-/// Repair brings every copy in time, and each node reads its own again and finds it good.
+/// Waits until repair has made `least` copies of the image, and each holder has reread its copy and found it good.
 async fn copies(cluster: &Cluster, image: Id, least: usize, findings: &mut Findings) {
     let mut last = String::new();
     for _ in 0..TRIES {
         let request = v1::VerifyImageRequest { read: Some(LINEARIZABLE), image_id: image.to_wire() };
         match cluster.verify_image(request).await {
             Ok(told) => {
-                // A copy without its receipt came by the way, for whoever looked at it, and nobody keeps it.
+                // A copy without a receipt was only fetched to serve a read, and the node need not keep it.
                 let is_good = |copy: &&v1::ImageCopy| copy.receipt && copy.good > 0 && copy.bad + copy.unknown == 0;
                 let good = told.copies.iter().filter(is_good).count();
                 if told.whole && good >= least {

@@ -1,6 +1,6 @@
-//! Is there an order of the calls that agrees with what everybody was told and with the time that passed between calls? The
-//! search of Wing and Gong, with Lowe's memory of what was tried. A call whose outcome nobody knows may take its place
-//! anywhere after it began, or nowhere.
+//! A linearizability checker: searches for an order of the calls that agrees with every response and with real time. It uses the
+//! algorithm of Wing and Gong with Lowe's memoization. A call with an unknown outcome may take effect at any time after it began,
+//! or never.
 //!
 //! ```text
 //! A  ├──write 1──┤                        order: A, C, B
@@ -11,42 +11,41 @@
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-/// How one object behaves when calls come one after another.
+/// The sequential specification of one object.
 pub(crate) trait Specification {
-    /// Of the object.
     type State: Clone + Eq + Hash;
-    /// What was asked, and what was told.
+    /// A request together with its response.
     type Action;
 
-    /// Before the first call.
+    /// Returns the state before the first call.
     fn initial(&self) -> Self::State;
 
-    /// The state after `action`, or `None` when what was told cannot have been told in this state.
+    /// Returns the state after `action`, or `None` if the action's response is impossible in `state`.
     fn step(&self, state: &Self::State, action: &Self::Action) -> Option<Self::State>;
 }
 
 /// A call on one object.
 #[derive(Clone, Debug)]
 pub(crate) struct Timed<A> {
-    /// Of the world's clock.
+    /// The start of the call, on the world's clock.
     pub(crate) invoked_ns: u64,
-    /// `None`: its outcome is unknown.
+    /// The end of the call, or `None` if its outcome is unknown.
     pub(crate) returned_ns: Option<u64>,
     pub(crate) action: A,
 }
 
-/// What the search came to.
+/// The result of the linearizability search.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Verdict {
-    /// Such an order exists.
+    /// A valid order of the calls exists.
     Linearizable,
-    /// None exists. `stuck` is the call, as an index into what was given, that no order reached further than could place.
+    /// No valid order exists. `stuck` is the input index of the call that the longest partial order could not place.
     Not { stuck: usize },
-    /// Neither was shown within the bound of steps.
+    /// The search reached its step limit without a result.
     Undecided,
 }
 
-/// The calls that have their place.
+/// A bit set of the calls that are placed in the current order.
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Placed(Vec<u64>);
 
@@ -60,7 +59,7 @@ impl Placed {
     }
 }
 
-/// Searches with at most `steps_max` tries of a call.
+/// Searches for a valid order of `calls`, and gives up after `steps_max` attempts to place a call.
 pub(crate) fn check<S: Specification>(specification: &S, calls: &[Timed<S::Action>], steps_max: usize) -> Verdict {
     let mut order: Vec<usize> = (0..calls.len()).collect();
     order.sort_by_key(|at| (calls[*at].invoked_ns, *at));
@@ -69,7 +68,7 @@ pub(crate) fn check<S: Specification>(specification: &S, calls: &[Timed<S::Actio
     let mut search =
         Search { placed: Placed(vec![0; sorted.len().div_ceil(64)]), first: 0, seen: HashSet::new(), steps: 0, sorted };
     let mut state = specification.initial();
-    // What was placed, and the state before it.
+    // The placed calls in order, each with the state before that call.
     let mut path: Vec<(usize, S::State)> = Vec::new();
     let mut placed_known = 0;
     let (mut farthest, mut stuck) = (0, None);
@@ -107,19 +106,19 @@ pub(crate) fn check<S: Specification>(specification: &S, calls: &[Timed<S::Actio
 }
 
 struct Search<'a, A> {
-    /// By the time at which they began.
+    /// The calls, sorted by start time.
     sorted: Vec<&'a Timed<A>>,
     placed: Placed,
-    /// All before it have their place.
+    /// All calls before this index are placed.
     first: usize,
-    /// Digests of what was tried: the calls that were placed, and the state they led to. 128 bits never meet by chance.
+    /// Digests of the visited pairs of placed calls and resulting state. With 128 bits, collisions are negligible.
     seen: HashSet<(u64, u64)>,
     steps: usize,
 }
 
 impl<A> Search<'_, A> {
-    /// Calls that may come next: those that began before any other missing one was over. Known ones first, the one that
-    /// was over first before others: it is the most likely to be next. Unknown ones last.
+    /// Returns the calls that may come next: those that began before any other unplaced call ended. They are sorted by end time,
+    /// because the call that ended first is most likely next. Calls with an unknown outcome come last.
     fn candidates(&self) -> std::vec::IntoIter<usize> {
         let mut limit = u64::MAX;
         let mut found = Vec::new();
@@ -147,7 +146,7 @@ impl<A> Search<'_, A> {
             self.steps += 1;
             let call = self.sorted[at];
             let Some(after) = specification.step(state, &call.action) else { continue };
-            // One that changes nothing and that nobody was told of need not have been.
+            // A call with an unknown outcome that changes nothing can be left out of the order.
             if call.returned_ns.is_none() && after == *state {
                 continue;
             }
@@ -173,7 +172,7 @@ impl<A> Search<'_, A> {
         self.first = self.first.min(at);
     }
 
-    /// Of the known calls without a place that which was over first.
+    /// Returns the unplaced call with a known outcome that ended first.
     fn earliest_missing(&self) -> Option<usize> {
         let missing = (self.first..self.sorted.len()).filter(|at| !self.placed.has(*at));
         missing.filter_map(|at| Some((self.sorted[at].returned_ns?, at))).min().map(|(_, at)| at)
@@ -230,19 +229,19 @@ mod tests {
     }
 
     #[test]
-    fn nothing_at_all_is_linearizable() {
+    fn empty_history_is_linearizable() {
         assert!(holds(&[]));
     }
 
     #[test]
-    fn a_read_after_a_write_sees_it_and_one_beside_it_may() {
+    fn read_must_see_an_earlier_write_and_may_see_a_concurrent_one() {
         let write = (10, Some(20), Write(7));
         assert!(holds(&[write, (30, Some(40), Read(7))]));
         assert_eq!(run(&[write, (30, Some(40), Read(0))]), Verdict::Not { stuck: 1 });
         assert!(holds(&[write, (15, Some(40), Read(0))]) && holds(&[write, (15, Some(40), Read(7))]));
     }
 
-    // The stale read of a leader that was paused (etcd 20418): each answer is right for some moment, not for this one.
+    // Models the stale read of a paused leader (etcd 20418): each response was right at some moment, but not at its own.
     #[test]
     fn reads_that_overlap_agree_on_one_order() {
         let two = [(1, Some(9), Write(1)), (2, Some(9), Write(2)), (3, Some(4), Read(1)), (5, Some(6), Read(2))];
@@ -251,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn calls_that_touch_are_side_by_side() {
+    fn calls_that_share_an_instant_are_concurrent() {
         assert!(holds(&[(10, Some(20), Write(7)), (20, Some(40), Read(0))]));
         assert!(!holds(&[(10, Some(20), Write(7)), (21, Some(40), Read(0))]));
     }
@@ -263,15 +262,15 @@ mod tests {
         assert!(holds(&[unknown, (2, Some(3), Read(0)), (40, Some(50), Read(1))]));
         assert!(!holds(&[unknown, (2, Some(3), Read(1)), (4, Some(5), Read(0))]));
         assert!(!holds(&[(10, None, Write(1)), (2, Some(3), Read(1))]));
-        // Between two other values it can only be once.
+        // The unknown write cannot take effect both before and after another write.
         let other = (6, Some(7), Write(2));
         let (seen, again) = ((4, Some(5), Read(1)), (8, Some(9), Read(1)));
         assert!(!holds(&[unknown, seen, other, again]));
     }
 
     #[test]
-    fn what_two_programs_see_has_one_order() {
-        // Both writes were side by side; one program saw 1 then 2, another 2 then 1.
+    fn two_clients_must_observe_the_same_order() {
+        // The two writes are concurrent. One client saw 1 then 2, and the other saw 2 then 1.
         let writes = [(1, Some(100), Write(1)), (1, Some(100), Write(2))];
         let one = [(10, Some(20), Read(1)), (30, Some(40), Read(2))];
         let other = [(50, Some(60), Read(2)), (70, Some(80), Read(1))];
@@ -279,9 +278,9 @@ mod tests {
         assert!(!holds(&[&writes[..], &one, &other].concat()));
     }
 
-    // Without a bound, twenty writes side by side that no order explains would be searched for ever.
+    // Without a step limit, the search over twenty concurrent writes that no order explains would not end in practice.
     #[test]
-    fn the_search_ends_at_its_bound() {
+    fn search_stops_at_its_step_limit() {
         let mut calls: Vec<_> = (1..=20).map(|value| (1, Some(1_000), Write(value))).collect();
         calls.push((2_000, Some(2_001), Read(99)));
         assert_eq!(run(&calls), Verdict::Undecided);
@@ -289,10 +288,10 @@ mod tests {
         assert_eq!(run(&calls), Verdict::Linearizable);
     }
 
-    // Every history that an object really gave is accepted, whatever overlaps; with one answer changed, what the exhaustive
-    // search over all orders says is said here too.
+    // Every history that a real object produced is accepted, however its calls overlap. With one response changed, the verdict
+    // must match an exhaustive search over all orders.
     #[test]
-    fn it_agrees_with_trying_every_order() {
+    fn search_agrees_with_exhaustive_search() {
         let mut chance = plantao_chaos_common::seed::Chance::of(3, 1);
         let (mut yes, mut no) = (0, 0);
         for _ in 0..3_000 {

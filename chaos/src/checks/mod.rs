@@ -1,5 +1,5 @@
-//! What must hold of every run, whatever the world and its faults. Each check works on what programs were told and on what the
-//! network says at the end; none of them knows how a fault was made.
+//! The invariants that every run must satisfy, with real processes or in the simulation. The checks use only the responses that
+//! clients got and the cluster's final state; none knows how a fault was injected.
 
 pub(crate) mod end;
 mod histories;
@@ -15,68 +15,68 @@ pub(crate) use histories::{check as histories, fresh};
 
 use serde::Serialize;
 
-/// Most violations that are told one by one: the first ones say what is wrong.
+/// The number of violations that are reported in detail. The first violations show what is wrong.
 const TOLD_MAX: usize = 64;
 
-/// A node's disk called writes durable, and then a power cut showed that they were not. What only this node had is lost, and that are
-/// notes of reads on their way into the trail (docs/decisions/storage.md promises nothing for disks that lie).
+/// A period in which a node's disk acknowledged syncs that a power cut then undid. Data that only this node had is lost, namely
+/// journaled reads that had not reached the audit trail (docs/decisions/storage.md promises nothing for such disks).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lie {
-    /// The node's number.
+    /// The node's id.
     pub(crate) node: u64,
     pub(crate) from_ns: u64,
     pub(crate) to_ns: u64,
 }
 
 impl Lie {
-    /// Whether a read may be lost that ended at `ns`, on `node` if that is known.
+    /// Whether the audit entry of a read that ended at `ns` may be lost. `node` is the node that served the read, if known.
     fn covers(&self, node: Option<u64>, ns: u64) -> bool {
         node.is_none_or(|node| node == self.node) && (self.from_ns..=self.to_ns).contains(&ns)
     }
 }
 
-/// Something that must never happen.
+/// A violated invariant.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub(crate) struct Violation {
-    /// Which check found it.
+    /// The name of the check that found the violation.
     pub(crate) check: &'static str,
-    /// What, with ids and numbers only.
+    /// The description, which contains only ids and numbers and no content.
     pub(crate) what: String,
 }
 
-/// What checks found and how much they looked at: a check that saw nothing has proved nothing.
+/// The violations of a run, and how much each check examined. A check that examined nothing has proved nothing.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Findings {
-    /// The first ones, and the first of each check.
+    /// The first violations, and the first violation of each check.
     pub(crate) violations: Vec<Violation>,
-    /// All of them.
+    /// The total number of violations.
     pub(crate) count: u64,
-    /// Objects of which nothing was shown within the bound of steps.
+    /// The objects for which the linearizability check reached no verdict.
     pub(crate) undecided: Vec<String>,
-    /// Objects whose calls have an order.
+    /// The number of objects whose history is linearizable.
     pub(crate) linearizable: u64,
-    /// Calls in them.
+    /// The number of calls in the linearizable histories.
     pub(crate) ordered_calls: u64,
-    /// Entries of the trail that were decided again by the rules.
+    /// The audit trail entries that were replayed through the rules.
     pub(crate) replayed: u64,
-    /// Answers to reads that were found in the replay.
+    /// The read responses that matched a state of the replay.
     pub(crate) reads_found: u64,
-    /// Nodes whose rows at the end were compared with the replay.
+    /// The nodes whose final rows were compared with the replay.
     pub(crate) compared: u64,
-    /// Changes that a screen was told.
+    /// The changes that the watching client received.
     pub(crate) watched: u64,
-    /// Images that programs were shown as they are.
+    /// The image reads that returned the correct bytes.
     pub(crate) images_seen: u64,
-    /// Images at the end, each whole on every node.
+    /// The images that were intact at the end.
     pub(crate) images_kept: u64,
-    /// Bytes of files that were searched for what must not be in them.
+    /// The bytes of files that were searched for leaked plaintext.
     pub(crate) searched_bytes: u64,
-    /// How much provisional work there was.
+    /// Counts of the run's provisional work.
     pub(crate) provisional: provisional::Tally,
 }
 
 impl Findings {
-    /// Notes something that must never happen.
+    /// Records a violation.
     pub(crate) fn add(&mut self, check: &'static str, what: impl Into<String>) {
         self.count += 1;
         if self.violations.len() < TOLD_MAX || !self.has(check) {
@@ -84,12 +84,12 @@ impl Findings {
         }
     }
 
-    /// Whether this check has found something.
+    /// Whether `check` has found a violation.
     pub(crate) fn has(&self, check: &str) -> bool {
         self.violations.iter().any(|violation| violation.check == check)
     }
 
-    /// Notes it where `holds` is false.
+    /// Records a violation unless `holds` is true.
     pub(crate) fn require(&mut self, holds: bool, check: &'static str, what: impl FnOnce() -> String) {
         if !holds {
             self.add(check, what());

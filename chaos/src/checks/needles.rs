@@ -1,20 +1,20 @@
-//! What must not lie about: text that programs sent as content, in files of nodes and in their logs, in any of the encodings in
-//! which it might have slipped through.
+//! Searches the nodes' files and logs for leaked plaintext: text that clients sent as content, in any encoding in which it could
+//! have leaked.
 
 use memchr::memmem::Finder;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-/// Bytes that are looked at together.
+/// Files are searched in blocks of this size.
 const BLOCK_BYTES: usize = 1 << 20;
 
-/// One text in the shapes in which it is looked for.
+/// A text to search for, as plain bytes, UTF-16, hex and base64.
 #[derive(Clone, Debug)]
 pub(crate) struct Needle(Vec<Finder<'static>>);
 
 impl Needle {
-    /// Of plain ASCII, at least 12 bytes long, so that chance never makes it.
+    /// `text` must be plain ASCII and at least 12 bytes long, so that it never occurs by chance.
     pub(crate) fn of(text: &str) -> Self {
         let bytes = text.as_bytes();
         let wide: Vec<u8> = bytes.iter().flat_map(|byte| [*byte, 0]).collect();
@@ -28,14 +28,14 @@ impl Needle {
         self.0.iter().map(|shape| shape.needle().len()).max().unwrap_or(0)
     }
 
-    /// Whether it is in these bytes.
+    /// Whether `block` contains the text in any encoding.
     pub(crate) fn is_in(&self, block: &[u8]) -> bool {
         self.0.iter().any(|shape| shape.find(block).is_some())
     }
 }
 
-/// The part of a text's base64 that does not depend on what stands around it, when `skipped` bytes of it belong to the group
-/// before.
+/// Returns the part of a text's base64 encoding that does not depend on the surrounding bytes, if the first `skipped` bytes
+/// belong to the previous 3-byte group.
 fn base64_middle(bytes: &[u8], skipped: usize) -> Vec<u8> {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let groups = bytes.get(skipped..).unwrap_or_default().chunks_exact(3);
@@ -46,8 +46,8 @@ fn base64_middle(bytes: &[u8], skipped: usize) -> Vec<u8> {
     letters.collect()
 }
 
-/// Looks into every file below `directory`; gives those with the needle, and how many bytes it looked at. A file that goes
-/// away meanwhile is passed over.
+/// Searches every file below `directory`. Returns the files that contain the needle, and the number of bytes searched. A file
+/// that vanishes during the search is skipped.
 pub(crate) fn search(directory: &Path, needle: &Needle) -> io::Result<(Vec<PathBuf>, u64)> {
     let (mut found, mut bytes) = (Vec::new(), 0);
     let mut directories = vec![directory.to_owned()];
@@ -75,7 +75,7 @@ fn search_file(mut file: impl Read, needle: &Needle) -> io::Result<(bool, u64)> 
     let overlap = needle.longest().saturating_sub(1);
     let (mut block, mut read) = (Vec::new(), 0);
     loop {
-        // The end of the block before stays: a needle may lie across.
+        // Keeps the end of the previous block, because a match may span two blocks.
         let kept = block.len().min(overlap);
         block.drain(..block.len() - kept);
         let more = file.by_ref().take(BLOCK_BYTES as u64).read_to_end(&mut block)?;
@@ -97,7 +97,7 @@ mod tests {
     const TEXT: &str = "AGULHA-caos-71f0";
 
     #[test]
-    fn each_shape_is_found_wherever_it_lies() {
+    fn every_encoding_is_found_at_any_offset() {
         let dir = tempfile::tempdir().unwrap();
         let needle = Needle::of(TEXT);
         let base64 = "eHhBR1VMSEEtY2Fvcy03MWYweHg="; // "xx" TEXT "xx"
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_is_not_found() {
+    fn absent_text_is_not_found() {
         let dir = tempfile::tempdir().unwrap();
         let mut text = TEXT.as_bytes().to_vec();
         text[5] ^= 1;

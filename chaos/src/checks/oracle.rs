@@ -1,6 +1,6 @@
-//! The network's own order of things, decided again: the trail says at which place of the log each request was applied, the
-//! history says what each request was, and `plantao_domain` says what must have come of it. Whatever a program was told, and
-//! whatever the nodes show at the end, has to agree with that. Costs as much as the log is long.
+//! Replays the cluster's own order of requests. The audit trail gives each request's log index, the history gives its operation,
+//! and `plantao_domain` computes the outcome that it must have had. Every response that a client got, and every node's final
+//! data, must agree with the replay. The cost is linear in the length of the log.
 //!
 //! ```text
 //! trail   … #118 request 7, version 4   #119 request 9, refused 1204 …
@@ -24,48 +24,49 @@ use plantao_domain::{
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-/// What the trail says of one request.
+/// The audit trail's entry for one request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Entry {
     pub(crate) index: u64,
     pub(crate) at_ms: i64,
     pub(crate) request: Id,
     pub(crate) version: u32,
-    /// 0: it was done.
+    /// The refusal code, or 0 if the request succeeded.
     pub(crate) refusal: u32,
-    /// An outbox delivered it, so the time limit of its client does not count.
+    /// Whether an outbox delivered the request, in which case the client's deadline does not apply.
     pub(crate) is_delivery: bool,
 }
 
-/// What a node shows when all is over.
+/// The data that one node returns at the end of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Finale {
-    /// Its name.
+    /// The node's name.
     pub(crate) node: String,
     /// Every booking of the workload's units, by id.
     pub(crate) bookings: BTreeMap<Id, Booking>,
-    /// Version and number of every record of the workload; `None` in it: a document of nobody here.
+    /// The version and the document's number of every record of the workload. The number is `None` for a document that the
+    /// workload did not write.
     pub(crate) records: BTreeMap<Id, (u32, Option<u64>)>,
 }
 
-/// What an agenda showed from a log index on.
+/// A log index, and the bookings that an agenda showed from that index on.
 type Shown = (u64, Vec<Booking>);
 
-/// The log as the rules have it.
+/// The result of replaying the log through the rules.
 #[derive(Debug, Default)]
 pub(crate) struct Replay {
-    /// Where each request was decided, and what the trail says of it.
+    /// The audit trail entry that decided each request.
     decided: BTreeMap<Id, Entry>,
-    /// Where each request changed something.
+    /// The log index at which each request changed something, and a counter that orders the requests of one batch.
     effects: BTreeMap<Id, (u64, usize)>,
-    /// Index, version and number of every version of a record, in order.
+    /// The log index, version and document number of every version of each record, in order.
     records: BTreeMap<Id, Vec<(u64, u32, u64)>>,
     /// Index and row of every version of a booking, in order of the log.
     bookings: Vec<(u64, Booking)>,
 }
 
 impl Replay {
-    /// Decides every request of the workload again; `trail` is in the order of the log.
+    /// Replays every request of the workload through the rules. `trail` must be in log order.
     pub(crate) fn of(calls: &[Call], trail: &[Entry], findings: &mut Findings) -> Self {
         let asked: BTreeMap<Id, &Operation> =
             calls.iter().filter_map(|call| Some((call.request?, &call.operation))).collect();
@@ -73,7 +74,7 @@ impl Replay {
         for entry in trail {
             let Some(operation) = asked.get(&entry.request) else { continue };
             if let Some(before) = replay.decided.get(&entry.request) {
-                // A copy that came too late is refused, and a booking that changes units is told to both.
+                // A second entry is valid for a duplicate that was refused as late, and for a booking that changes units.
                 let told_twice = before.index == entry.index && before.refusal == entry.refusal;
                 if !told_twice && !is_about_the_request(entry.refusal) && !is_about_the_request(before.refusal) {
                     let (one, other) = (before.index, entry.index);
@@ -136,14 +137,14 @@ impl Replay {
         }
     }
 
-    /// What programs were told of their writes, and the order in which that happened.
+    /// Checks the responses to writes against the audit trail, and the order of the writes.
     pub(crate) fn check_writes(&self, calls: &[Call], findings: &mut Findings) {
         for call in calls {
             let Some(request) = call.request else { continue };
             let told = || format!("request {request}, told {:?}", call.outcome);
             let entry = self.decided.get(&request);
-            // Stamps are ahead of the programs' clock after a jump, so an answer that came in time outweighs them. The first call
-            // speaks for its repetitions.
+            // After a clock jump the trail's timestamps are ahead of the clients' clock, so a timely response outweighs a late
+            // timestamp. Only the first call of a request is checked, not its repetitions.
             if let (Some(entry), Some(life)) = (entry, call.life)
                 && !is_about_the_request(entry.refusal)
                 && !call.again
@@ -161,7 +162,7 @@ impl Replay {
                     let fits = entry.refusal == 0 && entry.version == *version && entry.index <= *index;
                     findings.require(fits, "acknowledged", || format!("{}: the trail says {entry:?}", told()));
                 }
-                // What a repetition is told is held against the first answer.
+                // `check_repetitions` compares a repetition's response with the first response.
                 (Outcome::Refused { .. } | Outcome::NotDone { .. }, Some(_)) if call.again => {}
                 (Outcome::Refused { code, .. }, Some(entry)) => {
                     let fits = entry.refusal == *code || entry.refusal > 0 && is_about_the_request(*code);
@@ -178,7 +179,8 @@ impl Replay {
         check_repetitions(calls, findings);
     }
 
-    /// A write that was over before another began stands before it in the log, and a read sees what was over before it.
+    /// Checks real-time order: a write that ended before another began precedes it in the log, and a read sees every write that
+    /// ended before the read began.
     fn check_order(&self, calls: &[Call], findings: &mut Findings) {
         let place = |call: &Call| {
             let confirmed =
@@ -208,7 +210,7 @@ impl Replay {
         }
     }
 
-    /// Every answer to a read was true at some place of the log, not before the place that it names.
+    /// Checks that every read returned a state that existed in the log, at or after the index that the response names.
     pub(crate) fn check_reads(&self, calls: &[Call], findings: &mut Findings) {
         let mut agendas: BTreeMap<(Id, i64, i64), Vec<Shown>> = BTreeMap::new();
         for call in calls {
@@ -216,7 +218,7 @@ impl Replay {
                 (Operation::ReadRecord { record, .. }, Outcome::Record { version, value, as_of }) => {
                     let versions = self.records.get(record).map(Vec::as_slice).unwrap_or_default();
                     let shown = versions.iter().position(|(_, it, number)| it == version && Some(*number) == *value);
-                    // The version after it must not have been there yet at the place that the answer names.
+                    // The next version must not have existed yet at the index that the response names.
                     shown.is_some_and(|at| versions.get(at + 1).is_none_or(|(index, ..)| *index > as_of.index))
                 }
                 (Operation::ListAgenda { unit, from_ms, to_ms, .. }, Outcome::Agenda { bookings, as_of }) => {
@@ -237,7 +239,7 @@ impl Replay {
         }
     }
 
-    /// What an agenda showed after each change, with the index of the change; it begins with nothing at 0.
+    /// Returns an agenda's state after each change, with the change's log index. The first state is empty, at index 0.
     fn agenda(&self, unit: Id, from_ms: i64, to_ms: i64) -> Vec<Shown> {
         let shows = |slot: &Slot| slot.unit == unit && slot.start_ms < to_ms && from_ms < slot.end_ms;
         let mut now: BTreeMap<Id, Booking> = BTreeMap::new();
@@ -255,7 +257,7 @@ impl Replay {
         states
     }
 
-    /// What a node shows at the end is what the log says: everything that was acknowledged, nothing that was refused.
+    /// Checks that a node's final data equals the replay: every acknowledged write is present, and no refused one.
     pub(crate) fn check_finale(&self, finale: &Finale, findings: &mut Findings) {
         findings.compared += 1;
         let expected: BTreeMap<Id, Booking> = self.bookings.iter().map(|(_, booking)| (booking.id, *booking)).collect();
@@ -280,7 +282,7 @@ impl Replay {
         self.decided.get(&request).is_some_and(|entry| !entry.is_delivery && !is_about_the_request(entry.refusal))
     }
 
-    /// The number with which the rules refused a request.
+    /// Returns the code with which the rules refused a request.
     pub(crate) fn refusal_of(&self, request: Id) -> Option<u32> {
         let refusal = self.decided.get(&request)?.refusal;
         (refusal > 0 && !is_about_the_request(refusal)).then_some(refusal)
@@ -296,7 +298,7 @@ impl Replay {
                 all.any(|(_, version, number)| versions.contains(version) && number == value)
             }
             Operation::Book { slot, .. } | Operation::Move { slot, .. } => bookings.any(|it| it.slot == *slot),
-            // A visit that is closed has arrived.
+            // A closed visit has also passed through the arrival.
             Operation::Change { to, .. } => {
                 bookings.any(|it| it.stage == *to || (*to, it.stage) == (Stage::Arrived, Stage::Closed))
             }
@@ -305,7 +307,7 @@ impl Replay {
         }
     }
 
-    /// Records that the log has.
+    /// Returns the ids of the records in the log.
     pub(crate) fn records(&self) -> impl Iterator<Item = Id> + '_ {
         self.records.keys().copied()
     }
@@ -327,7 +329,7 @@ fn compare<T: PartialEq + std::fmt::Debug>(
     }
 }
 
-/// The same request again gets the answer that it got.
+/// Checks that a repeated request gets the same response as the first time.
 fn check_repetitions(calls: &[Call], findings: &mut Findings) {
     let mut first: BTreeMap<Id, &Outcome> = BTreeMap::new();
     for call in calls {
@@ -353,8 +355,8 @@ fn check_repetitions(calls: &[Call], findings: &mut Findings) {
     }
 }
 
-/// After all clocks have jumped and come back, network time stands still for the rest of a run. Such a stamp does not say when
-/// a request was decided.
+/// Whether a timestamp comes from a clock jump. After all clocks have jumped ahead and returned, cluster time stands still for
+/// the rest of the run, so such a timestamp does not tell when a request was decided.
 fn is_stamp_of_a_jump(at_ms: i64, life: Life) -> bool {
     const STANDS_MS_MAX: i64 = 600_000;
     crate::faults::JUMPS_MS.iter().any(|jump| (jump - STANDS_MS_MAX..=*jump).contains(&(at_ms - life.not_after_ms)))
@@ -370,10 +372,10 @@ fn heard_decision_in_time(call: &Call, life: Life) -> bool {
     is_decision && call.returned_ns.is_some_and(|returned_ns| returned_ns <= end_ns)
 }
 
-/// How often each version of a record was shown, by the network's own account.
+/// The number of reads of each version of a record according to the audit trail.
 pub(crate) type Noted = BTreeMap<(Id, u32), u64>;
 
-/// Whoever was shown a record is in the trail, unless the disk lied that was to keep it.
+/// Checks that every read of a record is in the audit trail, unless the serving node's disk faked its syncs at that time.
 pub(crate) fn check_noted(calls: &[Call], noted: &Noted, lies: &[Lie], findings: &mut Findings) {
     let mut shown = Noted::new();
     for call in calls {
@@ -392,19 +394,19 @@ pub(crate) fn check_noted(calls: &[Call], noted: &Noted, lies: &[Lie], findings:
     }
 }
 
-/// What the rules say of a request.
+/// The rules' decision on a request.
 struct Ruled {
-    /// 0: it was done.
+    /// The refusal code, or 0 if the request succeeded.
     refusal: u32,
     version: u32,
     changed: bool,
 }
 
-/// The rows of a network of its own, with the workload's requests in the order of the log.
+/// The in-memory rows of a model cluster, to which the workload's requests are applied in log order.
 struct Rules(MemView);
 
 impl Rules {
-    /// Log index of the made-up beginning; every real request stands behind it.
+    /// The log index of the synthetic `CreateCluster` entry. Every real request has a higher index.
     const BEGINNING: u64 = 1;
 
     fn new() -> Self {
@@ -436,7 +438,7 @@ impl Rules {
             refusal: 0,
             is_delivery: false,
         };
-        // Nothing refuses it: every later request would be, and say so.
+        // The result is ignored: if the creation failed, every later request would be refused and reported.
         let _ = rules.apply(&beginning, Role::Node, command);
         rules
     }
@@ -522,7 +524,7 @@ fn place(slot: &Slot) -> plantao_domain::agenda::Slot {
     }
 }
 
-/// The command that a request becomes, with the number of a document as its sealed content. `None` for reads.
+/// Converts a request to its command, with the document's number in place of encrypted content. Returns `None` for reads.
 fn command(operation: &Operation) -> Option<Command> {
     let unit_of = |id: &Id| UnitId::from_bytes(*id.as_bytes());
     let number = |value: &u64| Sealed(value.to_be_bytes().to_vec());

@@ -1,5 +1,5 @@
-//! Asks a healed network about provisional work, as an operator and a program would. It waits until the outboxes are empty, gets
-//! the result of each request, and looks for the content: a note must open on another node, or in the item that holds it.
+//! Checks provisional work on a healed cluster, through the admin and client APIs. Waits until the outboxes are empty, fetches
+//! each result, and verifies the content: a note must be readable on another node, or in the pending item that holds it.
 
 use super::Findings;
 use super::provisional::{Break, may_be_lost};
@@ -16,14 +16,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Outboxes that get no shorter for so long are stuck.
+/// The outboxes count as stuck if they do not shrink for this long.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// What one call of `GetResults` takes.
+/// The most request ids that one `GetResults` call accepts.
 const RESULTS_MAX: usize = 500;
 const READS_AT_ONCE: usize = 10;
 
-/// A healed network whose clerks have ended.
+/// Clients of a healed cluster, after all clerks have stopped.
 pub(crate) struct Outboxes<'a> {
     pub(crate) operator: &'a Cluster,
     pub(crate) programs: &'a Cluster,
@@ -31,10 +31,10 @@ pub(crate) struct Outboxes<'a> {
 }
 
 impl Outboxes<'_> {
-    /// Gives each call of the history its fate, and notes the delivered files as acknowledged at `now_ns`.
+    /// Records the final result of each call in the history, and marks the delivered files as acknowledged at `now_ns`.
     ///
     /// # Errors
-    /// The network does not answer.
+    /// The cluster does not respond.
     pub(crate) async fn close(
         &self,
         recorder: &Recorder,
@@ -87,7 +87,7 @@ impl Outboxes<'_> {
                     v1::ResultState::Pending => {
                         Fate::Pending { item: Id::from_wire(&result.pending_id)?, code: result.code }
                     }
-                    // The outboxes are empty, and nobody has resolved an item.
+                    // No other state is valid, because the outboxes are empty and nobody has resolved a pending item.
                     other => {
                         findings.add("result", format!("request {request} is {other:?} at the end"));
                         continue;
@@ -115,7 +115,7 @@ impl Outboxes<'_> {
         }
     }
 
-    /// An open item holds each pending request with its content, and holds nothing else.
+    /// Checks that the open pending items hold exactly the pending requests, each with its content.
     async fn check_items(&self, calls: &[Call], findings: &mut Findings) -> anyhow::Result<()> {
         let request = v1::ListPendingRequest { read: Some(LINEARIZABLE), content: true, ..Default::default() };
         let items: Vec<v1::Pending> = self.programs.pending(request).try_collect().await?;
@@ -144,7 +144,7 @@ impl Outboxes<'_> {
         Ok(())
     }
 
-    /// Reads each confirmed note through the node after the one that took it, in the version that it made.
+    /// Reads each confirmed note, at the version that it created, through the node after the one that accepted it.
     async fn check_notes(&self, calls: &[Call], findings: &mut Findings) {
         let addresses = self.programs.addresses();
         let notes = calls.iter().filter_map(|call| {
@@ -170,7 +170,7 @@ impl Outboxes<'_> {
     }
 }
 
-/// The record that a request writes, and the number in its document.
+/// Returns the record that a request writes, and the number in its document.
 const fn note(operation: &Operation) -> Option<(Id, u64)> {
     match *operation {
         Operation::AddRecord { record, value, .. } | Operation::AmendRecord { record, value, .. } => {

@@ -1,4 +1,4 @@
-//! Provisional work in a history: each request is decided exactly once, in the order of its outbox, and none is lost.
+//! Checks the provisional work in a history: each request is decided exactly once, in the order of its outbox, and none is lost.
 //!
 //! ```text
 //! answer         result at the end    what must hold
@@ -8,7 +8,7 @@
 //! unknown        any or none          the same, but it may never have entered an outbox
 //! ```
 //! [`settle`] rewrites such calls as ordinary ones, so that the model and the rules judge them like all others.
-//! [`super::outboxes`] asks the network for the results.
+//! [`super::outboxes`] fetches the results from the cluster.
 
 use super::Findings;
 use super::oracle::{Entry, Replay};
@@ -23,27 +23,27 @@ use std::ops::{AddAssign, RangeInclusive};
 /// The errors that only a call which opts in may get.
 const OUTBOX_ERRORS: RangeInclusive<u32> = 2110..=2112;
 
-/// A clerk was parted from its outbox at `at_ns`. Requests on both sides of a break have no order.
+/// An event that separated a clerk from its outbox at `at_ns`. Requests on opposite sides of a break are unordered.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Break {
-    /// The clerk.
+    /// The clerk's client number.
     pub(crate) client: u32,
     pub(crate) at_ns: u64,
     pub(crate) cause: Cause,
 }
 
-/// What happened to the node of a clerk.
+/// The event on a clerk's node that caused a break.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Cause {
-    /// It got a copy of its directory. The work that it took since the copy was made is lost.
+    /// The node's directory was rolled back to a copy. The work that the node accepted since `copied_ns` is lost.
     PutBack { copied_ns: u64 },
-    /// An operator set its directory aside. Once a node knows that it is an old copy, new writes no longer queue behind its outbox.
+    /// An operator set the node's directory aside. Once a node knows that it was rolled back, new writes bypass its outbox.
     SetAside { old_since_ns: u64 },
-    /// It got another address, so the clerk may reach another node.
+    /// The node got another address, so the clerk may reach a different node.
     Moved,
 }
 
-/// Whether work that a clerk sent during this time may be lost.
+/// Whether work that a clerk sent between `from_ns` and `to_ns` may be lost to a rollback.
 pub(super) fn may_be_lost(breaks: &[Break], client: u32, from_ns: u64, to_ns: u64) -> bool {
     let mut since = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
     since.any(|it| matches!(it.cause, Cause::PutBack { copied_ns } if copied_ns <= to_ns))
@@ -59,14 +59,14 @@ fn may_overtake(breaks: &[Break], earlier: &Call, later: &Call) -> bool {
     })
 }
 
-/// How much provisional work a run had.
+/// Counts of the provisional work in a run.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub(crate) struct Tally {
-    /// Requests with a provisional answer. The next three say what became of them.
+    /// Requests with a provisional response. The next three fields count their final results.
     pub(crate) requests: u64,
     pub(crate) confirmed: u64,
     pub(crate) pending: u64,
-    /// With a directory that was put back.
+    /// Requests that were lost when a node's directory was rolled back.
     pub(crate) lost: u64,
     /// Requests whose first try, before the outbox took them, had reached the log.
     pub(crate) decided_before: u64,
@@ -88,14 +88,15 @@ impl AddAssign for Tally {
     }
 }
 
-/// The same calls, in which real versions replace provisional ones, and what the trail says replaces provisional answers.
-/// A provisional version stays if its request was not confirmed, so the rules refuse whatever builds on it.
+/// Returns the calls with real versions in place of provisional ones, and the audit trail's outcomes in place of provisional
+/// responses. A provisional version stays if its request was not confirmed, so the rules refuse any request that builds on it.
 pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
     let mut decisions: BTreeMap<Id, &Entry> = BTreeMap::new();
     for entry in trail.iter().filter(|entry| !is_about_the_request(entry.refusal)) {
         decisions.entry(entry.request).or_insert(entry);
     }
-    // By clerk, object and provisional version. A node that was replaced gives the same versions again, so the latest counts.
+    // The result of the request that created each provisional version, by clerk, object and version. A replaced node reuses
+    // versions, so the latest request counts.
     let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<Fate>> = BTreeMap::new();
     let mut settled = calls.to_vec();
     for call in settled.iter_mut().filter(|call| call.opts_in) {
@@ -129,14 +130,15 @@ pub(crate) fn settle(calls: &[Call], trail: &[Entry]) -> Vec<Call> {
     settled
 }
 
-/// A node need not remember a provisional version for ever. It may refuse a later request that names one as stale.
+/// Whether a request was refused as stale without passing through an outbox. A node need not remember a provisional version for
+/// ever, so it may refuse a later request that names that version.
 fn is_stale_outside_an_outbox(call: &Call, decision: Option<&Entry>) -> bool {
     let is_told = matches!(call.outcome, Outcome::Refused { code: refusal::STALE_VERSION, .. });
     let is_decided = decision.is_some_and(|entry| entry.refusal == refusal::STALE_VERSION && !entry.is_delivery);
     is_decided || is_told && decision.is_none()
 }
 
-/// Holds the result of each request against the log. `settled` is what [`settle`] made of `calls`.
+/// Checks the result of each request against the log. `settled` is what [`settle`] made of `calls`.
 pub(crate) fn check(calls: &[Call], settled: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
     for (call, settled) in calls.iter().zip(settled) {
         if !call.opts_in {
@@ -174,7 +176,7 @@ fn count(call: &Call, replay: &Replay, request: Id, tally: &mut Tally) {
     }
 }
 
-/// The check that fails, and why. `asked` is the call's operation with real versions.
+/// Checks one request's result; an error names the check and the reason. `asked` is the operation with real versions.
 fn judge(
     call: &Call,
     asked: &Operation,
@@ -198,7 +200,8 @@ fn judge(
             Err(("confirmed", "has another result than its answer"))
         }
         (_, Some(Fate::Confirmed { version })) => {
-            // If it was so already, the result names the version after the seen one, whichever version had it.
+            // If the object already had the requested state, the result names the version after the seen one, whichever version
+            // had that state.
             let versions = if has_effect { version..=version } else { version.saturating_sub(1)..=u32::MAX };
             let is_granted = replay.grants(asked, &versions);
             if is_granted {
@@ -213,15 +216,17 @@ fn judge(
     }
 }
 
-/// The rules have judged a refusal that is in the trail. A node holds some requests without one: those that build on a request
-/// that failed, those whose object it does not know, and creations whose id exists with other content.
+/// Whether a request has a valid reason to be pending. A refusal in the audit trail is one, and the replay has checked it. A node
+/// also holds requests that build on a failed request, whose object it does not know, or that create an id which exists with
+/// other content.
 fn has_reason(asked: &Operation, code: u32, refusal: Option<u32>) -> bool {
     let builds_on_a_failure = asked.clone().seen_mut().is_some_and(|seen| is_provisional(*seen));
     refusal.is_some() || builds_on_a_failure || matches!(code, refusal::EXISTS | refusal::UNKNOWN)
 }
 
-/// A clerk makes one call at a time, so the order of its calls is the order of its outbox. A new booking is always work of the
-/// clerk's own unit, so it queues behind what waits even if its answer is an ordinary one.
+/// Checks that each clerk's requests take effect in outbox order, which is the order of its calls because a clerk makes one call
+/// at a time. A new booking always belongs to the clerk's own unit, so it queues behind the outbox even if its response is not
+/// provisional.
 fn check_order(calls: &[Call], replay: &Replay, breaks: &[Break], findings: &mut Findings) {
     let mut last: BTreeMap<u32, (&Call, (u64, usize))> = BTreeMap::new();
     for call in calls.iter().filter(|call| call.opts_in) {

@@ -1,5 +1,5 @@
-//! A screen that follows the changes of the whole network, whatever happens to its connections: it must have seen each one once,
-//! in the order of the log.
+//! A client (a "screen") that watches all changes of the cluster during the faults. Whatever happens to its connections, it must
+//! receive each change exactly once, in log order.
 
 use super::Findings;
 use futures_util::StreamExt;
@@ -10,12 +10,12 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// So long may a screen be behind when nothing is wrong.
+/// How long the watching client may lag once all faults are healed.
 const BEHIND_MAX: Duration = Duration::from_secs(30);
-/// Between two tries to see anything at all.
+/// The pause before a watch is retried, and between checks of its progress.
 const AGAIN: Duration = Duration::from_millis(500);
 
-/// A change, as screens and the trail tell it.
+/// A change, in the form common to watch events and the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Change {
     pub(crate) index: u64,
@@ -24,12 +24,12 @@ pub(crate) struct Change {
     pub(crate) version: u32,
 }
 
-/// Whether it is of a kind that programs change while faults come.
+/// Whether the workload changes objects of this kind during the faults.
 pub(crate) fn is_followed(object_kind: &str) -> bool {
     matches!(object_kind, "appointment" | "record")
 }
 
-/// What one screen has seen. Clones are the same screen.
+/// The changes that one watching client has received. Clones share the list.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Screen(Arc<Mutex<Vec<Change>>>);
 
@@ -38,7 +38,7 @@ impl Screen {
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Follows for ever. Where a watch is lost for good, it begins afresh, as a program has to.
+    /// Watches for ever. If the watch fails permanently, it restarts from the first index, as a real client must.
     pub(crate) async fn follow(&self, cluster: &Cluster) {
         loop {
             self.with(Vec::clear);
@@ -54,7 +54,7 @@ impl Screen {
         }
     }
 
-    /// Waits until it has seen as much as the trail has, and compares.
+    /// Waits until the watch has reached the last change in `expected`, then compares the two lists.
     pub(crate) async fn compare(&self, expected: &[Change], findings: &mut Findings) {
         let last = expected.last().map_or(0, |change| change.index);
         let behind = async {
@@ -69,7 +69,7 @@ impl Screen {
     }
 }
 
-/// Both in order; what came after the trail was read is no fault.
+/// Compares the lists in order. Extra changes in `seen` are allowed: they may have come after the audit trail was read.
 fn differ(expected: &[Change], seen: &[Change], findings: &mut Findings) {
     findings.watched += seen.len() as u64;
     let first = expected.iter().zip(seen).find(|(expected, seen)| expected != seen);
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_that_is_missing_told_twice_or_out_of_order_is_found() {
+    fn missing_duplicate_or_reordered_change_is_detected() {
         let change = |index: u64| Change { index, action: "create".to_owned(), object: vec![1], version: 1 };
         let all = [1, 2, 3].map(change);
         let found = |seen: &[u64]| {

@@ -1,5 +1,5 @@
-//! What one file holds: an object on the disk below, which is what a power cut leaves for certain, and the changes that nobody
-//! has synced yet, in order. Never here: names.
+//! The content of one file: a backing file (the "object") with the bytes that are certain to survive a power cut, and the
+//! unsynced changes in order. File names belong to `store.rs`.
 //!
 //! ```text
 //! read       object ─► changes over it, in order
@@ -15,11 +15,11 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-/// What a disk writes whole, by its promise.
+/// A disk guarantees to write one sector atomically.
 const SECTOR: u64 = 512;
-/// What most file systems write at once.
+/// Most file systems write one page at a time.
 const PAGE: u64 = 4_096;
-/// Beyond either, the older half is written back, as systems do when much waits.
+/// Beyond either limit, the older half of the unsynced changes is written back, as a kernel does with many dirty pages.
 const WAITING_BYTES_MAX: u64 = 16 << 20;
 const WAITING_MAX: usize = 8_192;
 
@@ -27,9 +27,9 @@ const WAITING_MAX: usize = 8_192;
 #[derive(Debug)]
 pub(super) struct Content {
     object: PathBuf,
-    /// As programs see it.
+    /// The length that programs see, including unsynced changes.
     length: u64,
-    /// Of the object.
+    /// The length of the backing file.
     kept_length: u64,
     waiting: Vec<Waiting>,
     waiting_bytes: u64,
@@ -38,7 +38,7 @@ pub(super) struct Content {
 #[derive(Debug)]
 struct Waiting {
     change: Change,
-    /// A sync of it failed: the system takes it for clean and never writes it again.
+    /// A sync of this change failed. The operating system then treats it as clean and never writes it.
     is_given_up: bool,
 }
 
@@ -57,45 +57,44 @@ impl Change {
     }
 }
 
-/// The disk below failed: nothing that the disk above was told to do.
+/// Maps a real failure of the underlying disk, which is not an injected fault, to `EIO`.
 fn below(_: io::Error) -> Errno {
     Errno::IO
 }
 
 impl Content {
-    /// An empty file.
+    /// Creates an empty file, backed by the new file `object`.
     pub(super) fn create(object: PathBuf) -> Result<Self, Errno> {
         File::create_new(&object).map_err(below)?;
         Ok(Self { object, length: 0, kept_length: 0, waiting: Vec::new(), waiting_bytes: 0 })
     }
 
-    /// As programs see it.
+    /// Returns the length that programs see, including unsynced changes.
     pub(super) fn length(&self) -> u64 {
         self.length
     }
 
-    /// Whether nothing waits.
     pub(super) fn is_synced(&self) -> bool {
         self.waiting.is_empty()
     }
 
-    /// Of what is not synced.
+    /// Returns the bytes of unsynced writes.
     pub(super) fn waiting_bytes(&self) -> u64 {
         self.waiting_bytes
     }
 
-    /// What a power cut leaves for certain.
+    /// Returns the path of the backing file, which holds the bytes that are certain to survive a power cut.
     pub(super) fn object(&self) -> &Path {
         &self.object
     }
 
-    /// Takes the object away: nobody names it any more.
+    /// Deletes the backing file, once nothing refers to this file.
     pub(super) fn remove(&self) {
-        // One that stays is a file too many on the disk below, and no more.
+        // A failure only leaves a stray file on the underlying disk.
         let _ = fs::remove_file(&self.object);
     }
 
-    /// At most `count` bytes from `at` on.
+    /// Reads at most `count` bytes from offset `at`.
     pub(super) fn read(&self, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
         let end = at.saturating_add(count).min(self.length);
         let Some(count) = end.checked_sub(at).filter(|count| *count > 0) else { return Ok(Vec::new()) };
@@ -114,7 +113,7 @@ impl Content {
                         bytes[of(first, at)..of(last, at)].copy_from_slice(&new[of(first, *from)..of(last, *from)]);
                     }
                 }
-                // What was cut off and grows again is zeros.
+                // A range that was truncated and then extended again reads as zeros.
                 Change::Length(length) if *length < end => {
                     let first = usize::try_from(length.saturating_sub(at)).unwrap_or(usize::MAX);
                     bytes.iter_mut().skip(first).for_each(|byte| *byte = 0);
@@ -125,14 +124,14 @@ impl Content {
         Ok(bytes)
     }
 
-    /// Puts `bytes` at `at`.
+    /// Writes `bytes` at offset `at`, unsynced.
     pub(super) fn write(&mut self, at: u64, bytes: &[u8]) -> Result<(), Errno> {
         let end = at.checked_add(bytes.len() as u64).ok_or(Errno::FBIG)?;
         self.length = self.length.max(end);
         self.wait(Change::Write { at, bytes: bytes.to_owned() })
     }
 
-    /// Cuts it off, or lets it grow.
+    /// Truncates or extends the file, unsynced.
     pub(super) fn resize(&mut self, length: u64) -> Result<(), Errno> {
         if length == self.length {
             return Ok(());
@@ -151,7 +150,7 @@ impl Content {
         Ok(())
     }
 
-    /// What is written now survives a power cut.
+    /// Makes the changes so far survive a power cut.
     pub(super) fn sync(&mut self) -> Result<(), Errno> {
         self.write_back(self.waiting.len())
     }
@@ -165,7 +164,8 @@ impl Content {
             }
         }
         self.kept_length = object.length;
-        // What was given up is still read, as from the system's memory, and what came over it as well.
+        // Changes dropped by a failed sync stay readable, as from the page cache. Later changes stay in the list too, because
+        // they overlay those.
         let keep_from = self.waiting.iter().position(|waiting| waiting.is_given_up).unwrap_or(count).min(count);
         for waiting in self.waiting.drain(..keep_from) {
             gone += waiting.change.size();
@@ -177,14 +177,14 @@ impl Content {
         Ok(())
     }
 
-    /// A sync that failed: what waited is never written, and the next sync says that all is well.
+    /// Models a failed sync: the unsynced changes are never written, and the next sync reports success.
     pub(super) fn give_up(&mut self) {
         for waiting in &mut self.waiting {
             waiting.is_given_up = true;
         }
     }
 
-    /// What waits is lost, but for what `keep` lets through.
+    /// Discards the unsynced changes, except those that `keep` lets survive.
     pub(super) fn lose_power(&mut self, keep: Keep, chance: &mut Chance, cut: &mut Cut) -> Result<(), Errno> {
         let waiting = std::mem::take(&mut self.waiting);
         self.waiting_bytes = 0;
@@ -206,7 +206,7 @@ impl Content {
         Ok(())
     }
 
-    /// Turns one bit of what is synced; `false` where nothing is.
+    /// Flips one bit of the synced bytes. Returns `false` if there are none.
     pub(super) fn flip(&self, chance: &mut Chance) -> Result<bool, Errno> {
         if self.kept_length == 0 {
             return Ok(false);
@@ -221,7 +221,7 @@ impl Content {
     }
 }
 
-/// The object while it is changed.
+/// The backing file, opened for writing.
 struct Object {
     file: File,
     length: u64,
@@ -249,7 +249,7 @@ impl Object {
         Ok(())
     }
 
-    /// Some changes from the first one on, and a first part of the next, to the border of a sector.
+    /// Applies a random prefix of `changes`, and a part of the next write that ends at a sector boundary.
     fn first_of(&mut self, changes: &[Change], chance: &mut Chance, cut: &mut Cut) -> Result<(), Errno> {
         let whole = usize::try_from(chance.below(changes.len() as u64 + 1)).unwrap_or(0);
         for change in &changes[..whole] {
@@ -267,7 +267,7 @@ impl Object {
         Ok(())
     }
 
-    /// Each sector, or each page, for itself; what was appended only up to one place, unless there may be holes in it.
+    /// Keeps or loses each overwritten sector or page independently. Appended data survives as a prefix, unless `with_holes`.
     fn any_of(
         &mut self,
         changes: &[Change],
@@ -282,7 +282,7 @@ impl Object {
             Change::Length(_) => 0,
         });
         let farthest = ends.max().unwrap_or(0).max(was);
-        // The border of a unit, or the very end.
+        // Appended data survives up to a sector or page boundary, or to its end.
         let reached = was + chance.below(farthest - was + unit);
         let reached = if reached >= farthest { farthest } else { (reached / unit * unit).max(was) };
         for change in changes {

@@ -1,60 +1,60 @@
-//! What a disk does wrong, call by call.
+//! The faults that a disk injects, decided for each call.
 
 use rustix::io::Errno;
 use std::time::Duration;
 
-/// What a program asks of a disk.
+/// The kinds of file system call that a fault can target.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Call {
     Read,
     Write,
     Sync,
-    /// Names, lengths and rights are changed.
+    /// A change of metadata: names, lengths or permissions.
     Name,
-    /// Names, lengths and rights are looked at.
+    /// A read of metadata: names, lengths or permissions.
     Look,
 }
 
-/// What becomes of a call that is not refused.
+/// The treatment of a call that does not fail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Verdict {
-    /// As it should.
+    /// The call runs normally.
     Do,
-    /// One bit of what is read is turned.
+    /// The read returns data with one flipped bit.
     Spoil,
-    /// Nothing is done, and it is said that it was.
+    /// The sync does nothing and reports success.
     Lie,
 }
 
-/// What is wrong now.
+/// The faults that are currently active.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
-    /// So many calls of a kind are left until one fails.
+    /// A kind of call, and a countdown to the call of that kind that fails.
     pub(super) fail: Option<(Call, u64)>,
-    /// So many reads are left until one is spoilt.
+    /// A countdown to the read that returns a flipped bit.
     pub(super) spoil: Option<u64>,
     /// Bytes that may still be written.
     pub(super) room: Option<u64>,
-    /// A call waits so long, all or syncs alone.
+    /// How long a call stalls, and whether only syncs stall.
     pub(super) stall: Option<(Duration, bool)>,
     pub(super) lies: bool,
     pub(super) is_read_only: bool,
-    /// Of a healthy disk: a sync takes between these, in milliseconds.
+    /// The minimum and maximum latency of a sync on the healthy disk, in milliseconds.
     pub(super) sync_ms: Option<(u64, u64)>,
-    /// Calls that did not get what they should, since the last [`Self::heal`].
+    /// Calls that met a fault since the last [`Self::heal`].
     fired: u64,
     epoch: u64,
 }
 
 impl Faults {
-    /// Ends every fault; gives how many calls met one. How long a sync takes is no fault.
+    /// Ends every fault, and returns how many calls met one. The sync latency stays, because it is not a fault.
     pub(super) fn heal(&mut self) -> u64 {
         let (sync_ms, epoch, fired) = (self.sync_ms, self.epoch + 1, self.fired);
         *self = Self { sync_ms, epoch, ..Self::default() };
         fired
     }
 
-    /// Changes with each [`Self::heal`].
+    /// Returns a counter that grows with each [`Self::heal`].
     pub(super) const fn epoch(&self) -> u64 {
         self.epoch
     }
@@ -64,7 +64,7 @@ impl Faults {
         self.fired
     }
 
-    /// How long a call waits at most.
+    /// Returns the longest time that `call` stalls, if a stall applies to it.
     pub(super) fn stall(&mut self, call: Call) -> Option<Duration> {
         let (most, syncs_only) = self.stall?;
         (!syncs_only || call == Call::Sync).then(|| {
@@ -73,12 +73,12 @@ impl Faults {
         })
     }
 
-    /// Between which milliseconds a call takes its time on a healthy disk.
+    /// Returns the minimum and maximum latency of `call` on the healthy disk, in milliseconds.
     pub(super) fn latency(&self, call: Call) -> Option<(u64, u64)> {
         self.sync_ms.filter(|_| call == Call::Sync)
     }
 
-    /// What becomes of a call that writes `size` bytes.
+    /// Decides whether a call that writes `size` bytes fails, misbehaves or runs normally.
     pub(super) fn judge(&mut self, call: Call, size: u64) -> Result<Verdict, Errno> {
         let judged = self.decide(call, size);
         if judged != Ok(Verdict::Do) {

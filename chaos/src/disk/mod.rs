@@ -1,5 +1,5 @@
-//! A disk for one node, as a file system of its own (FUSE): what was not synced can be lost, and calls can fail, lie or stall.
-//! Why it is so stands in docs/testing.md. Never here: nodes, and when a fault comes.
+//! A FUSE file system that models one node's disk: unsynced changes can be lost, and calls can fail, stall or fake success.
+//! docs/testing.md explains the design. This module knows no nodes and does not schedule faults.
 //!
 //! ```text
 //! plantaod ── calls ──► mount.rs ──► Disk: faults.rs, then store.rs (names) ─► content.rs (bytes)
@@ -25,38 +25,38 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use store::Store;
 
-/// What of the unsynced changes a power cut lets through.
+/// The unsynced changes that survive a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Keep {
-    /// None.
+    /// No unsynced change survives.
     Nothing,
-    /// Of each file some from the oldest on, the next one torn; of all names some from the oldest on.
+    /// Each file keeps a prefix of its changes, and the next change is torn. A prefix of all directory changes survives.
     First,
-    /// Of each file any sectors over what was there, and a first part of what was appended, perhaps with zeros behind it; of each
-    /// directory some names from the oldest on.
+    /// Each file keeps random overwritten sectors and a prefix of the appended data, possibly followed by zeros. Each directory
+    /// keeps a prefix of its changes.
     Any,
-    /// The same, and any sectors of what was appended too: so do file systems that let a file grow before its bytes are there.
+    /// Like `Any`, but random appended sectors survive too, as on file systems that extend a file before writing its data.
     Holes,
 }
 
 /// What a power cut did to unsynced changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Cut {
-    /// Writes and lengths.
+    /// The writes and length changes that were lost; the next field counts those that were kept.
     pub(crate) lost: u64,
     pub(crate) kept: u64,
-    /// Kept in part.
+    /// The writes that were kept in part.
     pub(crate) torn: u64,
-    /// Names that were made, moved or taken away.
+    /// The creations, renames and removals that were lost; the next field counts those that were kept.
     pub(crate) names_lost: u64,
     pub(crate) names_kept: u64,
 }
 
-/// One disk.
+/// One simulated disk: its files and its active faults.
 #[derive(Debug)]
 pub(crate) struct Disk {
     state: Mutex<State>,
-    /// Told when a fault ends, so that who waits in a stall goes on.
+    /// Notified when the faults change, so that stalled calls can resume.
     healed: Condvar,
     objects: PathBuf,
 }
@@ -68,24 +68,24 @@ struct State {
 }
 
 impl Disk {
-    /// An empty disk on the directory `objects`, which must be there and empty.
+    /// Creates an empty disk backed by the directory `objects`, which must exist and be empty.
     pub(crate) fn new(objects: &Path, seed: u64) -> Self {
         let state = State { store: Store::new(objects.to_owned(), seed), faults: Faults::default() };
         Self { state: Mutex::new(state), healed: Condvar::new(), objects: objects.to_owned() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // No change is left half-way by a panic that would be met here: the disk is gone with its process then.
+        // Poisoning is ignored: a panic ends the disk's process, so nobody sees a half-done change.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Lets a call through, late or not at all, as the faults want it.
+    /// Applies the active faults to a call: delays it, fails it, or returns the locked state and a verdict.
     fn admit(&self, call: Call, size: u64) -> Result<(MutexGuard<'_, State>, Verdict), Errno> {
         let mut state = self.state();
         if let Some(most) = state.faults.stall(call) {
             let until = Instant::now() + most;
             let epoch = state.faults.epoch();
-            // A stall ends with its fault, or after its time.
+            // A stall ends when the disk is healed or when its time is up.
             while state.faults.epoch() == epoch {
                 let Some(left) = until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) else {
                     break;
@@ -104,7 +104,7 @@ impl Disk {
         Ok((state, verdict))
     }
 
-    /// Reads of an open file.
+    /// Reads from an open file.
     fn read(&self, handle: u64, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
         let (mut state, verdict) = self.admit(Call::Read, 0)?;
         let mut bytes = state.store.read(handle, at, count)?;
@@ -124,7 +124,7 @@ impl Disk {
             Ok((_, Verdict::Lie)) => Ok(()),
             Ok((mut state, _)) => state.store.sync(handle),
             Err(error) => {
-                // What could not be written is dropped, and the next sync says that all is well: so do systems.
+                // As in real operating systems, a failed sync drops the unsynced changes, and the next sync reports success.
                 self.state().store.give_up(handle);
                 Err(error)
             }
@@ -139,24 +139,24 @@ impl Disk {
         Ok(())
     }
 
-    /// A call that changes names, lengths or rights.
+    /// Runs a call that changes metadata: names, lengths or permissions.
     fn change<T>(&self, change: impl FnOnce(&mut Store) -> Result<T, Errno>) -> Result<T, Errno> {
         let (mut state, _) = self.admit(Call::Name, 0)?;
         change(&mut state.store)
     }
 
-    /// A call that only looks.
+    /// Runs a call that only reads metadata.
     fn look<T>(&self, look: impl FnOnce(&mut Store) -> Result<T, Errno>) -> Result<T, Errno> {
         let (mut state, _) = self.admit(Call::Look, 0)?;
         look(&mut state.store)
     }
 
-    /// Never waits and never fails: the system itself closes files.
+    /// Never stalls or fails, because the kernel itself closes files.
     fn close(&self, handle: u64) {
         self.state().store.close(handle);
     }
 
-    /// Changes the faults; whoever waits in a stall looks again.
+    /// Changes the faults, and wakes stalled calls so that they check again.
     fn set<T>(&self, change: impl FnOnce(&mut Faults) -> T) -> T {
         let told = change(&mut self.state().faults);
         self.healed.notify_all();
@@ -165,7 +165,7 @@ impl Disk {
 }
 
 impl Disk {
-    /// What it holds, once nobody uses it any more.
+    /// Returns the disk's files, once nothing uses the disk.
     fn into_store(self) -> Store {
         self.state.into_inner().unwrap_or_else(PoisonError::into_inner).store
     }

@@ -1,5 +1,5 @@
-//! The disk as a file system: each request of the kernel is one call of [`Disk`]. Nothing is cached by the kernel, so that every
-//! read and every write gets here.
+//! The FUSE adapter: each kernel request becomes one call of [`Disk`]. Kernel caching is off, so that every read and write
+//! arrives here.
 
 use super::Disk;
 use super::store::{About, ROOT};
@@ -12,12 +12,12 @@ use std::ffi::OsStr;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Asked again each time: a power cut changes everything at once.
+/// The kernel must not cache names or attributes, because a power cut changes all of them at once.
 const TTL: Duration = Duration::ZERO;
-/// As `statfs` counts.
+/// The block size that `statfs` reports.
 const BLOCK: u32 = 4_096;
 
-/// What is mounted.
+/// The FUSE file system of one disk.
 pub(super) struct Mounted(pub(super) Arc<Disk>);
 
 fn code(error: rustix::io::Errno) -> Errno {
@@ -229,7 +229,7 @@ impl Filesystem for Mounted {
             Err(error) => return reply.error(code(error)),
         };
         let dots = [".", ".."].map(|name| (inode.0, true, name.into()));
-        // In the order of their numbers, which only grow: a list that is read in parts skips nothing when a name goes.
+        // Entries are sorted by inode number, which only grows, so a listing read in parts skips nothing after a removal.
         let mut listed: Vec<(u64, bool, std::ffi::OsString)> = listed;
         listed.sort_unstable();
         let places =

@@ -1,4 +1,4 @@
-//! `chaos-disk`: mounts one disk and obeys lines from its input until that ends. It prints `ready` once it is mounted.
+//! `chaos-disk`: mounts one disk, prints `ready`, and executes command lines from standard input until it closes.
 
 use super::mount::Mounted;
 use super::{Disk, steer};
@@ -11,9 +11,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Threads that answer the kernel: a call that stalls takes one.
+/// The threads that serve FUSE requests. Each stalled call occupies one thread.
 const THREADS: usize = 12;
-/// How long requests that are under way may take to end.
+/// How long requests in flight may take to finish after the unmount.
 const END_MAX: Duration = Duration::from_secs(5);
 
 /// A disk for one node, steered by lines from its input.
@@ -29,12 +29,12 @@ struct Arguments {
     seed: u64,
 }
 
-/// Serves one disk as the command line says.
+/// Parses the command line and serves one disk.
 pub fn main() -> ExitCode {
     match run(&Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Whoever started it reads this line in place of `ready`.
+            // The parent process reads this line in place of `ready`.
             let _ = writeln!(std::io::stdout(), "no {error:#}");
             ExitCode::FAILURE
         }

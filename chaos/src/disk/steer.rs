@@ -1,10 +1,10 @@
-//! Lines that steer a disk: one order a line, one answer a line, `ok` or `no` and why.
+//! The line protocol that controls a disk. Each command line gets one response line: `ok`, or `no` with the reason.
 
 use super::faults::Call;
 use super::{Disk, Keep};
 use std::time::Duration;
 
-/// Every order.
+/// The help text that lists all commands.
 pub(super) const ORDERS: &str = "\
 lose-power nothing|first|any|holes
                                what is not synced is lost, but for so much
@@ -21,7 +21,7 @@ heal                           ends every fault; says how many calls met one
 show                           how many files, names and bytes wait, and how many calls met a fault";
 
 impl Disk {
-    /// Does what a line says.
+    /// Executes one command line, and returns the response line.
     pub(super) fn obey(&self, line: &str) -> String {
         let words: Vec<&str> = line.split_ascii_whitespace().collect();
         match self.order(&words) {

@@ -1,11 +1,11 @@
-//! Files and names of one disk: as programs see them, and as a power cut leaves them.
+//! The files and directories of one disk, both as programs see them and as a power cut would leave them.
 //!
 //! ```text
 //! directory   live names ◄── create, rename, unlink ──► waiting, in order ──► fsync of the directory ──► kept names
 //! file        content.rs; a sync of a file keeps its bytes, never its name
 //! power cut   names := kept names, and none, the first few, or any of those that wait
 //! ```
-//! A change that touches two directories is kept in both or in neither, and none is kept before an older one of its directory.
+//! A change to two directories survives in both or in neither. No change survives without its directory's older changes.
 
 use super::content::Content;
 use super::{Cut, Keep};
@@ -17,22 +17,22 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// Number of the topmost directory.
+/// The inode number of the root directory.
 pub(super) const ROOT: u64 = 1;
 
-/// What stands in a list of a directory.
+/// A directory entry: the inode number, whether it is a directory, and the name.
 pub(super) type Listed = (u64, bool, OsString);
 
-/// Files and names.
+/// The files and directories of one disk.
 #[derive(Debug)]
 pub(super) struct Store {
     objects: PathBuf,
     inodes: BTreeMap<u64, Inode>,
-    /// Changes of names that nobody synced, in order.
+    /// The unsynced directory changes, in order.
     waiting: Vec<Change>,
-    /// Files that are open, by handle. A power cut ends them all.
+    /// The inode of each open file, by handle. A power cut invalidates all handles.
     open: BTreeMap<u64, u64>,
-    /// Never given twice.
+    /// The next inode or handle number. Numbers are never reused.
     next: u64,
     chance: Chance,
 }
@@ -52,7 +52,7 @@ enum Body {
 
 type Names = BTreeMap<OsString, u64>;
 
-/// What is told of a file or a directory.
+/// The attributes of a file or a directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct About {
     pub(super) inode: u64,
@@ -62,7 +62,7 @@ pub(super) struct About {
     pub(super) changed: SystemTime,
 }
 
-/// A change of names.
+/// A change to directory entries.
 #[derive(Clone, Debug)]
 enum Change {
     Set { directory: u64, name: OsString, inode: u64 },
@@ -87,7 +87,7 @@ impl Change {
 }
 
 impl Store {
-    /// An empty disk, whose objects lie in `objects`, which must be there and empty.
+    /// Creates an empty store that keeps its backing files in `objects`, which must exist and be empty.
     pub(super) fn new(objects: PathBuf, seed: u64) -> Self {
         let body = Body::Directory { live: Names::new(), kept: Names::new() };
         let root = Inode { mode: 0o700, changed: SystemTime::now(), body };
@@ -124,11 +124,11 @@ impl Store {
     }
 
     fn opened(&self, handle: u64) -> Result<u64, Errno> {
-        // It was opened before the power cut.
+        // An unknown handle was opened before a power cut.
         self.open.get(&handle).copied().ok_or(Errno::IO)
     }
 
-    /// What a name stands for.
+    /// Looks up `name` in `directory`.
     pub(super) fn find(&self, directory: u64, name: &OsStr) -> Result<About, Errno> {
         self.about(*self.names(directory)?.get(name).ok_or(Errno::NOENT)?)
     }
@@ -147,13 +147,13 @@ impl Store {
         names.map(|(name, inode)| Ok((*inode, self.about(*inode)?.is_directory, name.clone()))).collect()
     }
 
-    /// Rights are kept at once: nothing is tried with them.
+    /// Permission changes are durable at once, because no fault targets them.
     pub(super) fn set_mode(&mut self, inode: u64, mode: u32) -> Result<(), Errno> {
         self.inodes.get_mut(&inode).ok_or(Errno::NOENT)?.mode = mode & 0o7777;
         Ok(())
     }
 
-    /// Does a change of names for programs; it waits for a sync.
+    /// Makes a directory change visible to programs. The change is not durable until a sync.
     fn change(&mut self, change: Change) {
         self.apply(&change, false);
         self.waiting.push(change);
@@ -185,7 +185,7 @@ impl Store {
         }
     }
 
-    /// A new file, or a new directory.
+    /// Creates a file or a directory.
     pub(super) fn create(
         &mut self,
         directory: u64,
@@ -207,7 +207,7 @@ impl Store {
         self.about(inode)
     }
 
-    /// A further name for a file.
+    /// Creates a hard link to a file.
     pub(super) fn link(&mut self, inode: u64, directory: u64, name: &OsStr) -> Result<About, Errno> {
         if self.about(inode)?.is_directory {
             return Err(Errno::PERM);
@@ -219,7 +219,7 @@ impl Store {
         self.about(inode)
     }
 
-    /// Takes a name away, of a file or of an empty directory.
+    /// Unlinks a file or removes an empty directory.
     pub(super) fn remove(&mut self, directory: u64, name: &OsStr, is_directory: bool) -> Result<(), Errno> {
         let found = self.find(directory, name)?;
         self.is_replaceable(found, is_directory)?;
@@ -237,7 +237,7 @@ impl Store {
         }
     }
 
-    /// Moves a name, over another where there is one and `may_replace`.
+    /// Renames an entry. An existing target is replaced only if `may_replace` is set.
     pub(super) fn rename(
         &mut self,
         (from, name): (u64, &OsStr),
@@ -290,27 +290,27 @@ impl Store {
         self.content(inode)?.resize(length)
     }
 
-    /// Makes room up to `end`.
+    /// Extends the file to at least `end` bytes.
     pub(super) fn allocate(&mut self, handle: u64, end: u64) -> Result<(), Errno> {
         let inode = self.opened(handle)?;
         let content = self.content(inode)?;
         content.resize(end.max(content.length()))
     }
 
-    /// The bytes of a file survive a power cut; its name may not.
+    /// Makes a file's bytes survive a power cut. The file's name may still be lost.
     pub(super) fn sync(&mut self, handle: u64) -> Result<(), Errno> {
         let inode = self.opened(handle)?;
         self.content(inode)?.sync()
     }
 
-    /// A sync that fails: what waited is never written.
+    /// Models a failed sync: the file's unsynced changes are never written.
     pub(super) fn give_up(&mut self, handle: u64) {
         if let Ok(content) = self.opened(handle).and_then(|inode| self.content(inode)) {
             content.give_up();
         }
     }
 
-    /// The names in a directory survive a power cut, and with them whatever older changes they stand on.
+    /// Makes a directory's entries survive a power cut, together with the older changes that they depend on.
     pub(super) fn sync_directory(&mut self, directory: u64) {
         let mut touched = BTreeSet::from([directory]);
         let mut chosen = Vec::new();
@@ -320,7 +320,7 @@ impl Store {
                 chosen.push(at);
             }
         }
-        // A change that joined two directories late leaves younger ones of the second: they go on waiting.
+        // A move pulls in only the older changes of its other directory. That directory's newer changes stay unsynced.
         chosen.reverse();
         for at in &chosen {
             let change = self.waiting[*at].clone();
@@ -334,7 +334,7 @@ impl Store {
         self.sweep();
     }
 
-    /// Everything survives a power cut.
+    /// Makes all changes so far survive a power cut.
     pub(super) fn sync_all(&mut self) -> Result<(), Errno> {
         for change in std::mem::take(&mut self.waiting) {
             self.apply(&change, true);
@@ -348,7 +348,7 @@ impl Store {
         Ok(())
     }
 
-    /// How many changes of files and names wait, and of how many bytes.
+    /// Returns the number of files with unsynced changes, the number of unsynced directory changes, and the unsynced bytes.
     pub(super) fn waiting(&self) -> (usize, usize, u64) {
         let files = || {
             self.inodes.values().filter_map(|inode| match &inode.body {
@@ -360,7 +360,7 @@ impl Store {
         (unsynced, self.waiting.len(), files().map(Content::waiting_bytes).sum())
     }
 
-    /// What waits is lost, but for what `keep` lets through; what was open is closed.
+    /// Discards the unsynced changes, except those that `keep` lets survive, and closes all open files.
     pub(super) fn lose_power(&mut self, keep: Keep) -> Result<Cut, Errno> {
         let mut cut = Cut::default();
         self.open.clear();
@@ -404,7 +404,7 @@ impl Store {
         waiting
     }
 
-    /// Forgets files that no name, no change that waits and no program has any more.
+    /// Deletes the files that no name, unsynced change or open handle refers to.
     fn sweep(&mut self) {
         let mut needed: BTreeSet<u64> = self.open.values().copied().collect();
         needed.extend(self.waiting.iter().filter_map(Change::inode));
@@ -422,7 +422,7 @@ impl Store {
         });
     }
 
-    /// Turns one bit of one file of which nothing waits; `false` where there is none.
+    /// Flips one bit in a random, fully synced file. Returns `false` if there is no such file with content.
     pub(super) fn flip(&mut self) -> Result<bool, Errno> {
         let cold = self.inodes.iter().filter(|(_, inode)| matches!(&inode.body, Body::File(it) if it.is_synced()));
         let cold: Vec<u64> = cold.map(|(inode, _)| *inode).collect();
@@ -437,7 +437,7 @@ impl Store {
         Ok(false)
     }
 
-    /// A bit of what is read, not of what is kept.
+    /// Flips one bit in a read buffer. The stored data stays intact.
     pub(super) fn spoil(&mut self, bytes: &mut [u8]) {
         let at = self.chance.below(bytes.len() as u64);
         if let Some(byte) = usize::try_from(at).ok().and_then(|at| bytes.get_mut(at)) {
@@ -445,12 +445,12 @@ impl Store {
         }
     }
 
-    /// A delay between these, in milliseconds.
+    /// Returns a random delay from `least` to `most` milliseconds.
     pub(super) fn delay_ms(&mut self, least: u64, most: u64) -> u64 {
         least + self.chance.below(most.saturating_sub(least) + 1)
     }
 
-    /// Puts everything that programs see into `directory`, as plain files. The disk is of no use afterwards.
+    /// Exports everything that programs see into `directory` as plain files, and consumes the store.
     pub(super) fn leave(mut self, directory: &Path) -> Result<(), Errno> {
         self.sync_all()?;
         self.leave_directory(ROOT, directory)

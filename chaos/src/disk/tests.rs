@@ -1,4 +1,4 @@
-//! What a power cut leaves, and what each fault does: first without a mount, then with one where that can be had.
+//! Tests what survives a power cut and what each fault does: first without a mount, then with one if the machine allows it.
 
 #![allow(clippy::unwrap_used)]
 
@@ -31,7 +31,7 @@ use std::time::{Duration, Instant};
 
 const ALL: [Keep; 4] = [Keep::Nothing, Keep::First, Keep::Any, Keep::Holes];
 
-/// A disk, and where its objects are.
+/// Returns an empty disk and the directory of its backing files.
 fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
     let directory = tempfile::tempdir().unwrap();
     (Disk::new(directory.path(), seed), directory)
@@ -53,7 +53,7 @@ impl Disk {
         })
     }
 
-    /// Everything in a file.
+    /// Reads a whole file.
     fn all_of(&self, directory: u64, name: &str) -> Result<Vec<u8>, Errno> {
         let handle = self.open_at(directory, name)?;
         let bytes = self.read(handle, 0, 1 << 30);
@@ -85,7 +85,7 @@ impl Disk {
 }
 
 #[test]
-fn bytes_and_names_are_kept_by_syncs_of_their_own() {
+fn file_data_and_names_need_separate_syncs() {
     let (disk, objects) = disk(1);
     disk.put_durably(ROOT, "both", b"both");
     let bytes_only = disk.put(ROOT, "bytes only", b"bytes");
@@ -100,7 +100,7 @@ fn bytes_and_names_are_kept_by_syncs_of_their_own() {
     assert_eq!(disk.all_of(ROOT, "name only").unwrap(), b"bytes");
     let cut = disk.cut(Keep::Nothing);
     assert_eq!((disk.all_of(ROOT, "name only").unwrap().len(), cut.lost), (0, 1));
-    // What is left lies below, and nothing else does.
+    // The backing directory holds exactly the surviving files.
     let mut left: Vec<Vec<u8>> =
         fs::read_dir(objects.path()).unwrap().map(|entry| fs::read(entry.unwrap().path()).unwrap()).collect();
     left.sort_unstable();
@@ -108,7 +108,7 @@ fn bytes_and_names_are_kept_by_syncs_of_their_own() {
 }
 
 #[test]
-fn a_rename_that_nobody_synced_may_be_undone_and_is_never_half_done() {
+fn unsynced_rename_may_be_undone_but_is_atomic() {
     let mut seen = BTreeMap::new();
     for seed in 0..40 {
         for keep in ALL {
@@ -137,9 +137,9 @@ fn a_rename_that_nobody_synced_may_be_undone_and_is_never_half_done() {
     assert_eq!((disk.all_of(ROOT, "now").unwrap(), disk.all_of(ROOT, "next")), (b"new".to_vec(), Err(Errno::NOENT)));
 }
 
-// A file system that lost a file between two directories would be no model of any.
+// No real file system loses a file that moves between two directories, so the model must not either.
 #[test]
-fn a_move_between_directories_is_in_one_of_them_whatever_is_synced() {
+fn moved_file_survives_in_one_directory_whatever_is_synced() {
     for seed in 0..100 {
         for keep in ALL {
             let (disk, _objects) = disk(seed);
@@ -159,7 +159,7 @@ fn a_move_between_directories_is_in_one_of_them_whatever_is_synced() {
             assert_eq!(there, 1, "seed {seed}, {keep:?}");
             if seed % 3 < 2 {
                 assert!(places[1].is_some(), "seed {seed}: it was synced");
-                // Older changes of either directory are kept with it.
+                // The older changes of both directories survive together with the move.
                 assert_eq!(disk.look(|store| store.find(right, OsStr::new("other"))).unwrap().inode, other);
             }
         }
@@ -167,7 +167,7 @@ fn a_move_between_directories_is_in_one_of_them_whatever_is_synced() {
 }
 
 #[test]
-fn a_write_is_torn_at_borders_of_sectors_and_a_first_part_is_in_order() {
+fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
     let (mut torn, mut holes, mut tails) = (0, 0, 0);
     for seed in 0..200 {
         let (disk, _objects) = disk(seed);
@@ -176,7 +176,7 @@ fn a_write_is_torn_at_borders_of_sectors_and_a_first_part_is_in_order() {
         for part in 0..4_u64 {
             disk.write(handle, 700 + part * 3_000, &[2 + part as u8; 3_000]).unwrap();
         }
-        // Some of it over what is there, some of it behind.
+        // The unsynced writes partly overwrite existing bytes and partly append.
         disk.write(handle, 0, &[9; 700]).unwrap();
         let keep = [Keep::First, Keep::Any, Keep::Holes][seed as usize % 3];
         let cut = disk.cut(keep);
@@ -191,9 +191,9 @@ fn a_write_is_torn_at_borders_of_sectors_and_a_first_part_is_in_order() {
         for (at, byte) in left.iter().enumerate().skip(700) {
             let written = 2 + ((at - 700) / 3_000) as u8;
             assert!(*byte == written || (*byte == 0 && keep != Keep::First), "seed {seed}: {byte} at {at}");
-            // What was appended is there in order, and what is not is zeros, but where holes are asked for.
+            // Appended data survives as a prefix followed by zeros, except with `Keep::Holes`.
             assert!(keep == Keep::Holes || at < zeros_from || *byte == 0, "seed {seed}: {at}");
-            // Within one sector of one write, all or nothing.
+            // Each sector of a write survives entirely or not at all.
             if at > 700 && at % 512 != 0 && (at - 700) % 3_000 != 0 {
                 assert_eq!(left[at - 1] == 0, *byte == 0, "seed {seed}: {at}");
             }
@@ -208,9 +208,9 @@ fn a_write_is_torn_at_borders_of_sectors_and_a_first_part_is_in_order() {
     assert!(torn > 20 && holes > 20 && tails > 5, "{torn} {holes} {tails}");
 }
 
-// A system whose sync failed takes the pages for clean; whoever asks again is told that all is well.
+// After a failed sync the operating system marks the pages clean, so a second sync reports success.
 #[test]
-fn a_sync_that_fails_drops_what_waited_and_the_next_one_says_yes() {
+fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
     let (disk, _objects) = disk(1);
     disk.put_durably(ROOT, "log", b"one");
     let handle = disk.open_at(ROOT, "log").unwrap();
@@ -249,7 +249,7 @@ fn the_nth_call_of_a_kind_fails_and_no_other() {
 }
 
 #[test]
-fn a_lie_is_told_at_once_and_found_out_at_the_power_cut() {
+fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
     let (disk, _objects) = disk(1);
     disk.put_durably(ROOT, "before", b"honest");
     disk.obey("lie");
@@ -265,7 +265,7 @@ fn a_lie_is_told_at_once_and_found_out_at_the_power_cut() {
 }
 
 #[test]
-fn a_full_disk_and_one_that_is_only_read_refuse_what_they_must() {
+fn full_and_read_only_disks_refuse_changes() {
     let (disk, _objects) = disk(1);
     let handle = disk.put(ROOT, "file", b"12345");
     disk.obey("room 4");
@@ -282,7 +282,7 @@ fn a_full_disk_and_one_that_is_only_read_refuse_what_they_must() {
 }
 
 #[test]
-fn a_wrong_bit_is_read_once_and_a_flipped_one_for_good() {
+fn spoil_corrupts_one_read_and_flip_corrupts_the_file() {
     let (disk, _objects) = disk(3);
     disk.put_durably(ROOT, "file", &[0; 100]);
     let ones = |bytes: &[u8]| bytes.iter().map(|byte| byte.count_ones()).sum::<u32>();
@@ -294,7 +294,7 @@ fn a_wrong_bit_is_read_once_and_a_flipped_one_for_good() {
 }
 
 #[test]
-fn who_waits_on_a_disk_that_stalls_goes_on_when_it_is_healed() {
+fn stalled_call_resumes_when_the_disk_is_healed() {
     let (disk, _objects) = disk(1);
     let handle = disk.put(ROOT, "file", b"12345");
     disk.obey("stall 600000 sync");
@@ -315,7 +315,7 @@ fn who_waits_on_a_disk_that_stalls_goes_on_when_it_is_healed() {
 }
 
 #[test]
-fn a_file_without_a_name_stays_while_it_is_open_and_its_object_goes_then() {
+fn unlinked_file_lives_until_closed_and_then_its_backing_file_is_deleted() {
     let (disk, objects) = disk(1);
     let count = || fs::read_dir(objects.path()).unwrap().count();
     disk.put_durably(ROOT, "file", b"bytes");
@@ -328,7 +328,7 @@ fn a_file_without_a_name_stays_while_it_is_open_and_its_object_goes_then() {
     assert_eq!(count(), 0);
 }
 
-/// What a directory holds, by path.
+/// Returns the contents of a directory tree, by path.
 fn plain(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     fn walk(at: &Path, root: &Path, into: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
         for entry in fs::read_dir(at).unwrap() {
@@ -347,7 +347,7 @@ fn plain(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     found
 }
 
-/// One random change, the same to any directory.
+/// Makes one random change in `at`. The same generator state makes the same change in any directory.
 fn shake(at: &Path, chance: &mut Chance) {
     let names = ["a", "b", "c", "d/a", "d/b", "e/a", "e/b"];
     let path = at.join(chance.one_of(&names).unwrap());
@@ -380,13 +380,13 @@ fn sync_everything(at: &Path) {
     File::open(at).unwrap().sync_all().unwrap();
 }
 
-/// Does not wait for the end of its thread: whoever made a mount namespace meanwhile, another run of `chaos` for one, has the mount
-/// in it for as long as that lives.
+/// Unmounts without waiting for the serving thread. A process that has created a mount namespace since the mount, such as another
+/// run of `chaos`, keeps the mount alive for as long as that namespace exists.
 fn unmount(serving: fuser::BackgroundSession) {
     drop(serving);
 }
 
-/// A disk mounted at `at`; `None`, and why, where that cannot be had.
+/// Mounts a disk below `places`. Reports the test as skipped and returns `None` if this machine does not allow the mount.
 fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::BackgroundSession)> {
     let [at, objects] = ["mounted", "objects"].map(|name| places.join(name));
     [&at, &objects].iter().for_each(|path| fs::create_dir(path).unwrap());
@@ -401,9 +401,9 @@ fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::Backgro
     }
 }
 
-// The kernel has its say: what it asks of a file system is not what its manual says. A plain directory says what is right.
+// The kernel's FUSE requests differ from its manual, so this test uses a real mount, with a plain directory as reference.
 #[test]
-fn mounted_it_is_a_file_system_like_another_until_the_power_is_cut() {
+fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     let places = tempfile::tempdir().unwrap();
     let plain_at = places.path().join("plain");
     fs::create_dir(&plain_at).unwrap();
@@ -427,7 +427,7 @@ fn mounted_it_is_a_file_system_like_another_until_the_power_is_cut() {
         assert_eq!(plain(&at), before, "round {round}: a power cut leaves what was synced");
     }
 
-    // Errors come through as they are, and appending programs append.
+    // Errors reach the program unchanged, and append mode works.
     let mut file = File::options().append(true).create(true).open(at.join("appended")).unwrap();
     file.write_all(b"one").unwrap();
     file.write_all(b"two").unwrap();
@@ -444,7 +444,7 @@ fn mounted_it_is_a_file_system_like_another_until_the_power_is_cut() {
     disk.obey("heal");
     rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 5_000).unwrap();
     assert_eq!(file.metadata().unwrap().len(), 5_000);
-    // Open across a power cut: dead.
+    // A handle that was opened before a power cut no longer works.
     disk.cut(Keep::Nothing);
     let mut read = Vec::new();
     assert!((&file).write_all(b"x").is_err() && (&other).read_to_end(&mut read).is_err());
@@ -454,14 +454,14 @@ fn mounted_it_is_a_file_system_like_another_until_the_power_is_cut() {
 }
 
 #[test]
-fn what_a_disk_holds_at_its_end_is_left_in_a_plain_directory() {
+fn disk_contents_are_exported_to_a_plain_directory_at_the_end() {
     let ((disk, _objects), left) = (disk(2), tempfile::tempdir().unwrap());
     disk.put(ROOT, "left", b"bytes");
     disk.into_store().leave(left.path()).unwrap();
     assert_eq!(plain(left.path()), BTreeMap::from([(PathBuf::from("left"), Some(b"bytes".to_vec()))]));
 }
 
-/// Row keys stand before the rows: what is told apart here is what a power cut leaves, not who may read it.
+/// A fake cipher that only prefixes each row with its key. These tests check durability, not confidentiality.
 struct PlainSeal;
 
 impl RowSeal for PlainSeal {
@@ -478,13 +478,13 @@ impl RowSeal for PlainSeal {
     }
 }
 
-// CHECKPOINT says that rows are durable: a start after a power cut that finds them gone rebuilds the state from a snapshot, and
-// when many nodes lose power together, all of them do.
+// CHECKPOINT promises that rows are durable. A node that finds them gone after a power cut rebuilds its state from a snapshot,
+// and a shared power cut would make many nodes do so at once.
 #[test]
-fn rows_that_were_called_durable_outlive_a_power_cut_in_both_engines() {
+fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
     for (engine, keeps) in [
         (EngineKind::Fjall, &[Keep::Nothing, Keep::First]),
-        // What it writes in place and does not sync may be torn, and then it may not open: the log brings the rows again.
+        // Sled's unsynced in-place writes may be torn, and then sled may fail to open. The log restores the rows in that case.
         (EngineKind::Sled, &[Keep::Nothing, Keep::Nothing]),
     ] {
         for (seed, keep) in (0..12).zip(keeps.iter().cycle()) {
@@ -504,7 +504,7 @@ fn rows_that_were_called_durable_outlive_a_power_cut_in_both_engines() {
             };
             let opened = open();
             assert_eq!(opened.start, Start::Created);
-            // Not even a first batch: a node that was just made is no exception.
+            // Some seeds apply no batch before the checkpoint: a newly created node must survive too.
             let durable = if seed % 4 < 2 { 0 } else { 40 };
             (1..=durable).for_each(|index| apply(&*opened.store, index));
             opened.store.checkpoint().unwrap();
@@ -533,10 +533,10 @@ async fn append(log: &Wal, index: u64) -> Result<(), WalError> {
     synced.await.unwrap()
 }
 
-// A sync that fails ends the node. What it could not write is still read after the next start, as from the system's memory, and the node
-// acknowledges on top of it: it has to be on the disk by then, or the next power cut leaves a hole.
+// A failed sync stops the node. After the restart the unwritten data is still readable from the page cache, and the node
+// acknowledges later entries on top of it. That data must be on the disk by then, or the next power cut leaves a hole.
 #[tokio::test]
-async fn what_a_failed_sync_left_in_memory_is_on_the_disk_before_a_log_goes_on() {
+async fn log_persists_data_of_a_failed_sync_before_appending_more() {
     for (seed, keep) in (1..).zip(ALL) {
         let places = tempfile::tempdir().unwrap();
         let Some((disk, at, serving)) = mount(places.path(), seed) else { return };
@@ -572,7 +572,7 @@ async fn what_a_failed_sync_left_in_memory_is_on_the_disk_before_a_log_goes_on()
 }
 
 #[tokio::test]
-async fn what_a_failed_sync_left_in_memory_is_on_the_disk_before_a_journal_goes_on() {
+async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
     let places = tempfile::tempdir().unwrap();
     let Some((disk, at, serving)) = mount(places.path(), 1) else { return };
     let seal = storage_seal();

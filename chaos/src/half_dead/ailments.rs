@@ -1,4 +1,4 @@
-//! The ways in which a machine is half dead, and pairs of them drawn from a seed.
+//! The ways in which a server can be degraded, and seeded pairs of such faults.
 
 use clap::ValueEnum;
 use plantao_chaos_common::seed::Chance;
@@ -60,7 +60,7 @@ impl Ailment {
         matches!(self, Self::FlappingLine | Self::Restarts)
     }
 
-    /// The positions in [`NODES`] that it can strike.
+    /// Returns the positions in [`NODES`] that this ailment can affect.
     const fn places(self) -> Range<usize> {
         match self {
             Self::LongLines => 0..1,
@@ -71,7 +71,7 @@ impl Ailment {
     }
 }
 
-/// Written as `hanging-disk:centro`, or `long-lines`.
+/// An ailment on one node, written as `hanging-disk:centro` or `long-lines`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Fault {
     pub(super) ailment: Ailment,
@@ -80,7 +80,7 @@ pub(super) struct Fault {
 }
 
 impl Fault {
-    /// Whether one of the two would undo the other.
+    /// Whether one of the two faults would undo the other.
     fn excludes(self, other: Self) -> bool {
         self == other
             || (self.ailment.is_of_names() && other.ailment.is_of_names())
@@ -120,8 +120,9 @@ pub(super) fn all() -> Vec<Fault> {
     Ailment::value_variants().iter().flat_map(on_each).collect()
 }
 
-/// In the order in which they strike. A machine restarts before its own disk fails, because it could not start afterwards.
-/// Only a sound network cuts its log, and a fault that comes and goes does so beside the other one.
+/// Returns the seed's two faults in injection order. A fault that restarts a server comes before a fault of its disk, because the
+/// server could not start afterwards. A damaged snapshot comes first, because only a healthy cluster truncates its log. An
+/// intermittent fault comes last, so that it overlaps the other fault.
 pub(super) fn pair(seed: u64) -> [Fault; 2] {
     let (all, mut chance) = (all(), Chance::of(seed, 0));
     loop {
@@ -140,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_pairs_of_the_release_gate_hold_every_ailment_and_read_back() {
+    fn release_gate_pairs_cover_every_ailment_and_parse_back() {
         let drawn = Vec::from_iter((1..=33).flat_map(pair));
         for ailment in Ailment::value_variants() {
             assert!(drawn.iter().any(|fault| fault.ailment == *ailment), "{ailment:?}");

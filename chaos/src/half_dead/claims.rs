@@ -1,4 +1,4 @@
-//! Holds the claims of `status` and the e-mails against what an outside observer sees. The observer knows no warning.
+//! Compares the claims of `status` and the e-mails with what an outside observer sees. The observer knows no specific warning.
 
 use super::ailments::{Ailment, Fault, NODES};
 use super::clinic::{Clinic, UNITS};
@@ -6,13 +6,13 @@ use super::statements::{PATIENCE, within};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// For how long the evidence that a node saves stays fresh, and the time to read it.
+/// How long a node's evidence that it can save data stays valid, plus the time to read that evidence.
 const FRESH: Duration = Duration::from_secs(12);
-/// As the installed service waits.
+/// The restart delay of the installed service.
 const RESTART_PAUSE: Duration = Duration::from_secs(5);
 const CONTACT: Duration = Duration::from_secs(8);
 
-/// Plays a fault that comes and goes. Its turns add up to more than `notices.after`, and none is as long.
+/// Plays an intermittent fault. The outages add up to more than `notices.after`, but each single outage is shorter.
 pub(super) async fn come_and_go(clinic: &mut Clinic, fault: Fault, faults: &[Fault]) -> anyhow::Result<Vec<String>> {
     let (turns, away) = if fault.ailment == Ailment::Restarts { (6, RESTART_PAUSE) } else { (4, FRESH) };
     let (name, mut broken) = (NODES[fault.at], Vec::new());
@@ -25,11 +25,11 @@ pub(super) async fn come_and_go(clinic: &mut Clinic, fault: Fault, faults: &[Fau
         clinic.relent(fault).await?;
         sleep(CONTACT).await;
     }
-    // Beside a disk that stores nothing, each turn stops the network, which is another incident.
+    // If another node's disk stores nothing, each outage stops the whole cluster, which is a different incident.
     if faults.iter().all(|other| !other.ailment.stops_storing()) {
         let topic = format!("silent-{}.", clinic.node_id(fault.at));
         let mails = || Vec::from_iter(clinic.servers.mails().into_iter().filter(|id| id.starts_with(&topic)));
-        // A machine that was off for another fault has had that incident before.
+        // A server that another fault has switched off has already caused an e-mail on this topic.
         let is_alone = faults.iter().all(|other| *other == fault || other.at != fault.at);
         if !within(PATIENCE, async || !mails().is_empty()).await || (is_alone && mails().len() > 1) {
             broken
@@ -39,11 +39,11 @@ pub(super) async fn come_and_go(clinic: &mut Clinic, fault: Fault, faults: &[Fau
     Ok(broken)
 }
 
-/// No claim holds against the observer for longer than it stays fresh, and none fails for long against the observer.
+/// Returns the claims of `status` that disagree with the observer for too long, whether they are too good or too bad.
 pub(super) async fn false_claims(clinic: &Clinic, faults: &[Fault]) -> anyhow::Result<Vec<String>> {
     let mut broken = Vec::new();
     for unit in UNITS {
-        // Such a node passes its callers on, and itself stores nothing and hears no page.
+        // A node whose disk stores nothing forwards its clients. It saves nothing itself and does not hear from the web app.
         let is_bypassed = faults.iter().any(|fault| fault.at == unit && fault.ailment.stops_storing());
         let is_late = faults.contains(&Fault { ailment: Ailment::CrawlingDisk, at: unit });
         for (claim, fresh) in [("saves", FRESH), ("reached", PATIENCE)] {
@@ -70,7 +70,7 @@ pub(super) async fn false_claims(clinic: &Clinic, faults: &[Fault]) -> anyhow::R
             }
         }
     }
-    // The daily check would take a day, so the operator asks.
+    // The daily e-mail check would take a day, so the operator triggers a test e-mail.
     for Fault { at, .. } in faults.iter().filter(|fault| fault.ailment == Ailment::BlockedMail) {
         if clinic.tests_mail().await
             || !within(FRESH, async || clinic.status().await.is_ok_and(|status| !status.holds("mail", *at))).await

@@ -1,4 +1,4 @@
-//! A network as a clinic has it: nodes that call each other by name, a page in each unit, an operator's computer and e-mail.
+//! A cluster as a clinic runs it: nodes that connect by DNS name, a web app in each unit, an operator's computer and e-mail.
 
 use super::ailments::{Ailment, Fault, NODES};
 use super::servers::Servers;
@@ -24,27 +24,27 @@ use tokio::net::TcpStream;
 use tokio::process::Child;
 
 pub(super) const UNITS: [usize; 2] = [0, 1];
-/// The computer behind the nodes. Its address also stands for a dead name server.
+/// Position of the operator's computer, after the nodes. Its address also serves as a dead name server.
 const OFFICE: usize = NODES.len();
 const DROP_LOOKUPS: &str = "table ip dead {
     chain arriving { type filter hook input priority 0; udp dport 53 drop; }
 }";
-/// A node sends mail without TLS only to its own computer, where a relay takes it.
+/// A node sends mail without TLS only to localhost, so a proxy there forwards the mail to the test's mail server.
 const MAIL: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 2_525);
 const BLOCK_MAIL: &str = "table ip provider {
     chain leaving { type filter hook output priority 0; tcp dport 2525 reject; }
 }";
 const ALLOW_MAIL: &str = "table ip provider\ndelete table ip provider";
-/// Twice the bookings that cut the log.
+/// Twice the rounds of bookings that the nodes need to purge their logs.
 const CUT_ROUNDS_MAX: usize = 130;
 const PAGE_IDENTITY: &str = "pagina";
 const PAGE_LOG: &str = "page.log";
 const PAGE_PORT: u16 = 7_480;
-/// How long somebody at a desk waits for one answer.
+/// How long a member of staff waits for one response.
 const PATIENCE: Duration = Duration::from_secs(12);
 const RESET_CLOCK_MS: i64 = -400 * 24 * 3_600_000;
 
-/// What `plantao status` says. All is empty if no node answers.
+/// The output of `plantao status`. All fields are empty if no node responds.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Status {
     pub(super) situation: String,
@@ -80,7 +80,7 @@ impl Status {
     }
 }
 
-/// Fields are dropped in their order: the site holds the namespaces of all the rest.
+/// Field order is drop order. `site` comes last because it owns the namespaces that the other fields use.
 pub(super) struct Clinic {
     pages: [Option<Child>; 2],
     page_program: PathBuf,
@@ -88,7 +88,7 @@ pub(super) struct Clinic {
     pub(super) servers: Servers,
     operator: Operator,
     desk: Desk,
-    /// By unit: a program that knows only that unit's node.
+    /// For each unit, a client that knows only that unit's node.
     programs: Vec<Cluster>,
     cuts: Cuts,
     site: Site,
@@ -136,11 +136,11 @@ impl Clinic {
         Ok(clinic)
     }
 
-    /// Asks for the lead to go to the first unit. Whether it is there already.
+    /// Returns whether the first unit leads. If it does not, requests a switchover to it.
     pub(super) async fn leads_from_first_unit(&self) -> bool {
         let leads = self.status().await.is_ok_and(|status| status.leader_id == Some(self.site.network.nodes()[0].id()));
         if !leads {
-            // It fails during an election, and the caller asks again.
+            // A switchover fails during an election, and the caller retries.
             let _ = self.operator.run(&["switchover", "--to", NODES[0], "--reason", "trial", "--yes"]).await;
         }
         leads
@@ -177,7 +177,7 @@ impl Clinic {
         Ok(())
     }
 
-    /// Ends one turn of a fault that comes and goes.
+    /// Ends one outage of an intermittent fault.
     pub(super) async fn relent(&mut self, Fault { ailment, at }: Fault) -> anyhow::Result<()> {
         if ailment == Ailment::Restarts {
             return self.power_on(at).await;
@@ -207,7 +207,7 @@ impl Clinic {
         Ok(())
     }
 
-    /// The address in the links of a unit's page. The nodes call each other at others.
+    /// The address at which staff open a unit's web app. The nodes use other addresses among themselves.
     fn published(&self, unit: usize) -> anyhow::Result<Ipv4Addr> {
         Ok(self.site.wires()?.address(100 + unit))
     }
@@ -247,7 +247,7 @@ impl Clinic {
         Ok(self.site.network.kill(at).await?)
     }
 
-    /// A node that does not start is no failure of the harness: the statements show what becomes of its unit.
+    /// Ignores a node that fails to start: that is no harness failure, and the checks show the effect on its unit.
     pub(super) async fn power_on(&mut self, at: usize) -> anyhow::Result<()> {
         let _ = self.site.network.start(at).await;
         if UNITS.contains(&at) { self.start_page(at) } else { Ok(()) }
@@ -269,7 +269,7 @@ impl Clinic {
         Ok(serde_json::from_str(&told.stdout).unwrap_or_default())
     }
 
-    /// The answer of the unit's page to "Posso atender?"; `None` if it gives none.
+    /// The headline with which the unit's web app answers "Posso atender?". `None` if the web app does not respond.
     pub(super) async fn headline(&self, unit: usize) -> Option<String> {
         let address = self.published(unit).ok()?;
         let fetch = async {
@@ -281,7 +281,7 @@ impl Clinic {
         Some(page.rsplit_once("<h1")?.1.split_once('>')?.1.split_once("</h1>")?.0.to_owned())
     }
 
-    /// The last line that the unit's page has logged.
+    /// The last line that the unit's web app has logged.
     pub(super) fn page_said(&self, unit: usize) -> String {
         let log = std::fs::read_to_string(self.site.network.nodes()[unit].directory().join(PAGE_LOG));
         log.unwrap_or_default().lines().last().unwrap_or_default().to_owned()
@@ -291,7 +291,7 @@ impl Clinic {
         self.desk.book_through(&self.programs[unit]).await.is_ok()
     }
 
-    /// Books as the page does, which takes a provisional answer too.
+    /// Books as the web app does, which also accepts a provisional response.
     pub(super) async fn book_as_page(&self, unit: usize) -> anyhow::Result<()> {
         self.desk.book_through(&self.programs[unit].accepting_provisional()).await.map(drop)
     }
@@ -299,7 +299,7 @@ impl Clinic {
 
 impl Drop for Clinic {
     fn drop(&mut self) {
-        // A node that waits for its disk cannot be killed. What cannot be healed here has nobody else to be told to.
+        // A process that waits for its disk cannot be killed, so heal first. `drop` cannot report an error.
         let _ = self.heal();
     }
 }
@@ -322,13 +322,13 @@ fn resolver_file(site: &Site) -> PathBuf {
     site.network.directory().join("resolv.conf")
 }
 
-/// Words after `ip netns exec`, which gives each program mounts of its own.
+/// A command prefix that mounts the test's `resolv.conf`. It follows `ip netns exec`, which gives each process its own mounts.
 fn resolver(site: &Site) -> Vec<String> {
     let file = resolver_file(site).display().to_string();
     ["sh", "-c", r#"mount --bind "$0" /etc/resolv.conf && exec "$@""#, &file].map(str::to_owned).into()
 }
 
-/// For each name server in turn, whether it answers. The file is written in place, because it is mounted.
+/// Lists one working or dead name server per item of `answers`. Writes the file in place, because it is bind-mounted.
 fn set_name_servers(site: &Site, answers: &[bool]) -> anyhow::Result<()> {
     let wires = site.wires()?;
     let address = |answers: &bool| if *answers { wires.own_address() } else { wires.address(OFFICE) };

@@ -1,5 +1,5 @@
-//! `chaos half-dead`: machines that answer and cannot work. Each trial gets a new network with pages, name servers and a mail
-//! server, and holds what the product says against what happens.
+//! `chaos half-dead`: degraded servers, which respond but cannot work. Each trial gets a new cluster with web apps, name servers
+//! and a mail server, and compares what the product reports with what happens.
 //!
 //! ```text
 //! faults ─► each unit books until they have settled ─► pages ─► claims ─► status and e-mail ─► stop each node ─► heal ─► all is well
@@ -52,12 +52,12 @@ struct Figures {
 }
 
 impl HalfDead {
-    /// As variables for each node.
+    /// The nodes' settings for this trial, as environment variables.
     fn settings(&self, faults: &[Fault]) -> Vec<String> {
         let has = |is: fn(Ailment) -> bool| faults.iter().any(|fault| is(fault.ailment));
         let settings = [
             Some(if has(Ailment::comes_and_goes) { "NOTICES_AFTER=25s" } else { "NOTICES_AFTER=3s" }),
-            // With bookings, the first snapshot then comes after up to 2,000 entries, and cuts the log.
+            // With this setting, bookings cause the first snapshot and log purge after at most 2,000 entries.
             has(|ailment| ailment == Ailment::DamagedSnapshot).then_some("RAFT_SNAPSHOT_ENTRIES=400"),
             self.without_explanations.then_some("NOTICES_EXPLANATIONS=false"),
         ];

@@ -1,4 +1,4 @@
-//! The servers around a clinic, as far as a node needs them: one for names and one for mail.
+//! A minimal DNS server and a minimal SMTP server for the nodes under test.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -14,7 +14,7 @@ const IPV4_RECORD: [u8; 4] = [0, 1, 0, 1];
 /// The Message-ID of each e-mail, such as `silent-2.TIME.began`.
 type Mailbox = watch::Sender<BTreeSet<String>>;
 
-/// Both end when it is dropped.
+/// Dropping this value stops both servers.
 pub(super) struct Servers {
     pub(super) mail: SocketAddr,
     mails: Mailbox,
@@ -22,7 +22,7 @@ pub(super) struct Servers {
 }
 
 impl Servers {
-    /// `zone` has the first label of each name.
+    /// `zone` maps the first label of each DNS name to its address.
     pub(super) async fn start(address: Ipv4Addr, zone: Vec<(&'static str, Ipv4Addr)>) -> std::io::Result<Self> {
         let (socket, listener) = (UdpSocket::bind((address, 53)).await?, TcpListener::bind((address, 0)).await?);
         let (mail, mails, mut tasks) = (listener.local_addr()?, Mailbox::default(), JoinSet::new());
@@ -49,7 +49,7 @@ impl Servers {
     }
 }
 
-/// RFC 1035, section 4. Questions for other names and types get an answer without records.
+/// Answers a DNS query (RFC 1035, section 4). An unknown name or another record type gets a response without records.
 fn answer(query: &[u8], zone: &[(&str, Ipv4Addr)]) -> Option<Vec<u8>> {
     let question = query.get(HEADER_BYTES..)?;
     let question = question.get(..question.iter().position(|byte| *byte == 0)? + 1 + IPV4_RECORD.len())?;
@@ -57,7 +57,7 @@ fn answer(query: &[u8], zone: &[(&str, Ipv4Addr)]) -> Option<Vec<u8>> {
     let found = zone.iter().find(|(name, _)| name.as_bytes() == label && question.ends_with(&IPV4_RECORD));
     let mut answer = [&query[..2], &[0x81, 0x80, 0, 1, 0, u8::from(found.is_some()), 0, 0, 0, 0], question].concat();
     if let Some((_, address)) = found {
-        // The name of the question, a minute to live, and four bytes.
+        // A pointer to the queried name, the type and class, a TTL of 60 s, and four bytes of address.
         answer.extend([&[0xc0, 0x0c][..], &IPV4_RECORD, &[0, 0, 0, 60, 0, 4], &address.octets()].concat());
     }
     Some(answer)

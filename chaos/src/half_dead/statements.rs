@@ -1,4 +1,4 @@
-//! What the product says after faults have settled, held against what happens.
+//! Compares what the product reports, once faults have taken effect, with what actually happens.
 
 use super::ailments::{Ailment, Fault, NODES};
 use super::claims;
@@ -14,20 +14,20 @@ use tokio::time::{Instant, sleep};
 /// After a single fault, each unit gets a confirmed booking within this time, or within [`RESTARTED_MAX`] of its own restart.
 const CONFIRMED_MAX: Duration = Duration::from_secs(15);
 const RESTARTED_MAX: Duration = Duration::from_secs(60);
-/// Bookings go on for at least this long, so that a fault has time to bite.
+/// Bookings continue for at least this long, so that a fault has time to take effect.
 const SETTLING: Duration = Duration::from_secs(20);
-/// What `status`, a page, an e-mail or a healed network is given.
+/// How long to wait for `status`, a web app, an e-mail or a healed cluster to show the expected state.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 const STEP: Duration = Duration::from_millis(500);
 const MAY_WORK: &str = "PODE TRABALHAR";
 
 #[derive(Debug, Serialize)]
 pub(super) struct Verdict {
-    /// By unit; `None`: its bookings were not confirmed in the end.
+    /// Each unit's longest wait for a confirmed booking. `None` if the confirmations did not resume.
     pub(super) longest_wait_ms: [Option<u64>; 2],
-    /// As `status` said.
+    /// The number of servers that the cluster may still lose, according to `status`.
     pub(super) may_lose: u64,
-    /// Each statement that did not hold.
+    /// A description of each check that failed.
     pub(super) broken: Vec<String>,
 }
 
@@ -42,7 +42,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     let mails = clinic.servers.mails();
     let (mut struck, mut broken) = (Instant::now(), Vec::new());
     for fault in faults {
-        // A machine whose disk hangs while it starts is wholly dead, not half.
+        // Let the restart finish first: a server whose disk hangs during startup is dead, not degraded.
         if fault.ailment.is_of_disk() && faults.iter().any(|other| other.at == fault.at && other.ailment.restarts()) {
             broken.extend(recovery(clinic).await?.err().map(|seen| format!("a restart does not end well: {seen}")));
         }
@@ -65,7 +65,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
         broken.push("a disk that needs 300 ms for a sync caused a handover".to_owned());
     }
     if faults.iter().any(|fault| fault.ailment == Ailment::LongLines) {
-        // Without bookings, only heartbeats keep the lead.
+        // Without bookings, only heartbeats keep the leader in office.
         sleep(SETTLING).await;
         if clinic.status().await?.term != status.term {
             broken.push("over long lines an idle network does not keep its leader".to_owned());
@@ -93,7 +93,7 @@ pub(super) async fn judge(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Resu
     Ok(Verdict { longest_wait_ms: waits.map(|wait| wait.map(millis)), may_lose: status.spares(), broken })
 }
 
-/// Begins a booking twice a second, and gives the longest time without a confirmation since `struck`.
+/// Starts two bookings per second, and returns the longest time without a confirmation since `struck`.
 async fn longest_wait(clinic: &Clinic, unit: usize, struck: Instant) -> Option<Duration> {
     let (mut bookings, mut ticks) = (FuturesUnordered::new(), tokio::time::interval(STEP));
     let (mut last, mut longest) = (struck, Duration::ZERO);
@@ -111,7 +111,7 @@ async fn longest_wait(clinic: &Clinic, unit: usize, struck: Instant) -> Option<D
     None
 }
 
-/// A pair of faults has no time limit, but must leave the units working if it leaves a majority of sound disks.
+/// Reports the units that waited too long. A pair of faults gets the longer limit, and none without a majority of sound disks.
 fn late_units(faults: &[Fault], waits: [Option<Duration>; 2]) -> Vec<String> {
     let is_unsound = |fault: &&Fault| fault.ailment.stops_storing() || fault.ailment == Ailment::CrawlingDisk;
     let has_majority = faults.iter().filter(is_unsound).count() <= NODES.len() / 2;
@@ -123,7 +123,7 @@ fn late_units(faults: &[Fault], waits: [Option<Duration>; 2]) -> Vec<String> {
     late.map(|unit| format!("{} got no confirmed booking within {} s", NODES[unit], limit(unit).as_secs())).collect()
 }
 
-/// If a page says PODE TRABALHAR, a booking there succeeds.
+/// Checks that each web app responds, and that a booking succeeds wherever the web app shows PODE TRABALHAR.
 async fn false_pages(clinic: &Clinic, faults: &[Fault]) -> Vec<String> {
     let mut broken = Vec::new();
     for unit in UNITS {
@@ -141,7 +141,7 @@ async fn false_pages(clinic: &Clinic, faults: &[Fault]) -> Vec<String> {
     broken
 }
 
-/// `status` names each disk that stores nothing. Without such a disk, it names a machine that was struck.
+/// Checks that `status` names each disk that stores nothing or, without such a disk, at least one faulty server.
 fn unnamed_causes(faults: &[Fault], status: &Status) -> Vec<String> {
     let names = |fault: &Fault, cause| {
         let claims = status
@@ -160,7 +160,7 @@ fn unnamed_causes(faults: &[Fault], status: &Status) -> Vec<String> {
     unnamed.into_iter().map(|fault| format!("status does not name {fault}: {:?}", status.warnings)).collect()
 }
 
-/// If `status` says that one more machine can be lost, stopping any one leaves writes working in the other units.
+/// Checks the claim that one more server may fail: with any one server stopped, the other units must still write.
 async fn false_spare(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Result<Option<String>> {
     // A process that waits for its disk cannot be stopped.
     let hangs = |at: &usize| faults.contains(&Fault { ailment: Ailment::HangingDisk, at: *at });
@@ -168,7 +168,7 @@ async fn false_spare(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Result<Op
         if !within(PATIENCE, async || clinic.status().await.is_ok_and(|status| status.spares() > 0)).await {
             return Ok(Some("a node that was stopped has started again, and does not become a spare".to_owned()));
         }
-        // A node with a slow disk then lacks the last entries. It cannot lead, so the election needs its vote.
+        // These bookings leave a node with a slow disk behind. That node cannot become leader, but the election needs its vote.
         for _ in 0..3 {
             clinic.books_confirmed(UNITS[0]).await;
         }
@@ -190,7 +190,7 @@ async fn false_spare(clinic: &mut Clinic, faults: &[Fault]) -> anyhow::Result<Op
     Ok(None)
 }
 
-/// Waits until there is a spare and both units work. The inner error is what was seen last.
+/// Waits until the cluster may lose a server and both units work. On a timeout, the inner error describes the last state seen.
 async fn recovery(clinic: &Clinic) -> anyhow::Result<Result<Status, String>> {
     let until = Instant::now() + PATIENCE;
     loop {

@@ -7,7 +7,7 @@ use plantao_domain::planted::Bug;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Weather {
     pub(super) profile: &'static str,
-    /// Named one by one, so that a new kind of fault does not change what a seed shows.
+    /// Listed explicitly, so that a new kind of fault does not change the run of a seed.
     pub(super) faults: &'static [Kind],
     /// Simulated seconds with faults.
     pub(super) seconds: u64,
@@ -34,19 +34,19 @@ impl Weather {
         all_careless: false,
     };
 
-    /// For a bug that needs only work, and no failure.
+    /// For bugs that show under normal load, without any failure.
     const CALM: Self = Self { profile: Profile::Calm.name(), faults: &[Kind::Switchover], seconds: 10, ..Self::STORM };
-    /// For a chunk that is deleted too early. Nodes delete only while they have a leader, so nothing may take that away for long.
+    /// For a chunk that is deleted too early. Nodes delete only while they have a leader, so no fault may cause a long outage.
     const CARELESS: Self = Self { seconds: 60, all_careless: true, ..Self::CALM };
-    /// For mistakes in delivery, and stale reads. Both need a majority that goes on while one node is cut off, and a storm leaves none.
+    /// For bugs in outbox delivery, and stale reads. Both need a working majority while one node is cut off; a storm leaves none.
     const CUTS: Self = Self { profile: Profile::Standard.name(), faults: &[Kind::Isolate], ..Self::STORM };
-    /// For a repeated request. The run is short, because the rows of a request that is applied twice soon stop the nodes.
+    /// For a request that is applied twice. The run is short, because the duplicate rows soon stop the nodes.
     const LOST_ANSWERS: Self = Self { faults: &[Kind::Isolate, Kind::Pause], seconds: 10, ..Self::STORM };
     /// For a node that needs a snapshot.
     const AWAY: Self = Self { profile: Profile::Away.name(), seconds: 30, ..Self::CUTS };
     const CLOCKS: Self = Self { faults: &[Kind::Clocks], ..Self::STORM };
     const ROT: Self = Self { faults: &[Kind::Rot], seconds: 20, ..Self::STORM };
-    /// For mistakes in changes of servers.
+    /// For bugs in membership changes.
     const MEMBERS: Self = Self { profile: Profile::Members.name(), ..Self::STORM };
     /// For an outbox that is not durable: power must fail while requests wait.
     const CUTS_AND_POWER: Self = Self { faults: &[Kind::Isolate, Kind::Kill, Kind::KillAll], ..Self::STORM };
@@ -55,10 +55,10 @@ impl Weather {
 /// How one bug is caught.
 #[derive(Clone, Copy)]
 pub(super) struct Trap {
-    /// The name under which the check reports a violation.
+    /// The name of the check that must report the violation.
     pub(super) check: &'static str,
     pub(super) weather: Weather,
-    /// The seed that runs first, because it caught the bug last. A change to the node may move that, which costs only time.
+    /// The seed that last caught the bug, which runs first. If a change to the node makes it miss, the search only takes longer.
     pub(super) seed: u64,
 }
 

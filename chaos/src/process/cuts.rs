@@ -1,22 +1,21 @@
-//! What does not pass between nodes, or passes late; the first as rules of nftables for each node: what comes in is looked at, so a cut has a direction.
-//! Programs and operators reach every node all the while.
+//! Link faults between nodes. Each node has nftables rules that filter incoming packets, so a cut has a direction.
+//! Clients and operators can always reach every node.
 
 use crate::faults::Fault;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::net::Ipv4Addr;
 
-/// Everything that is cut now.
+/// All link faults that are currently active.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Cuts {
-    /// From the first to the second.
+    /// Packets from the first node of each pair to the second are dropped.
     pub(crate) pairs: BTreeSet<(usize, usize)>,
-    /// Of a hundred packets.
     pub(crate) loss_percent: u32,
-    /// Of a thousand packets.
+    /// How many packets per thousand are answered with a TCP reset.
     pub(crate) reset_per_mille: u32,
     pub(crate) no_connections: bool,
-    /// So many milliseconds late is what passes, at least and at most: for relays, not for filters.
+    /// The minimum and maximum delay. The delay proxies apply it, not nftables.
     pub(crate) late_ms: [u64; 2],
 }
 
@@ -28,7 +27,7 @@ impl Cuts {
         }
     }
 
-    /// Adds what a fault cuts among `count` nodes, of which it meets `met`; most faults cut nothing.
+    /// Adds the link faults that `fault` causes among `count` nodes. `met` lists the affected nodes. Most faults add nothing.
     pub(crate) fn add(&mut self, fault: &Fault, met: &[usize], count: usize) {
         match *fault {
             Fault::Isolate(_) | Fault::Flap { .. } => met.iter().for_each(|node| self.isolate(*node, count)),
@@ -42,7 +41,7 @@ impl Cuts {
         }
     }
 
-    /// The rules of the node at position `at`, in place of whatever was there; `addresses` are those of all nodes.
+    /// Returns the nftables script that replaces the rules of the node at position `at`. `addresses` lists all nodes.
     pub(crate) fn rules(&self, at: usize, addresses: &[Ipv4Addr]) -> String {
         let mut rules = String::from("table inet chaos\ndelete table inet chaos\ntable inet chaos {\n");
         rules.push_str("  chain input {\n    type filter hook input priority 0;\n");
@@ -77,7 +76,7 @@ mod tests {
         [Ipv4Addr::new(198, 18, 0, 1), Ipv4Addr::new(198, 18, 0, 2), Ipv4Addr::new(198, 18, 0, 3)];
 
     #[test]
-    fn a_one_way_cut_is_at_its_end_only() {
+    fn one_way_cut_adds_a_rule_only_at_the_receiver() {
         let cuts = Cuts { pairs: [(0, 1)].into(), ..Cuts::default() };
         let drops = |at| cuts.rules(at, &ADDRESSES).matches("drop").count();
         assert_eq!([0, 1, 2].map(drops), [0, 1, 0]);
@@ -85,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn isolation_is_in_both_directions_and_nothing_leaves_no_rule() {
+    fn isolation_cuts_both_directions_and_no_fault_means_no_rule() {
         let mut cuts = Cuts::default();
         assert_eq!(cuts.rules(0, &ADDRESSES).matches("saddr").count(), 0);
         cuts.isolate(2, 3);
@@ -94,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_adds_what_it_cuts_and_a_kill_nothing() {
+    fn link_faults_add_cuts_and_a_kill_adds_none() {
         use crate::faults::Whom;
         let of = |faults: &[Fault]| {
             let mut cuts = Cuts::default();
@@ -111,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn loss_and_ends_of_connections_meet_other_nodes_only() {
+    fn loss_and_resets_affect_only_traffic_from_other_nodes() {
         let cuts = Cuts { loss_percent: 7, reset_per_mille: 3, no_connections: true, ..Cuts::default() };
         let rules = cuts.rules(0, &ADDRESSES);
         assert!(!rules.contains("198.18.0.1"), "{rules}");

@@ -1,4 +1,4 @@
-//! Faults, made when their time comes and undone when it is over.
+//! Injects the scheduled faults into real processes, and undoes each fault when it ends.
 
 use super::Place;
 use super::cuts::Cuts;
@@ -18,59 +18,59 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// Between two looks at processes and their memory.
+/// How often the driver checks the nodes' processes and their memory.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
-/// After a full disk or a moved clock, a node may still end for its sake.
+/// For this long after a disk or clock fault, a node's exit still counts as caused by that fault.
 const MOMENT: Duration = Duration::from_secs(10);
-/// A node that may have lost what it acknowledged stays down so long: the others have a leader by then, who has everything.
+/// Downtime of a node that may have lost acknowledged writes. By then the others have elected a leader that has all writes.
 const AWAY: Duration = Duration::from_secs(4);
-/// After the last fault: nodes that were put back are members again by then.
+/// Rolled-back nodes must be members again within this time after the last fault.
 const MENDED_MAX: Duration = Duration::from_secs(120);
-/// How long it is asked who leads.
+/// Timeout of a status request that looks for the leader.
 const ASK_MAX: Duration = Duration::from_millis(400);
 
-/// What happens at one time.
+/// One event of the schedule. The number is the fault's index in the plan.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Begin(usize),
     End(usize),
-    /// A link that flaps is cut, or open again.
+    /// A flapping link goes down (`true`) or comes back (`false`).
     Flip(usize, bool),
 }
 
-/// What drives the faults of one run.
+/// Drives the faults of one run.
 pub(super) struct Driver<'a> {
     pub(super) site: &'a mut Site,
     pub(super) place: &'a Place,
     began_ns: u64,
     planned: Vec<Planned>,
-    /// Of faults that began, by their place in the plan.
+    /// The faults whose start time has passed, by their index in the plan.
     spans: BTreeMap<usize, Span>,
-    /// Faults that are there now; of those that flap, whether they cut.
+    /// The active faults, by their index in the plan. The value is `false` while a flapping link is up.
     active: BTreeMap<usize, bool>,
-    /// Nodes that faults stopped: they are started again when these end.
+    /// Nodes that a fault has stopped. They restart when the fault ends.
     down: BTreeSet<usize>,
     paused: BTreeSet<usize>,
-    /// What became of unsynced changes at power cuts, and how many calls of disks met a fault.
+    /// Counters for the report: the fate of unsynced changes at power cuts, and the disk calls that hit a fault.
     pub(super) disks: BTreeMap<String, u64>,
     cuts: Cuts,
     pub(super) mending: Mending,
     twin: Option<Twin>,
-    /// When nobody led though nothing was wrong any more.
+    /// Describes each time that the cluster had no leader although the fault was over.
     pub(super) leaderless: Vec<String>,
-    /// Which bits flip.
+    /// Random source for details of faults, such as the bit that flips.
     chance: Chance,
     memory_bytes: u64,
 }
 
-/// What is left to tell when every fault is over.
+/// The driver's results after the last fault.
 pub(super) struct Concluded {
     pub(super) spans: Vec<Span>,
-    /// Disks that lost what they had.
+    /// The periods in which a node's disk lost durable data.
     pub(super) lies: Vec<Lie>,
-    /// The most that a node had.
+    /// The peak resident memory of any node.
     pub(super) memory_bytes: u64,
-    /// What disks did.
+    /// Counters of disk faults.
     pub(super) disks: BTreeMap<String, u64>,
 }
 
@@ -95,7 +95,7 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Every fault in its time.
+    /// Begins and ends each planned fault at its scheduled time.
     pub(super) async fn unfold(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
         let mut steps = Vec::new();
         for (nth, Planned { from_ms, to_ms, fault }) in self.planned.iter().enumerate() {
@@ -122,7 +122,7 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
-    /// Undoes what is left, and waits until every node is ready.
+    /// Ends the remaining faults, and waits until every node is ready.
     pub(super) async fn heal(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
         let left: Vec<usize> = self.active.keys().copied().collect();
         for nth in left {
@@ -145,7 +145,7 @@ impl<'a> Driver<'a> {
         self.leaderless.drain(..).for_each(|what| findings.add("leaderless", what));
         for at in 0..self.site.network.nodes().len() {
             if self.site.network.start(at).await.is_err() {
-                // Started once more: a start may have met the last moments of a fault.
+                // Retry once, because the first start may have overlapped with the end of a fault.
                 let again = self.site.network.start(at).await;
                 let name = self.site.network.nodes()[at].name();
                 findings.require(again.is_ok(), "start", || format!("{name} does not start: {again:?}"));
@@ -154,7 +154,6 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
-    /// What became of it.
     pub(super) fn conclude(self) -> Concluded {
         let Self { spans, mending, memory_bytes, disks, .. } = self;
         Concluded { spans: spans.into_values().collect(), lies: mending.lies, memory_bytes, disks }
@@ -173,13 +172,13 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// A node that ended though nobody stopped it, and memory.
+    /// Tracks peak memory, and reports a node that exited although no fault explains it.
     async fn look(&mut self, findings: &mut Findings) {
         let resident = self.site.network.nodes().iter().filter_map(|node| node.resident_bytes());
         self.memory_bytes = resident.max().unwrap_or(0).max(self.memory_bytes);
         for at in self.site.network.fallen() {
             let now_ns = self.place.now_ns();
-            // A node may take a moment to find that it cannot go on.
+            // A node may need a moment to notice that it cannot continue.
             let is_recent = |nth: &usize, span: &Span| {
                 let ago_ns = u128::from(now_ns.saturating_sub(span.to_ns));
                 self.active.contains_key(nth) || ago_ns < MOMENT.as_nanos()
@@ -197,7 +196,7 @@ impl<'a> Driver<'a> {
             });
             self.down.insert(at);
             if !is_expected || is_over {
-                // Nothing that ends later would start it.
+                // No active fault would restart this node when it ends.
                 let _ = self.site.network.spawn(at);
                 self.down.remove(&at);
             }
@@ -222,7 +221,7 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
-    /// Makes a fault, or says why not now.
+    /// Injects a fault, or returns the reason for skipping it.
     async fn make(&mut self, nth: usize, fault: Fault, nodes: &[usize]) -> anyhow::Result<Option<&'static str>> {
         let is_held = |kind: &dyn Fn(&Fault) -> bool| {
             let held = self.active.keys().filter_map(|other| self.spans.get(other));
@@ -242,7 +241,7 @@ impl<'a> Driver<'a> {
         if fault.is_of_disk() && is_held(&Fault::is_of_disk) {
             return Ok(Some("something is wrong with that disk already"));
         }
-        // It looks through all directories of chunks: on a disk that stalls that took a quarter of an hour.
+        // Bit rot scans all chunk directories, which can take a quarter of an hour on a stalled disk.
         if matches!(fault, Fault::Rot(_)) && others().any(|span| span.fault.is_of_disk()) {
             return Ok(Some("something is wrong with a disk"));
         }
@@ -391,7 +390,7 @@ impl<'a> Driver<'a> {
                     reason: format!("caos {nth}"),
                     failback: false,
                 };
-                // It may be refused, and it may come to nothing: neither is a fault of the network.
+                // The switchover may be refused or have no effect. Neither is a violation.
                 tokio::spawn(async move { cluster.transfer_leadership(request).await.is_ok() });
             }
             Fault::Isolate(_)
@@ -406,7 +405,7 @@ impl<'a> Driver<'a> {
         Ok(None)
     }
 
-    /// Takes from disks what was not synced; their nodes are dead.
+    /// Discards unsynced changes from the disks of these nodes, which must be dead.
     fn lose(&mut self, nodes: &[usize], keep: Kept) -> anyhow::Result<()> {
         for at in nodes {
             for (name, count) in self.site.order(*at, &format!("lose-power {}", keep.name()))? {
@@ -416,7 +415,7 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
-    /// Starts a dead node on a disk with a fault. It may well refuse.
+    /// Starts a dead node on a faulty disk. The node may refuse to start.
     async fn start_with(&mut self, at: usize, order: &str) -> anyhow::Result<()> {
         self.site.order(at, order)?;
         self.site.network.spawn(at)?;
@@ -490,7 +489,7 @@ impl<'a> Driver<'a> {
         self.cut()
     }
 
-    /// Brings the rules of all nodes to what is cut now.
+    /// Updates the packet filters of all nodes to match the active faults.
     fn cut(&mut self) -> anyhow::Result<()> {
         let count = self.site.network.nodes().len();
         let mut cuts = Cuts::default();
@@ -505,7 +504,7 @@ impl<'a> Driver<'a> {
         Ok(())
     }
 
-    /// Position of the node that a fault meets.
+    /// Returns the position of the node that a fault targets, or 0 if no leader is found.
     pub(super) async fn find(&self, whom: Whom) -> usize {
         let Whom::Leader = whom else {
             let Whom::Node(at) = whom else { return 0 };
@@ -520,17 +519,17 @@ impl<'a> Driver<'a> {
     }
 }
 
-/// For questions that nobody waits long for.
+/// Connection options with a short timeout, for status and admin requests.
 pub(super) fn asking() -> ConnectOptions {
     let mut options = ConnectOptions::default();
     options.retry.attempt_timeout = ASK_MAX;
     options
 }
 
-/// To this process only.
+/// Sends a signal to this one process only.
 pub(super) fn signal(pid: Option<u32>, signal: Signal) -> anyhow::Result<()> {
     let pid = pid.and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
-    // One that has just ended has no number any more.
+    // A node that has just exited has no process id.
     let Some(pid) = pid else { return Ok(()) };
     kill_process(pid, signal).context("cannot signal a node")
 }

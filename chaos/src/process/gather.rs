@@ -1,4 +1,4 @@
-//! What the network says when all is over, held against the history.
+//! Compares the cluster's final state with the history of the run.
 
 use super::site::Site;
 use crate::checks::end::{self, End};
@@ -13,26 +13,26 @@ use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom};
 use std::time::Duration;
 
-/// Of a log that is kept.
+/// How much of the end of each node's log file is saved.
 const LOG_BYTES_MAX: u64 = 1 << 20;
-/// What a node may write into its log in a second, whatever goes wrong: people read it, and a day of this is 44 MB.
+/// Limit on a node's log output under any fault. People must read the log, and this rate is 44 MB per day.
 const LOG_BYTES_A_SECOND_MAX: u64 = 512;
-/// Ten minutes of work are compared in less than one; a node that never comes back would be asked for ever.
+/// Timeout of the final comparison, in case a node never returns. A ten-minute run takes less than one minute to compare.
 const COMPARED_MAX: Duration = Duration::from_secs(5 * 60);
 
-/// What programs did and saw.
+/// Everything that the clients did and saw.
 pub(super) struct Gathered<'a> {
     pub(super) clinic: &'a Clinic,
     pub(super) calls: &'a [Call],
     pub(super) seed: u64,
     pub(super) album: Album,
     pub(super) screen: Screen,
-    /// All days that programs booked in, from and to.
+    /// Start and end of the range of days in which clients booked.
     pub(super) whole: (i64, i64),
     pub(super) lies: Vec<Lie>,
 }
 
-/// Compares the trail, each node's rows and the digests with what programs were told.
+/// Compares the audit trail, each node's rows and the digests with the responses that clients received.
 pub(super) async fn compare(
     site: &Site,
     gathered: Gathered<'_>,
@@ -41,7 +41,7 @@ pub(super) async fn compare(
 ) -> anyhow::Result<()> {
     let Gathered { clinic, calls, seed, album, screen, whole, lies } = gathered;
     if calls.iter().any(|call| call.outcome == Outcome::Unknown) {
-        // Nothing of unknown outcome may still come after the trail was read.
+        // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
         tokio::time::sleep(write_life + Duration::from_secs(1)).await;
     }
     let network = &site.network;
@@ -71,7 +71,7 @@ pub(super) async fn compare(
     Ok(())
 }
 
-/// Looks for what programs sent as content in data and logs of all nodes, which are stopped by now.
+/// Searches the data and logs of all nodes for plaintext that clients sent. The nodes must be stopped.
 pub(super) fn search(site: &Site, findings: &mut Findings) -> anyhow::Result<()> {
     let needle = Needle::of(NEEDLE);
     for node in site.network.nodes() {
@@ -85,7 +85,7 @@ pub(super) fn search(site: &Site, findings: &mut Findings) -> anyhow::Result<()>
     Ok(())
 }
 
-/// Looks whether a log says more than anybody can read, after so many seconds.
+/// Checks that no node has logged more than the limit for a run of `seconds`.
 pub(super) fn measure_logs(site: &Site, seconds: u64, findings: &mut Findings) -> anyhow::Result<()> {
     for node in site.network.nodes() {
         let bytes = fs::metadata(node.log()).context("a node has no log")?.len();
@@ -96,7 +96,7 @@ pub(super) fn measure_logs(site: &Site, seconds: u64, findings: &mut Findings) -
     Ok(())
 }
 
-/// The end of each node's log, by its name.
+/// Returns each node's name and the tail of its log file.
 pub(super) fn logs(site: &Site) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
     let nodes = site.network.nodes().iter();
     let tails = nodes.map(|node| {

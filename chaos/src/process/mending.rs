@@ -1,5 +1,5 @@
-//! What operators do: they read what nodes say about themselves and run the commands that these print, put nodes back from older copies
-//! one after another, and move the lead at a bad moment.
+//! Plays the operator: runs the repair commands that nodes print in their status, rolls nodes back to older copies one at a time,
+//! and transfers leadership at a bad moment.
 
 use super::driver::{Driver, asking, signal};
 use super::site::Site;
@@ -20,34 +20,34 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// Between two looks at what nodes say.
+/// How often the operator reads the nodes' status.
 pub(super) const MEND_EVERY: Duration = Duration::from_secs(1);
-/// A node that was put back finds out within this what it is.
+/// A rolled-back node detects its rollback within this time.
 const FOUND_OUT: Duration = Duration::from_secs(5);
-/// From the death of a node until it is put back: the others have a leader by then, who has everything.
+/// Time between killing a node and rolling it back. By then the others have elected a leader that has all writes.
 const AWAY: Duration = Duration::from_secs(2);
-/// A node that lacks no more entries than this is not behind: programs write all the time.
+/// A node that lags by at most this many entries counts as caught up, because clients never stop writing.
 const BEHIND_MAX: u64 = 50;
-/// An operator tries for so long to have a command accepted.
+/// How long the operator retries a command.
 const COMMAND_MAX: Duration = Duration::from_secs(30);
-/// Longer than any run with faults.
+/// How long automatic leader changes are paused: longer than any run with faults.
 const PAUSE_MS: i64 = 60 * 60 * 1_000;
-/// After a transfer that came to nothing somebody leads again within this.
+/// After a failed leadership transfer, the cluster must have a leader again within this time.
 const LEADERLESS_MAX: Duration = Duration::from_secs(10);
-/// A leader that hears nobody takes itself for one no longer than this, and so do its followers.
+/// A leader that hears from no peer, and its followers, believe in its leadership for at most this long.
 const LEAD_CLAIMED_MAX: Duration = Duration::from_secs(3);
 
-/// What is left to be done after a fault that came alone.
+/// The repair work that remains after a fault that must run alone.
 #[derive(Default)]
 pub(super) struct Mending {
-    /// Until every node is what it is to be.
+    /// True until every node is back in its intended role.
     pub(super) is_under_way: bool,
-    /// Not before this.
+    /// The cluster does not count as repaired before this time.
     whole_from: Option<Instant>,
     next_look: Option<Instant>,
-    /// Older copies that are to be put back.
+    /// Copies of data directories to which their nodes have yet to be rolled back.
     pub(super) copies: Vec<Copied>,
-    /// Disks that lost what they had: notes of reads on their way into the trail.
+    /// The periods in which a disk lost durable data. Records of reads from these periods may be missing from the audit trail.
     pub(super) lies: Vec<Lie>,
 }
 
@@ -59,7 +59,7 @@ pub(super) struct Copied {
 }
 
 impl Mending {
-    /// After one more fault. Its nodes may find out only now that they lack something.
+    /// Starts or extends the repair after a fault, and gives the affected nodes time to notice that they lack data.
     pub(super) fn begin(&mut self) {
         self.is_under_way = true;
         self.whole_from = Some(Instant::now() + FOUND_OUT);
@@ -67,7 +67,7 @@ impl Mending {
 }
 
 impl Driver<'_> {
-    /// One look, if it is time: does what a node asks for, or puts the next copy back.
+    /// Takes one repair step, if one is due: runs the command that a node asks for, or rolls the next node back.
     pub(super) async fn mend(&mut self) -> anyhow::Result<()> {
         if !self.mending.is_under_way || self.mending.next_look.is_some_and(|next| Instant::now() < next) {
             return Ok(());
@@ -87,7 +87,7 @@ impl Driver<'_> {
         if !self.site.is_whole(&statuses) || self.mending.whole_from.is_some_and(|from| Instant::now() < from) {
             return Ok(());
         }
-        // The node may have the only good copy of what is rotten elsewhere.
+        // Wait, because the node may have the only good copy of a chunk that is corrupt elsewhere.
         if let Some(next) = self.mending.copies.last()
             && self.site.has_rot_beside(next.at)?
         {
@@ -106,13 +106,13 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// The disk of a node, which does not run, has nothing from `from_ns` on.
+    /// Records that the disk of a stopped node has lost everything written since `from_ns`.
     pub(super) fn note_lie(&mut self, at: usize, from_ns: u64) {
         let node = self.site.network.nodes()[at].id();
         self.mending.lies.push(Lie { node, from_ns, to_ns: self.place.now_ns() });
     }
 
-    /// In a pause, hands the lead to a node that stalls just then.
+    /// Pauses automatic leader changes, then transfers leadership to a node that stalls at that moment.
     pub(super) async fn stalled_transfer(&mut self, stall: Duration) -> anyhow::Result<()> {
         let leader = self.find(Whom::Leader).await;
         let nodes = self.site.network.nodes();
@@ -124,7 +124,8 @@ impl Driver<'_> {
         }
         signal(pid, Signal::STOP)?;
         let request = admin::TransferLeadershipRequest { to_node_id, ..Default::default() };
-        // That node alone: whoever asks all of them who leads waits for the one that stands still, and is refused for its silence.
+        // Ask the leader directly. A search for the leader would wait for the stalled node, whose silence then blocks the
+        // transfer.
         let leader = cluster.admin_nodes().get(leader).context("the leader has no address for operators")?.clone();
         let transfer = tokio::spawn(async move { leader.transfer_leadership(request).await.is_ok() });
         tokio::time::sleep(stall).await;
@@ -137,7 +138,7 @@ impl Driver<'_> {
         self.set_policy(Change::Resume(admin::Nothing {})).await.map(drop)
     }
 
-    /// Tells every node in turn, until one takes it.
+    /// Sends the change to each node in turn until one accepts it. Returns `false` on a timeout.
     async fn set_policy(&self, change: Change) -> anyhow::Result<bool> {
         let (cluster, began) = (self.site.network.connect(&asking())?, Instant::now());
         while began.elapsed() < COMMAND_MAX {
@@ -154,15 +155,16 @@ impl Driver<'_> {
 }
 
 impl Site {
-    /// Of the nodes that answer.
+    /// Returns the status of each node that responds.
     async fn statuses(&self) -> anyhow::Result<Vec<admin::GetStatusResponse>> {
         let cluster = self.network.connect(&asking())?;
         let asked = cluster.admin_nodes().iter().map(|node| tokio::time::timeout(MEND_EVERY, node.get_status()));
         Ok(join_all(asked).await.into_iter().flatten().flatten().collect())
     }
 
-    /// Whether every node runs, is what it is to be, and is not far behind, and nobody else is a member. A unit must also have
-    /// its root key: that is handed over once, so a fault that swallows the answer leaves the unit sealed until somebody types the paper.
+    /// Whether every node runs, has its intended role and is caught up, and there is no other member. A unit must also have the
+    /// root key. That key is handed over only once, so a lost response leaves the unit without it until someone enters the
+    /// recovery key.
     fn is_whole(&self, statuses: &[admin::GetStatusResponse]) -> bool {
         let leaders = statuses.iter().filter(|status| status.role() == admin::NodeRole::Leader);
         let Some(leader) = leaders.max_by_key(|status| status.term) else { return false };
@@ -179,7 +181,7 @@ impl Site {
             && statuses.iter().all(|status| status.applied_index + BEHIND_MAX >= leader.committed_index)
     }
 
-    /// The command that a node printed, and what follows it: the node stops, its directory is set aside, and it joins with the token.
+    /// Runs the `reinit` command that a node printed, stops the node, sets its directory aside, and rejoins it with the token.
     async fn join_anew(&mut self, at: usize, reinit: &Reinit) -> anyhow::Result<()> {
         self.network.publish()?;
         let operator = Operator::of(&self.network, &beside(None, "plantao", "building the whole workspace")?);
@@ -187,7 +189,7 @@ impl Site {
         let told = loop {
             match operator.done(&words).await {
                 Ok(told) => break told.stdout,
-                // Nobody leads at this moment.
+                // The cluster may have no leader at the moment.
                 Err(_) if began.elapsed() < COMMAND_MAX => tokio::time::sleep(MEND_EVERY).await,
                 Err(error) => return Err(error),
             }

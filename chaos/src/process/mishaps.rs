@@ -1,5 +1,5 @@
-//! What happens to whole computers: one is put back from an older copy of its disk, one runs twice, addresses change. What an
-//! operator does about it is in `mending.rs`.
+//! Faults of whole servers: a rollback to an older copy of the disk, a clone that runs beside the original, and changed
+//! addresses. The operator's repairs are in `mending.rs`.
 
 use super::driver::signal;
 use super::site::Site;
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use tokio::process::{Child, Command};
 
-/// Where others call a node: on whose computer, and at which port.
+/// The host and port at which peers connect to a node.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct CalledAt {
     host: usize,
@@ -21,25 +21,25 @@ pub(super) struct CalledAt {
 }
 
 impl CalledAt {
-    /// As when the network was made.
+    /// The original peer port on this host.
     pub(super) const fn of(host: usize) -> Self {
         Self { host, port: 7_402 }
     }
 
-    /// Another port of the same computer.
+    /// A different port on this host.
     pub(super) const fn moved(host: usize) -> Self {
         Self { host, port: 7_502 }
     }
 }
 
-/// A copy of a node that runs on another computer.
+/// A clone of a node that runs on another server.
 pub(super) struct Twin {
     process: Child,
     directory: PathBuf,
 }
 
 impl Twin {
-    /// Ends it, and nothing of it is left.
+    /// Kills the clone and deletes its directory.
     pub(super) async fn end(mut self) -> anyhow::Result<()> {
         self.process.kill().await.context("cannot end a copy of a node")?;
         fs::remove_dir_all(&self.directory).context("cannot remove a copy of a node")
@@ -47,7 +47,7 @@ impl Twin {
 }
 
 impl Site {
-    /// Copies a directory of a node as it is at one moment, as a snapshot of its computer does.
+    /// Copies a node's directory while the process is suspended, like a snapshot of a virtual machine.
     fn snapshot(&self, at: usize, from: &Path, to: &Path) -> anyhow::Result<()> {
         let pid = self.network.nodes()[at].pid();
         signal(pid, Signal::STOP)?;
@@ -64,7 +64,7 @@ impl Site {
         Ok(copy)
     }
 
-    /// A node that does not run has this copy from now on.
+    /// Replaces the data directory of a stopped node with the copy.
     pub(super) fn put_back(&self, at: usize, copy: &Path) -> anyhow::Result<()> {
         let data = self.network.nodes()[at].data_dir();
         directories::clear(data).context("cannot empty a node's directory")?;
@@ -72,7 +72,7 @@ impl Site {
         fs::remove_dir_all(copy).context("cannot remove a copy")
     }
 
-    /// Starts a copy of a node beside it, on the computer that is left over.
+    /// Starts a clone of a node on the spare server, while the original keeps running.
     pub(super) fn twin(&self, at: usize) -> anyhow::Result<Twin> {
         let (node, spare) = (&self.network.nodes()[at], self.network.nodes().len());
         let directory = self.network.directory().join("twin");
@@ -92,7 +92,7 @@ impl Site {
         Ok(Twin { process: command.spawn().context("cannot start a copy of a node")?, directory })
     }
 
-    /// These nodes stop, and from their next start on the others can call each only at the address that follows it.
+    /// Restarts each listed node so that its peers can reach it only at the address paired with it.
     pub(super) async fn relocate(&mut self, nodes: &[(usize, CalledAt)]) -> anyhow::Result<()> {
         for (at, _) in nodes {
             self.network.kill(*at).await?;

@@ -1,6 +1,6 @@
-//! The world of real processes: `plantaod` as an operator starts it, programs of this process, and faults that the operating
-//! system makes. With the rights of root each node has a network namespace, a disk in memory of its own, where `/dev/fuse` is there one that
-//! loses what was not synced, and a clock that can be moved; without them what is left is signals and switchovers.
+//! Runs a seed against real `plantaod` processes, with clients in this process and faults made by the operating system. As root,
+//! each node gets a network namespace, an in-memory disk and an adjustable clock; with `/dev/fuse`, the disk can lose unsynced
+//! data. Without root, only faults such as signals and switchovers are available.
 
 pub(crate) mod cuts;
 mod driver;
@@ -30,16 +30,15 @@ use tokio::task::JoinSet;
 
 /// Confirmed writes that the liveness phase waits for.
 const WRITES_AFTER_HEALING: usize = 40;
-/// How long it waits: a slow machine, not the promise. The report says how long it took.
+/// Timeout of the liveness phase. It allows for a slow machine and is not the product's promise; the report has the actual time.
 const LIVENESS_MAX: Duration = Duration::from_secs(90);
-/// Programs that store images.
+/// The number of clients that store images.
 const PHOTOGRAPHERS: u32 = 2;
-/// Stream of the seed that says which bits flip.
+/// The random stream that chooses which bits flip.
 const ROT: u64 = 1 << 35;
-/// A line for people comes so often.
 const PROGRESS_EVERY: Duration = Duration::from_secs(15);
 
-/// Real time, and real sockets.
+/// The workload's environment with real time and real sockets.
 #[derive(Clone)]
 struct Place {
     began: Instant,
@@ -65,7 +64,7 @@ pub(crate) async fn run(arguments: &Run, seed: u64, standing: &Standing) -> anyh
     let means = site::Means::find(&arguments.faults, arguments.layout)?;
     let mut site = Site::make(standing, &means, seed).await?;
     let story = Box::pin(unfold(arguments, seed, &means, &mut site)).await;
-    // The nodes' files go with the site, and nothing else tells then what they were at.
+    // Save the nodes' logs: dropping the site deletes them, and nothing else explains the failure.
     if story.is_err()
         && let Some(directory) = arguments.directory(seed)
         && let Err(error) = gather::logs(&site).and_then(|logs| report::write_logs(&directory, &logs))
@@ -99,7 +98,7 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::Means, site: &mut Site
     }
     let screen = Screen::default();
     let (seen, cluster) = (screen.clone(), place.cluster.clone());
-    // They end with this call, whatever its end.
+    // Dropping the set aborts these tasks, however this function returns.
     let mut beside = JoinSet::new();
     let following = beside.spawn(async move { seen.follow(&cluster).await });
     let progress = beside.spawn(progress(place.clone(), recorder.clone(), seed));
@@ -137,7 +136,7 @@ async fn unfold(arguments: &Run, seed: u64, means: &site::Means, site: &mut Site
     Ok(Story { course, findings, memory_bytes, disks, without, logs })
 }
 
-/// Without faults, writes must flow again.
+/// Checks that writes resume after the last fault.
 async fn alive(place: &Place, recorder: &Recorder, healed_ns: u64, findings: &mut Findings) {
     let deadline = Instant::now() + LIVENESS_MAX;
     while recorder.confirmed_since(healed_ns) < WRITES_AFTER_HEALING {

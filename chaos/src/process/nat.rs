@@ -1,7 +1,7 @@
-//! The layout in which both units stand behind a provider's NAT, and only the off-site node can be called.
+//! The layout in which both units are behind a provider's NAT, and only the off-site node accepts incoming connections.
 //!
-//! Each unit's namespace is its own NAT: it gives outgoing connections random ports, and drops what belongs to none of them.
-//! The addresses stay, so the rules of all other faults work unchanged. Programs reach every node, as a unit's own do.
+//! Each unit's namespace is its own NAT: it gives outgoing connections random ports, and drops packets of unknown connections.
+//! Addresses do not change, so the rules of other faults still work. Clients reach every node, as if inside its unit.
 
 use super::site::Site;
 use crate::faults::Fault;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 /// The position of the off-site node.
 pub(crate) const HUB: usize = 2;
-/// Until the nodes have found their detours.
+/// Timeout for the nodes to establish their reverse and relayed connections.
 const SETTLED_MAX: Duration = Duration::from_secs(60);
 
 /// Which nodes can be called.
@@ -26,7 +26,7 @@ pub(crate) enum Layout {
 }
 
 impl Site {
-    /// The providers move both units behind NAT, and the spare computer too. Waits until the units reach each other again.
+    /// Moves both units and the spare server behind NAT, and waits until the units reach each other again.
     pub(crate) async fn move_behind_nat(&mut self) -> anyhow::Result<()> {
         let computers = self.network.nodes().len() + 1;
         let wires = self.wires()?;
@@ -55,7 +55,7 @@ impl Site {
     }
 }
 
-/// Whether the fault ends the only machine that can be called, for good. No program can bring the units together then.
+/// Whether the fault permanently removes the only reachable node. No software could reconnect the units after that.
 pub(super) fn ends_the_hub(fault: &Fault, nodes: &[usize]) -> bool {
     fault.wants_to_be_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&HUB)
 }

@@ -1,5 +1,5 @@
-//! A network of processes, and what faults can be made of: namespaces, disks in memory, clocks that can be moved. All of it is
-//! removed with the value, whatever happened.
+//! A cluster of real processes with the equipment for faults: namespaces, in-memory disks and adjustable clocks. Dropping the
+//! value removes all of it, whatever happened.
 
 use super::cuts::Cuts;
 use super::nat::Layout;
@@ -20,25 +20,25 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Most memory of a node: promise of `chaos/README.md`, with room for a build without optimisation.
+/// A node's memory limit: the promise in `chaos/README.md`, with a margin for an unoptimised build.
 pub(super) const MEMORY_BYTES_MAX: u64 = 512 << 20;
-/// Where a node listens for others, behind its relay.
+/// The peer port on which a node listens behind its delay proxy.
 const BEHIND_RELAY: u16 = 7_412;
-/// Of the disk of each node.
+/// The size of each node's disk.
 const DISK_BYTES: u64 = 512 << 20;
-/// Images leave room on that disk, and what takes days in a clinic takes seconds.
+/// Reserves that suit the small disk, and intervals of seconds for work that takes days in a clinic.
 const SETTINGS: [&str; 4] = [
     "PLANTAO_STORAGE_RESERVE=16 MiB",
     "PLANTAO_CHUNKS_RESERVE=64 MiB",
     "PLANTAO_CHUNKS_COMPARE_INTERVAL=10s",
     "PLANTAO_CHUNKS_SCRUB_INTERVAL=20s",
 ];
-/// What fills it.
+/// The name of the file that fills a disk.
 const BALLAST: &str = "ballast";
-/// How long a sync of a healthy disk takes, as `chaos-disk` is told: a power cut has to find some under way.
+/// The `chaos-disk` command for a healthy disk. Syncs take a little time, so that a power cut can interrupt some.
 pub(crate) const HEALTHY: &str = "sync-ms 0 3";
 
-/// Kinds that need nothing.
+/// Kinds of fault that need no privileges or extra programs.
 const ANYWHERE: &[Kind] = &[
     Kind::Kill,
     Kind::KillAll,
@@ -53,7 +53,7 @@ const ANYWHERE: &[Kind] = &[
 const FILTERED: &[Kind] =
     &[Kind::Isolate, Kind::OneWay, Kind::Cut, Kind::Flap, Kind::Loss, Kind::Reset, Kind::NoConnections, Kind::Delay];
 
-/// What this computer and this user can make.
+/// The kinds of fault that this machine and this user can inject.
 #[derive(Clone, Debug)]
 pub(super) struct Means {
     wanted: Vec<Kind>,
@@ -61,15 +61,15 @@ pub(super) struct Means {
     is_root: bool,
     has_filter: bool,
     clock: Option<PathBuf>,
-    /// What is missing for disks that lose what was not synced.
+    /// The missing prerequisite, if any, for disks that lose unsynced data.
     lacks_lossy: Option<&'static str>,
 }
 
 impl Means {
-    /// Looks around.
+    /// Detects the available privileges and programs.
     ///
     /// # Errors
-    /// A kind of fault that was asked for by name cannot be made here.
+    /// Fails if a kind of fault in `wanted` cannot be injected here.
     pub(super) fn find(wanted: &[Kind], layout: Layout) -> anyhow::Result<Self> {
         let runs = |program: &str| {
             let mut command = Command::new(program);
@@ -95,7 +95,7 @@ impl Means {
         }
     }
 
-    /// What a kind needs that is not there.
+    /// Returns the missing prerequisite, if any, for a kind of fault.
     fn lacks(&self, kind: Kind) -> Option<&'static str> {
         if ANYWHERE.contains(&kind) {
             None
@@ -114,49 +114,49 @@ impl Means {
         }
     }
 
-    /// Kinds that were asked for; all that can be made where none was.
+    /// The requested kinds of fault, or all available kinds if none was requested.
     pub(super) fn kinds(&self) -> Vec<Kind> {
         let possible = Kind::ALL.into_iter().filter(|kind| self.lacks(*kind).is_none());
         possible.filter(|kind| self.wanted.is_empty() || self.wanted.contains(kind)).collect()
     }
 
-    /// What is left out, and why.
+    /// Lists the unavailable kinds of fault, each with its reason.
     pub(super) fn without(&self) -> Vec<String> {
         let all = Kind::ALL.iter().filter(|_| self.wanted.is_empty());
         all.filter_map(|kind| Some(format!("{}: needs {}", kind.name(), self.lacks(*kind)?))).collect()
     }
 }
 
-/// A network of two units and an off-site node. Fields are dropped in their order: processes live in namespaces and on disks.
+/// A cluster of two units and an off-site node. Field order is drop order: processes must end before their namespaces and disks.
 pub(crate) struct Site {
     pub(crate) network: LocalNetwork,
     pub(super) program: PathBuf,
     pub(super) layout: Layout,
-    /// On each node's computer; the one that passes on what others send to a node.
+    /// For each host, the delay proxy that forwards peer traffic to a node.
     pub(super) relays: Vec<Option<Relay>>,
     wires: Option<Wires>,
-    /// On the disks below; none where no kind of fault needs them.
+    /// Disks that can lose unsynced data, mounted on top of `disks`. Empty if no kind of fault needs them.
     lossy: Vec<LossyDisk>,
     disks: Vec<Disk>,
-    /// By node.
+    /// For each node, the file that sets the offset of its clock.
     clocks: Vec<Option<PathBuf>>,
-    /// By node: what starts a program on its computer, with its clock.
+    /// For each node, the command prefix that runs a program in the node's namespace and with its clock.
     pub(crate) words: Vec<Vec<String>>,
 }
 
 impl Site {
-    /// One whose links can be cut, for the command `what`.
+    /// Starts a cluster whose links can be cut. `what` names the command in error messages.
     ///
     /// # Errors
-    /// [`Cannot`] where namespaces and filters are not to be had.
+    /// [`Cannot`] if namespaces or packet filters are unavailable.
     pub(crate) async fn wired(standing: &Standing, what: &str) -> anyhow::Result<Self> {
         Self::able_to(FILTERED, standing, what).await
     }
 
-    /// One that is equipped for these kinds of faults and no others, for the command `what`.
+    /// Starts a cluster equipped for exactly these kinds of fault. `what` names the command in error messages.
     ///
     /// # Errors
-    /// [`Cannot`] where one of them cannot be made.
+    /// [`Cannot`] if one of the kinds is unavailable.
     pub(crate) async fn able_to(kinds: &[Kind], standing: &Standing, what: &str) -> anyhow::Result<Self> {
         let means = Means::find(&[], Layout::Direct)?;
         if let Some(lack) = kinds.iter().find_map(|kind| means.lacks(*kind)) {
@@ -166,7 +166,7 @@ impl Site {
         Self::make(standing, &Means { wanted: kinds.to_vec(), clock, ..means }, 0).await
     }
 
-    /// Makes and starts it.
+    /// Creates and starts the cluster.
     pub(super) async fn make(standing: &Standing, means: &Means, seed: u64) -> anyhow::Result<Self> {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
         let options = NetworkOptions::clinic(standing.program.clone(), cluster, Timers::Wan);
@@ -186,7 +186,7 @@ impl Site {
             return Ok(empty(LocalNetwork::create(directory, &options).await?, None));
         }
         let count = u8::try_from(options.nodes.len())?;
-        // The last one is left over, for a copy of a node or for the operator.
+        // The extra namespace is for a clone of a node, or for the operator.
         let wires = Wires::lay(0, count + 1, None)?;
         let mut site = empty(LocalNetwork::begin(directory, &options)?, Some(wires));
         let is_lossy = means.kinds().into_iter().any(Kind::needs_lossy_disk);
@@ -236,7 +236,7 @@ impl Site {
         self.wires.iter().flat_map(|wires| (0..count).map(|at| wires.address(at))).collect()
     }
 
-    /// Cuts what is to be cut, and nothing else.
+    /// Replaces all current link faults with `cuts`.
     pub(crate) fn cut(&mut self, cuts: &Cuts) -> anyhow::Result<()> {
         self.relays.iter_mut().flatten().try_for_each(|relay| relay.delay(cuts.late_ms))?;
         let addresses = self.addresses();
@@ -246,17 +246,17 @@ impl Site {
         Ok(())
     }
 
-    /// The wires, for faults that need some.
+    /// Returns the virtual network, which exists only when running as root.
     pub(crate) fn wires(&self) -> anyhow::Result<&Wires> {
         self.wires.as_ref().context("no wires")
     }
 
-    /// Gives the lossy disk of a node an order; tells the numbers of its answer.
+    /// Sends a command to a node's lossy disk, and returns the counters in its response.
     pub(crate) fn order(&mut self, at: usize, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
         self.lossy.get_mut(at).context("no disk that takes orders")?.order(line)
     }
 
-    /// Fills the disk of a node until so many bytes are left.
+    /// Fills a node's disk until `left` bytes are free.
     pub(super) fn fill(&mut self, at: usize, left: u64) -> anyhow::Result<()> {
         if !self.lossy.is_empty() {
             return self.order(at, &format!("room {left}")).map(drop);
@@ -264,7 +264,7 @@ impl Site {
         self.disks.get(at).context("no disk")?.fill(left)
     }
 
-    /// What filled the disk of a node goes away.
+    /// Frees the space that `fill` took on a node's disk.
     pub(super) fn make_room(&mut self, at: usize) -> anyhow::Result<()> {
         if !self.lossy.is_empty() {
             return self.order(at, "heal").map(drop);
@@ -272,7 +272,7 @@ impl Site {
         self.disks.get(at).context("no disk")?.empty()
     }
 
-    /// Where a node keeps its chunks, and where all others do.
+    /// Returns the chunk directory of this node, and those of all other nodes.
     fn chunks(&self, at: usize) -> (PathBuf, Vec<PathBuf>) {
         let chunks = |node: &Node| node.data_dir().join("chunks");
         let nodes = self.network.nodes().iter().enumerate();
@@ -280,13 +280,13 @@ impl Site {
         (chunks(&self.network.nodes()[at]), others)
     }
 
-    /// Flips a bit of a chunk of a node. `false`: it has none that another node has as well.
+    /// Flips a bit in one of a node's chunks. Returns `false` if none of its chunks has a good copy on another node.
     pub(super) fn rot(&self, at: usize, chance: &mut Chance) -> anyhow::Result<bool> {
         let (own, others) = self.chunks(at);
         rot::flip(&own, &others, chance).context("cannot flip a bit of a chunk")
     }
 
-    /// Whether a chunk of any other node is rotten.
+    /// Whether any other node has a corrupt chunk.
     pub(super) fn has_rot_beside(&self, at: usize) -> anyhow::Result<bool> {
         let mut rotten = Vec::new();
         for directory in self.chunks(at).1 {
@@ -295,14 +295,14 @@ impl Site {
         Ok(!rotten.is_empty())
     }
 
-    /// So far ahead is the clock of a node from now on; its process sees it within a second.
+    /// Sets a node's clock ahead by `offset_ms`. The process sees the change within a second.
     pub(crate) fn set_clock(&self, at: usize, offset_ms: i64) -> anyhow::Result<()> {
         let file = self.clocks.get(at).and_then(Option::as_ref).context("no clock")?;
         clocks::set(file, offset_ms)
     }
 }
 
-/// A disk in memory, so that one can be full.
+/// A small tmpfs, which a fault can fill.
 struct Disk(PathBuf);
 
 impl Disk {
@@ -321,7 +321,7 @@ impl Disk {
     fn fill(&self, left: u64) -> anyhow::Result<()> {
         let mut file = File::create(self.0.join(BALLAST))?;
         let free = rustix::fs::statvfs(&self.0).context("cannot measure a disk")?;
-        // At once, so that the fault begins when its time comes; what was freed meanwhile is taken byte by byte.
+        // `fallocate` is instant, so the fault begins on time. The writes below take any space that was freed meanwhile.
         let bytes = free.f_bavail.saturating_mul(free.f_frsize).saturating_sub(left);
         let _ = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes.max(1));
         if left > 0 {
@@ -341,7 +341,7 @@ impl Disk {
 
 impl Drop for Disk {
     fn drop(&mut self) {
-        // What cannot be removed here has nobody else to be told to.
+        // `drop` cannot report a failed unmount.
         let _ = Command::new("umount").arg("-l").arg(&self.0).stdin(Stdio::null()).output();
     }
 }
@@ -352,7 +352,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_be_made_is_left_out_with_its_reason_and_refused_by_name() {
+    fn unavailable_fault_is_skipped_with_a_reason_and_refused_if_requested() {
         let means = |wanted: &[Kind], is_root, has_filter| Means {
             wanted: wanted.to_vec(),
             layout: Layout::Nat,

@@ -1,5 +1,5 @@
-//! A node's chunks and its outbox, which are real files, under a power cut: what no sync made durable may be gone. And what must
-//! hold of images whenever one shows.
+//! Simulates power cuts for a node's chunks and outbox, which are real files: unsynced data may be lost. Also checks the
+//! invariants that must hold once an image is visible.
 
 use super::cluster::Cluster;
 use crate::checks::Findings;
@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
-/// What a power cut may still take from a file.
+/// Whether a file's bytes and its directory entry are still unsynced, so that a power cut may lose them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 struct Loose {
     bytes: bool,
@@ -26,10 +26,10 @@ struct Loose {
 #[derive(Debug, Default)]
 struct Files {
     loose: BTreeMap<PathBuf, Loose>,
-    /// Files that a power cut leaves alone.
+    /// Files that survive a power cut.
     durable: BTreeSet<PathBuf>,
-    /// Names of those that were there for certain before they rotted or the directory was put back. The node had given receipts for
-    /// them, and images are committed with these a moment later.
+    /// Names of durable files that bit rot or a rollback destroyed. They still count as copies, because the node had given
+    /// receipts for them, and an image may be committed with those receipts a moment later.
     taken: BTreeSet<OsString>,
 }
 
@@ -42,15 +42,15 @@ impl Files {
     }
 }
 
-/// The kernel dates a file by the computer's clock, decades after a simulated one: no chunk would ever be old enough to be left
-/// over. A file that is gone again has no age.
+/// Sets a file's modification time to the simulated time. The kernel uses the real clock, which is decades ahead, so no chunk
+/// would ever be old enough to count as an orphan. Ignores a file that no longer exists.
 fn date(path: &Path) {
     if let Ok(file) = fs::OpenOptions::new().write(true).open(path) {
         let _ = file.set_modified(SystemTime::now());
     }
 }
 
-/// Of one node. It outlives the node.
+/// Tracks which files of one node are durable. The value survives the node's restarts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChunkDisk(Arc<Mutex<Files>>);
 
@@ -93,10 +93,10 @@ impl ChunkDisk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A name that no sync made durable is gone or stays; bytes that none did are there in part.
+    /// Simulates a power cut: a file with an unsynced name may vanish, and a file with unsynced bytes is truncated at random.
     pub(crate) fn lose_power(&self, random: &mut StdRng) -> io::Result<()> {
         for (path, loose) in std::mem::take(&mut self.lock().loose) {
-            // Set aside or removed since.
+            // The node has moved or deleted the file since.
             let Ok(metadata) = fs::symlink_metadata(&path) else { continue };
             if loose.name && random.random_bool(0.5) {
                 fs::remove_file(&path)?;
@@ -107,7 +107,7 @@ impl ChunkDisk {
         Ok(())
     }
 
-    /// The directory of these files was put back from a copy, which is as durable as a copy is.
+    /// Records that the directory was rolled back to a copy with these files, which all count as durable.
     pub(crate) fn put_back(&self, files: BTreeSet<PathBuf>) {
         let mut all = self.lock();
         let before = std::mem::replace(&mut all.durable, files);
@@ -115,17 +115,17 @@ impl ChunkDisk {
         all.loose.clear();
     }
 
-    /// These files have rotted. The node sets them aside when it reads them.
+    /// Records that these files are corrupt. The node sets them aside when it reads them.
     pub(crate) fn rotted(&self, files: &[PathBuf]) {
         let Files { durable, taken, .. } = &mut *self.lock();
         let names = files.iter().filter(|path| durable.contains(*path)).filter_map(|path| path.file_name());
         taken.extend(names.map(ToOwned::to_owned));
     }
 
-    /// Whether a power cut leaves the file of that name alone, or would have if no fault had taken it.
+    /// Whether the file with this name is durable, or was durable until an injected fault destroyed it.
     fn holds(&self, name: &str) -> bool {
         let files = self.lock();
-        // Whoever unlinks a file tells nobody.
+        // The observer is not notified of deletions, so check that the file exists.
         files.durable.iter().any(|path| path.file_name().is_some_and(|it| it == name) && path.exists())
             || files.taken.contains(OsStr::new(name))
     }
@@ -138,29 +138,28 @@ impl ChunkDisk {
     }
 }
 
-/// No image is there before its bytes are durable on two sites, and no node deletes a copy that the image was committed with.
+/// Checks that an image is visible only once it is durable on two sites, and that no node deletes a copy it was committed with.
 #[derive(Default)]
 pub(crate) struct TwoSites {
     seen: BTreeSet<ImageId>,
-    /// A node's number and a chunk's name, for each receipt that an image had when it first showed.
+    /// The node id and chunk name of each receipt that an image had when it first became visible.
     receipts: BTreeSet<(u64, String)>,
 }
 
-/// Sites that every chunk of an image is durable on when the image shows.
+/// Every chunk of an image must be durable on this many sites when the image becomes visible.
 pub(super) const SITES_MIN: usize = 2;
 
-/// The chunks of an image.
 pub(super) fn chunks_of(view: &dyn View, image: &ImageRow) -> BTreeSet<ChunkId> {
     let parts = rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default();
     parts.iter().flat_map(|(_, part)| part.chunks.iter().map(|entry| entry.chunk)).collect()
 }
 
 impl TwoSites {
-    /// Looks at images that came since the last look.
+    /// Checks the images that appeared since the last call, and the chunks that nodes have deleted.
     pub(crate) fn look(&mut self, cluster: &Cluster, findings: &mut Findings) {
         for (id, node) in cluster.running.borrow().iter() {
             let view = node.view();
-            // A row that cannot be read stops the node, which is told elsewhere.
+            // An unreadable row stops the node, and another check reports that.
             let images = rows::images(view, None, usize::MAX).unwrap_or_default();
             for (image, row) in images {
                 if !self.seen.insert(image) {
@@ -191,7 +190,7 @@ impl TwoSites {
     fn note_receipts(&mut self, view: &dyn View, image: &ImageRow) {
         for (part, row) in rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default() {
             let receipts = rows::receipts(view, PartOf { upload: image.upload, part }).unwrap_or_default();
-            // A receipt from before the chunk's last burial promises nothing.
+            // A receipt from an earlier deletion epoch guarantees nothing.
             for (node, _) in receipts.into_iter().filter(|(_, receipt)| receipt.gc_epoch >= row.epoch) {
                 self.receipts.extend(row.chunks.iter().map(|entry| (node.0, entry.chunk.to_string())));
             }

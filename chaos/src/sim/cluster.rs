@@ -1,5 +1,5 @@
-//! The hosts, their files and disks, and which node is at which host. What an operator does to make a network of them is in
-//! `operator.rs`.
+//! The simulated hosts, their files and disks, and which node runs on which host. The operator's steps that form a cluster from
+//! them are in `operator.rs`.
 
 use super::chunks::ChunkDisk;
 use super::engine::EngineDisk;
@@ -49,10 +49,10 @@ const PUBLIC: u16 = 7400;
 const ADMIN: u16 = 7401;
 pub(super) const PEER: u16 = 7402;
 
-/// More would make every write wait for more disks, and no loss that is likely easier to bear.
+/// More voters would make every write wait for more disks, and would not help against any likely failure.
 const VOTERS_MAX: u64 = 5;
 
-/// What takes days in a clinic takes seconds here, or `pace` times as long.
+/// Returns the `[chunks]` settings. Intervals that are days in a clinic are seconds here, multiplied by `pace`.
 fn chunks(pace: u32) -> String {
     let [compare, delete, orphan, scrub] = [10, 4, 10, 15].map(|seconds: u32| seconds * pace);
     format!(
@@ -61,26 +61,26 @@ fn chunks(pace: u32) -> String {
     )
 }
 
-/// The host that no node has at first, if there is one: a node moves there, or a copy of one runs there.
+/// The id of the optional spare host, which starts empty. A node can move there, or a clone can run there.
 pub(crate) const SPARE: u64 = 0;
 
-/// As the service manager does.
+/// The delay before a failed start is retried, as by the service manager.
 const WATCHED_EVERY: Duration = Duration::from_secs(5);
 /// Simulated time begins in 1970, and certificates are dated back by an hour, which must not be before it.
 pub(super) fn issued_at() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(60 * 60)
 }
 
-/// A node's disks and clock: what is there whether it runs or not.
+/// A node's disks and clock, which exist whether or not the node runs.
 pub(crate) struct Machine {
     pub(crate) log: LogDisk,
     pub(crate) engine: EngineDisk,
     pub(crate) chunks: ChunkDisk,
-    /// The number that the network gave the node: its machine's own at first, another one when it has joined anew.
+    /// The node id. It equals the machine's id at first, and changes when the node rejoins as a new member.
     number: AtomicU64,
-    /// How far its clock is ahead, in milliseconds.
+    /// How far the node's clock is ahead.
     skew_ms: Arc<AtomicI64>,
-    /// Counts the starts: every one has other flush times.
+    /// Counts the node's starts, so that each start gets different random flush times.
     starts: AtomicU64,
     seed: u64,
     stalls: f64,
@@ -102,12 +102,12 @@ impl Store for Machine {
 }
 
 impl Machine {
-    /// How often its log was opened.
+    /// How often the node's log was opened.
     pub(super) fn starts(&self) -> u64 {
         self.starts.load(Ordering::Relaxed)
     }
 
-    /// One whose disks are empty.
+    /// Creates a machine with empty disks.
     pub(super) fn new(id: u64, options: &Options) -> Self {
         Self {
             log: LogDisk::default(),
@@ -141,7 +141,7 @@ impl Machine {
         }
     }
 
-    /// What was not flushed is gone, but for what the disk had come to by itself.
+    /// Simulates a power cut: a random part of the unflushed data survives, and the rest is lost.
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
         self.log.lose_power(random);
         self.engine.lose_power(random);
@@ -153,7 +153,7 @@ impl Machine {
     }
 }
 
-/// The host's clock, which the simulation gives, and an error.
+/// The host's simulated clock plus an adjustable offset.
 struct SkewedClock(Arc<AtomicI64>);
 
 impl Clock for SkewedClock {
@@ -163,44 +163,46 @@ impl Clock for SkewedClock {
     }
 }
 
-/// A node that runs, seen from outside the simulation.
+/// A running node, as the harness sees it from outside the simulation.
 #[derive(Clone)]
 pub(crate) struct Running {
     consensus: Consensus,
     state: Arc<dyn StateStore>,
-    /// Of its host, since this start.
+    /// The runtime of the node's host for this start.
     runtime: Handle,
-    /// When that was, in simulated time.
+    /// The simulated time of this start.
     since: Duration,
 }
 
 impl Running {
-    /// Where no time passes, which is outside of all hosts: a leader is one until it learns of another, however long it has been cut off.
+    /// The status for callers outside all hosts, where no time passes. A cut-off leader still leads until it learns of a
+    /// successor.
     pub(crate) fn status(&self) -> Status {
         debug_assert!(Handle::try_current().is_err(), "the time of another host says nothing here");
         self.consensus.status()
     }
 
-    /// By its own clock, from anywhere: only who is heard by a majority leads. Each start of a host begins a clock, so by that of another
-    /// host a leader that was restarted has heard nobody for minutes.
+    /// The status by the node's own clock, in which a leader needs recent contact with a majority. Any host may call this. Each
+    /// start of a host begins a new clock, so by another host's clock a restarted leader would seem to have had no contact for
+    /// minutes.
     pub(super) fn status_now(&self) -> Status {
         let _own_time = self.runtime.enter();
         self.consensus.status()
     }
 
-    /// Whether it is suspended for having other data than a majority, or raises the alarm that nodes differ.
+    /// Whether the node is suspended because its data differ from a majority's, or reports that the nodes' data differ.
     pub(super) fn is_accused(&self) -> bool {
         let _own_time = self.runtime.enter();
         self.consensus.recognition().suspension() == Some(Suspension::Outvoted)
             || !self.consensus.chains().undecided().is_empty()
     }
 
-    /// The time of the last entry that it applied, since 1970.
+    /// The timestamp of the last applied entry, since 1970.
     pub(super) fn last_stamp(&self) -> Duration {
         Duration::from_millis(self.consensus.progress().time.millis().try_into().unwrap_or(0))
     }
 
-    /// Its rows.
+    /// The node's applied state.
     pub(crate) fn view(&self) -> &dyn View {
         &*self.state
     }
@@ -210,7 +212,7 @@ impl Running {
         self.state.checkpointed().map_or(0, |id| id.index)
     }
 
-    /// Index that the rows are at, their digest and the digest of all answers so far.
+    /// Returns the applied index, the digest of the rows, and the digest of all responses so far.
     pub(crate) fn digests(&self) -> (u64, ([u8; 32], [u8; 32])) {
         let meta = self.state.meta();
         (meta.applied.map_or(0, |id| id.index), (meta.content, meta.chain))
@@ -219,7 +221,7 @@ impl Running {
 
 type AllRunning = Rc<RefCell<BTreeMap<u64, Running>>>;
 
-/// Lists a node as running for as long as this start of it lasts, however it ends.
+/// A guard that lists a node as running until this start ends, for whatever reason.
 struct Listed {
     running: AllRunning,
     id: u64,
@@ -238,50 +240,50 @@ impl Drop for Listed {
     }
 }
 
-/// What there is to simulate.
+/// The parameters of a simulation.
 #[derive(Clone, Debug)]
 pub(crate) struct Options {
     pub(crate) seed: u64,
     pub(crate) nodes: u64,
-    /// The first so many nodes join by themselves. The profile `members` starts the others when it needs them.
+    /// The number of nodes that join at the start. The profile `members` starts the others when it needs them.
     pub(crate) founders: u64,
     pub(crate) lan: bool,
-    /// Whether every photographer is careless with uploads.
+    /// Whether every photographer leaves most uploads unfinished.
     pub(crate) all_careless: bool,
-    /// Whether there is a host more than there are nodes, for faults that need one.
+    /// Whether there is a spare host, which some faults need.
     pub(crate) has_spare: bool,
-    /// What is done in a second takes so many.
+    /// The slowdown factor: the work of one second is spread over this many seconds.
     pub(crate) pace: u32,
-    /// For the files of all nodes.
+    /// The directory for the files of all nodes.
     pub(crate) directory: PathBuf,
 }
 
 impl Options {
-    /// Whether links that are cut answer nobody; else they refuse. The simulator has no more than 16,384 refusals for a host.
+    /// Whether a cut link ignores connection attempts instead of refusing them. The simulator allows only 16,384 refusals per
+    /// host.
     const fn cuts_are_silent(&self) -> bool {
         self.pace > 1 || self.seed / 8 % 2 == 1
     }
 
-    /// Slowest message, in milliseconds.
     pub(crate) const fn latency_ms_max(&self) -> u64 {
         if self.lan { 5 } else { 40 }
     }
 
-    /// The first so many vote, and the others replicate (`docs/decisions/replication.md`).
+    /// The number of voters. The first nodes vote, and the others are learners (`docs/decisions/replication.md`).
     pub(super) const fn voters(&self) -> u64 {
         if self.founders < VOTERS_MAX { self.founders } else { VOTERS_MAX }
     }
 }
 
-/// Who runs at a host.
+/// The process that runs on a host.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Tenant {
     Node(u64),
-    /// A copy of a node that runs elsewhere.
+    /// A clone of a node that runs on another host.
     Twin,
 }
 
-/// A copy of a node, with the disks and the configuration that it has.
+/// The disks and the configuration directory of a node's clone.
 pub(super) struct Twin {
     pub(super) machine: Arc<Machine>,
     pub(super) directory: PathBuf,
@@ -295,36 +297,35 @@ pub(crate) struct Cluster {
     pub(crate) running: AllRunning,
     /// Nodes that stopped by themselves, with the reason.
     pub(crate) stopped: Rc<RefCell<Vec<(u64, String)>>>,
-    /// Nodes whose disks are other ones than at the last look: what was known of those holds no more.
+    /// Nodes whose disks were replaced since the last tick. The invariant checks must forget what they knew about these disks.
     pub(crate) renewed: Rc<RefCell<BTreeSet<u64>>>,
-    /// Nodes whose directory is an old copy, by their own account, with what they ask an operator to do.
+    /// Nodes that report being rolled back, with the command that each asks the operator to run.
     pub(crate) refused: Rc<RefCell<BTreeMap<u64, Reinit>>>,
-    /// What was lost with directories that were put back: notes of reads on their way into the trail.
+    /// The periods that rollbacks erased. Records of reads from these periods may be missing from the audit trail.
     pub(crate) lies: Rc<RefCell<Vec<Lie>>>,
-    /// When clerks were parted from their outboxes.
+    /// The events that separated a clerk from its outbox.
     pub(crate) breaks: Rc<RefCell<Vec<Break>>>,
     pub(super) tenants: Rc<RefCell<BTreeMap<u64, Tenant>>>,
     pub(super) twin: Rc<RefCell<Option<Twin>>>,
-    /// Of each host.
+    /// The IP address of each host.
     pub(super) addresses: Rc<BTreeMap<u64, IpAddr>>,
     silent: Silent,
     pub(super) lines: Rc<BTreeMap<u64, Line>>,
     pub(super) authority: Rc<Authority>,
     pub(super) name: Slug,
-    /// Nodes that have joined: they do so one after another, which makes a host's number its node's.
+    /// The number of nodes that have joined. They join one after another, so a node's id equals its host's id.
     pub(super) joined: Rc<Cell<u64>>,
-    /// The token of the next node that is no founder.
+    /// The join token for the next node that is not a founder.
     pub(super) token: Rc<RefCell<Option<String>>>,
-    /// The sites of the hosts that have none of their own.
+    /// The site of each host that does not use its default site.
     pub(super) sites: Rc<RefCell<BTreeMap<u64, String>>>,
 }
 
-/// A host, and the directory of the node that is there at first.
+/// The name of a host, which also names the directory of the node that starts there.
 pub(crate) fn host(id: u64) -> String {
     format!("n{id}")
 }
 
-/// A fresh simulation.
 pub(crate) fn simulation(options: &Options, tick: Duration) -> Sim<'static> {
     turmoil::Builder::new()
         // Each phase of a run has its own limit.
@@ -339,7 +340,7 @@ pub(crate) fn simulation(options: &Options, tick: Duration) -> Sim<'static> {
 }
 
 impl Cluster {
-    /// Makes all files and registers the hosts. The network makes itself as soon as time passes.
+    /// Creates all files and registers the hosts. The nodes form the cluster once the simulation runs.
     pub(crate) fn start(sim: &mut Sim<'static>, options: &Options) -> anyhow::Result<Self> {
         let name: Slug = "simulado".parse()?;
         let authority = Authority::create(&name, &options.directory.join("authority"), issued_at())?;
@@ -390,7 +391,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Files of the node of a machine.
+    /// The directory with the files of this machine's node.
     pub(super) fn directory(&self, id: u64) -> PathBuf {
         self.options.directory.join(host(id))
     }
@@ -399,13 +400,13 @@ impl Cluster {
         self.sites.borrow().get(&id).cloned().unwrap_or_else(|| format!("s{id}"))
     }
 
-    /// Where the node of a machine runs.
+    /// The host on which this machine's node runs.
     pub(super) fn place(&self, id: u64) -> u64 {
         let tenants = self.tenants.borrow();
         tenants.iter().find(|(_, tenant)| **tenant == Tenant::Node(id)).map_or(id, |(place, _)| *place)
     }
 
-    /// The machine whose node has this number, unless it is gone.
+    /// The machine whose node currently has this node id, if any.
     pub(crate) fn machine_of(&self, number: u64) -> Option<u64> {
         self.machines.iter().find(|(_, machine)| machine.number() == number).map(|(id, _)| *id)
     }
@@ -427,7 +428,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Writes the configuration of a node that others can call at the host `place`.
+    /// Writes a node's configuration, with the host `place` as its peer address.
     pub(super) fn configure(&self, id: u64, place: u64) -> io::Result<()> {
         let directory = self.directory(id);
         let at = |file: &str| directory.join(file).display().to_string();
@@ -448,12 +449,12 @@ impl Cluster {
             at("ca.crt"),
             at("storage.key"),
             at("root.key"),
-            // Seven days last ten seconds.
+            // With this length of a minute, seven days last ten seconds at pace 1.
             self.options.pace,
             clinic.slug(clinic.home_of(usize::try_from(id).unwrap_or(0))),
             chunks(self.options.pace),
             if self.options.lan { "lan" } else { "wan" },
-            // Every other pair of seeds makes many snapshots, and sends them to nodes that were away for a moment.
+            // Half of the seeds take frequent snapshots, so that even a briefly absent node receives one.
             if (self.options.seed / 2).is_multiple_of(2) { 400 } else { 100 },
         );
         fs::write(directory.join("config.toml"), text)
@@ -465,7 +466,7 @@ impl Cluster {
         Ok(config::load(&sources)?)
     }
 
-    /// Whoever is at a host, from its start to its end.
+    /// Runs the node or clone that is assigned to this host, until it stops.
     async fn run(self, place: u64) -> anyhow::Result<()> {
         let tenant = self.tenants.borrow().get(&place).copied();
         match tenant {
@@ -487,7 +488,7 @@ impl Cluster {
         let app = loop {
             match App::start(&config, &platform).await {
                 Ok(app) => break app,
-                // With a clock that is years out no certificate is valid. Whoever watches over it tries again.
+                // No certificate is valid for a clock that is years off. Retry, as the service manager would.
                 Err(_) if machine.skew_ms.load(Ordering::Relaxed) != 0 => tokio::time::sleep(WATCHED_EVERY).await,
                 Err(error) => {
                     self.stopped.borrow_mut().push((id, format!("it does not start: {error:#}")));
@@ -508,7 +509,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// A copy of a node: the network may refuse it at any time, and nobody misses it.
+    /// Runs a clone of a node. The cluster may reject the clone at any time, so its exit is not a violation.
     async fn run_twin(&self, place: u64) -> anyhow::Result<()> {
         let twin = self.twin.borrow().as_ref().map(|twin| (Arc::clone(&twin.machine), twin.directory.clone()));
         let (machine, directory) = twin.context("nobody made a copy")?;
@@ -519,7 +520,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Whether it is a member, and votes if it is to.
+    /// Whether a leader lists the node as a member, and as a voter if it is meant to vote.
     pub(super) fn is_settled(&self, id: u64) -> bool {
         let votes = id <= self.options.voters();
         let running = self.running.borrow();
@@ -530,7 +531,7 @@ impl Cluster {
         })
     }
 
-    /// Whether every node is what it is to be, and nobody else is a member.
+    /// Whether every node has its intended role, and there is no other member.
     pub(crate) fn is_whole(&self) -> bool {
         let running = self.running.borrow();
         let leaders = running.values().map(Running::status_now).filter(Status::leads);
@@ -539,7 +540,7 @@ impl Cluster {
         u64::try_from(members) == Ok(self.options.nodes) && (1..=self.options.nodes).all(|id| self.is_settled(id))
     }
 
-    /// A program's or an operator's way to all nodes, beginning with another one for each `nth`. On a host.
+    /// Creates a client for all nodes; `nth` selects the node that it tries first. Must be called on a simulated host.
     pub(crate) fn way(&self, kind: Kind, nth: u64) -> anyhow::Result<Way> {
         let directory = self.options.directory.join("identities");
         let paths = CredentialsPaths {
@@ -555,17 +556,17 @@ impl Cluster {
         Ok(way.spread(usize::try_from(nth).unwrap_or(0)))
     }
 
-    /// The machine whose node leads the highest term, even if it is cut off. Outside of all hosts.
+    /// The machine whose node leads the highest term, even if it is cut off. Must be called outside all hosts.
     pub(crate) fn leader(&self) -> Option<u64> {
         self.leader_by(Running::status)
     }
 
-    /// The machine whose node leads, as a majority knows.
+    /// The machine whose node leads and is in contact with a majority.
     pub(super) fn leader_now(&self) -> Option<u64> {
         self.leader_by(Running::status_now)
     }
 
-    /// When the leader started.
+    /// The time at which the leader's process started.
     pub(super) fn leader_since(&self) -> Option<Duration> {
         let running = self.running.borrow();
         self.leader_now().and_then(|id| running.get(&id)).map(|node| node.since)
@@ -577,13 +578,13 @@ impl Cluster {
         leaders.max_by_key(|(_, status)| status.term).map(|(id, _)| id)
     }
 
-    /// Deletion epochs so far: one for each command that condemned chunks.
+    /// The number of deletion epochs so far. Each command that marks chunks for deletion begins one.
     pub(crate) fn burials(&self) -> u64 {
         let epoch = |node: &Running| rows::images_head(node.view()).map_or(0, |head| head.epoch);
         self.running.borrow().values().map(epoch).max().unwrap_or(0)
     }
 
-    /// Nothing passes from the first node of each pair to the second.
+    /// Drops all traffic from the first node of each pair to the second.
     pub(crate) fn cut(&self, sim: &Sim<'static>, links: &BTreeSet<(u64, u64)>) {
         let links: Vec<(u64, u64)> = links.iter().map(|(from, to)| (self.place(*from), self.place(*to))).collect();
         for (from, to) in &links {
@@ -594,7 +595,7 @@ impl Cluster {
         }
     }
 
-    /// What one node sends another, and the other way, waits until links are set anew.
+    /// Holds back the messages between two nodes, in both directions, until the links are reset.
     pub(crate) fn hold(&self, sim: &Sim<'static>, one: u64, other: u64) {
         sim.hold(host(self.place(one)), host(self.place(other)));
     }
@@ -605,17 +606,15 @@ impl Cluster {
         self.machines[&id].lose_power(random);
     }
 
-    /// The data directory of a node.
     pub(super) fn data(&self, id: u64) -> PathBuf {
         self.directory(id).join("data")
     }
 
-    /// Where a node keeps its chunks.
     pub(crate) fn chunk_directory(&self, id: u64) -> PathBuf {
         self.data(id).join("chunks")
     }
 
-    /// Flips a bit of a chunk of a node, if it has one that another node has as well.
+    /// Flips a bit in one of a node's chunks that has a good copy on another node. Returns `false` if there is none.
     pub(crate) fn rot(&self, id: u64, chance: &mut Chance) -> bool {
         let others: Vec<PathBuf> =
             self.machines.keys().filter(|it| **it != id).map(|it| self.chunk_directory(*it)).collect();
@@ -625,18 +624,18 @@ impl Cluster {
         is_flipped
     }
 
-    /// Starts it again.
+    /// Restarts a node.
     pub(crate) fn bounce(&self, sim: &mut Sim<'static>, id: u64) {
         sim.bounce(host(self.place(id)));
     }
 
-    /// A stream of chance of its own.
+    /// Returns an independent random generator for this seed and stream.
     pub(crate) fn random(&self, stream: u64) -> StdRng {
         StdRng::seed_from_u64(self.options.seed ^ stream << 32)
     }
 }
 
-/// Simulated connections never send again what was lost: only keep-alive frees one that hangs.
+/// Simulated connections never retransmit lost data, so only keep-alive detects a connection that hangs.
 fn options() -> ConnectOptions {
     let mut options = ConnectOptions::default();
     options.channel.connect_timeout = Duration::from_secs(1);

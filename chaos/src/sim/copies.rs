@@ -1,5 +1,5 @@
-//! What happens to whole computers: one is put back from an older copy of its disk, one runs twice, one gets another address. A
-//! copy is made between two ticks, so it is what a power cut at that moment would have left at least.
+//! Faults of whole servers: a rollback to an older copy of the disk, a clone that runs beside the original, and changed
+//! addresses. A copy is made between two ticks, so it holds the data that would certainly survive a power cut at that moment.
 
 use super::chunks::{SITES_MIN, chunks_of};
 use super::cluster::{Cluster, Machine, SPARE, Tenant, Twin, host};
@@ -19,19 +19,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use turmoil::Sim;
 
-/// What was in a data directory, and on the simulated disks that belong to it.
+/// A copy of a node's data directory and of its simulated disks.
 pub(crate) struct Copy {
     log: Image,
-    /// Rows of each engine, by its place in the data directory.
+    /// The rows of each engine, by the engine's path within the data directory.
     engines: BTreeMap<PathBuf, Arc<Rows>>,
-    /// The real files.
+    /// The directory that holds the copies of the real files.
     files: PathBuf,
-    /// When it was made.
     made_ns: u64,
 }
 
 impl Machine {
-    /// The copy is its data directory from now on.
+    /// Replaces the machine's data directory and simulated disks with the copy.
     fn put_back(&self, data: &Path, copy: &Copy) -> io::Result<()> {
         if data.exists() {
             fs::remove_dir_all(data)?;
@@ -45,7 +44,7 @@ impl Machine {
 }
 
 impl Cluster {
-    /// Copies the directory of a node as it is.
+    /// Copies a node's data directory and simulated disks.
     pub(crate) fn copy(&self, sim: &Sim<'static>, id: u64) -> io::Result<Copy> {
         let (data, files) = (self.data(id), self.options.directory.join(format!("copy-{id}")));
         directories::copy(&data, &files)?;
@@ -54,7 +53,7 @@ impl Cluster {
         Ok(Copy { log, engines, files, made_ns: nanos(sim.elapsed()) })
     }
 
-    /// A node that does not run has an older copy of its directory from now on.
+    /// Rolls a stopped node back to an older copy of its directory.
     pub(crate) fn put_back(&self, sim: &Sim<'static>, id: u64, copy: &Copy) -> io::Result<()> {
         let machine = &self.machines[&id];
         machine.put_back(&self.data(id), copy)?;
@@ -65,7 +64,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Whether an image would be lost with the directories of these nodes. Reads many chunks: not for every tick.
+    /// Whether losing the directories of these nodes would lose an image. Reads many chunks, so do not call it on every tick.
     pub(crate) fn have_only_copies(&self, nodes: &[u64]) -> io::Result<bool> {
         let (theirs, others): (Vec<u64>, Vec<u64>) = self.machines.keys().partition(|id| nodes.contains(id));
         let others: Vec<PathBuf> = others.into_iter().map(|id| self.chunk_directory(id)).collect();
@@ -78,13 +77,13 @@ impl Cluster {
         let named = self.chunks_of_images();
         let is_needed = |place: &Path, count: usize| {
             let name = place.file_name().unwrap_or_default().to_string_lossy();
-            // Two receipts are enough for an image, so its commit may be on its way.
+            // Two receipts are enough to commit an image, so a commit that needs this chunk may be in flight.
             count >= SITES_MIN || named.contains(&*name)
         };
         Ok(holders.iter().any(|(place, count)| is_needed(place, *count) && !rot::is_good_in(&others, place)))
     }
 
-    /// Names of all chunks that an image needs, as the node says that has applied most.
+    /// The names of all chunks that images need, according to the node with the highest applied index.
     fn chunks_of_images(&self) -> BTreeSet<String> {
         let running = self.running.borrow();
         let Some(node) = running.values().max_by_key(|node| node.digests().0) else { return BTreeSet::new() };
@@ -93,11 +92,11 @@ impl Cluster {
         chunks.map(|chunk| chunk.to_string()).collect()
     }
 
-    /// The directory of a node that does not run is set aside: when it starts it joins anew. Returns where its outbox is now.
+    /// Moves a stopped node's directory aside, so that the node rejoins at its next start. Returns the old outbox's new path.
     pub(crate) fn set_aside(&self, sim: &Sim<'static>, id: u64) -> io::Result<PathBuf> {
         let (data, machine) = (self.data(id), &self.machines[&id]);
         let number = machine.number();
-        // What it noted since it was put back is set aside too.
+        // The records of reads that the node has made since its rollback are lost too.
         if let Some(lie) = self.lies.borrow_mut().iter_mut().rfind(|lie| lie.node == number) {
             self.part_from_outbox(id, sim.elapsed(), Cause::SetAside { old_since_ns: lie.to_ns });
             lie.to_ns = nanos(sim.elapsed());
@@ -111,7 +110,7 @@ impl Cluster {
         Ok(aside.join(outboxes::DIRECTORY))
     }
 
-    /// Starts a copy of a node beside it, at a host of its own.
+    /// Starts a clone of a node on the spare host, while the original keeps running.
     pub(crate) fn start_twin(&self, sim: &mut Sim<'static>, id: u64, copy: &Copy) -> io::Result<()> {
         let directory = self.options.directory.join("twin");
         fs::create_dir(&directory)?;
@@ -127,14 +126,14 @@ impl Cluster {
         Ok(())
     }
 
-    /// Ends it, and nothing of it is left.
+    /// Stops the clone and deletes its directory.
     pub(crate) fn end_twin(&self, sim: &mut Sim<'static>) -> io::Result<()> {
         sim.crash(host(SPARE));
         self.tenants.borrow_mut().remove(&SPARE);
         self.twin.take().map_or(Ok(()), |twin| fs::remove_dir_all(twin.directory))
     }
 
-    /// Nodes stop, and start at other hosts: each at the one that follows it.
+    /// Crashes each listed node, and restarts it on the host paired with it.
     pub(crate) fn relocate(&self, sim: &mut Sim<'static>, nodes: &[(u64, u64)], random: &mut StdRng) -> io::Result<()> {
         for (id, _) in nodes {
             let place = self.place(*id);

@@ -1,5 +1,5 @@
-//! A simulated engine of the state: rows in memory, of which a power cut keeps what was synced and perhaps some of the batches
-//! after it. Sealing, counting, digests, CHECKPOINT and rebuilding are the product's, above it.
+//! A simulated storage engine with rows in memory. A power cut keeps the synced rows and a random prefix of the later batches.
+//! Encryption, counters, digests, CHECKPOINT and rebuilding are the product's real code, above this engine.
 
 use plantao_domain::view::Order;
 use plantao_node_store::storage::state::OpenEngine;
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// In each directory that was opened: its rows are known here. Gone with the directory, as an engine's files are.
+/// A marker file in each opened directory. If the directory is deleted, its simulated rows are discarded like real files.
 const MARK: &str = "SIMULATED";
 
 pub(crate) type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -20,7 +20,7 @@ pub(crate) type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 struct Contents {
     rows: Arc<Rows>,
     synced: Arc<Rows>,
-    /// Written after the sync.
+    /// The batches written since the last sync.
     since: Vec<RawBatch>,
 }
 
@@ -45,7 +45,7 @@ fn lock(shared: &Shared) -> MutexGuard<'_, Contents> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The engine directories of one node. They outlive the node.
+/// The engine directories of one node. They survive the node's restarts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EngineDisk(Arc<Disk>);
 
@@ -71,7 +71,7 @@ impl EngineDisk {
         }
     }
 
-    /// The rows that are synced below `data`, by the engine's place in it.
+    /// Returns the synced rows of each engine, by the engine's path within `data`.
     pub(crate) fn copied(&self, data: &Path) -> BTreeMap<PathBuf, Arc<Rows>> {
         let within = |path: &Path| path.strip_prefix(data).ok().map(Path::to_owned);
         let directories = self.directories();
@@ -81,14 +81,14 @@ impl EngineDisk {
             .collect()
     }
 
-    /// These rows and no others are below `data`.
+    /// Replaces all engines with these, at their paths within `data`.
     pub(crate) fn put_back(&self, data: &Path, engines: &BTreeMap<PathBuf, Arc<Rows>>) {
         let of = |rows: &Arc<Rows>| Contents { rows: Arc::clone(rows), synced: Arc::clone(rows), since: Vec::new() };
         let engines = engines.iter().map(|(place, rows)| (data.join(place), Arc::new(Mutex::new(of(rows)))));
         *self.directories() = engines.collect();
     }
 
-    /// Looks at every row as it is stored.
+    /// Calls `look` with every stored key and value.
     pub(crate) fn contents(&self, mut look: impl FnMut(&[u8])) {
         for shared in self.directories().values() {
             lock(shared).rows.iter().for_each(|(key, value)| {
@@ -106,7 +106,7 @@ impl EngineDisk {
     fn open(&self, directory: &Path) -> Result<SimulatedEngine, EngineError> {
         let mark = directory.join(MARK);
         let mut directories = self.directories();
-        // Each purge leaves the rows of a deleted directory behind.
+        // Each purge deletes a directory. Drop its rows, which would otherwise stay in memory.
         directories.retain(|directory, _| directory.exists());
         if !mark.exists() {
             std::fs::write(&mark, b"").map_err(EngineError::fault)?;

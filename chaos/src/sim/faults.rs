@@ -1,6 +1,6 @@
-//! Makes the faults of the common list in the simulated world.
+//! Injects the scheduled faults into the simulation.
 //!
-//! Faults that want to be alone wait until the network is whole, and all others wait until it is whole again:
+//! A fault that must run alone waits until the cluster is healthy, and all other faults wait until the cluster has recovered:
 //! ```text
 //! old copy   copied ── goes on ── put back ─► refused ─► operator: reinit, join, import ─► whole
 //! two of them                     the second one is put back when the first has its vote again, unless more may fail at once
@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use turmoil::Sim;
 
-/// Kinds that this world makes.
+/// The kinds of fault that the simulation supports.
 pub(crate) const KINDS: [Kind; 17] = [
     Kind::Kill,
     Kind::KillAll,
@@ -40,63 +40,63 @@ pub(crate) const KINDS: [Kind; 17] = [
     Kind::StalledTransfer,
 ];
 
-/// Entries that a node may lack and still count as whole: programs write all the time.
+/// A node that lags by at most this many entries counts as caught up, because clients never stop writing.
 const BEHIND_MAX: u64 = 50;
 const FILES: &str = "the files of a node are this process's own";
-/// A node that was put back finds out within this what it is, and an operator reads it.
+/// Within this time, a rolled-back node detects its rollback and the operator reads the warning.
 const FOUND_OUT: Duration = Duration::from_secs(4);
-/// Half of the nodes that are put back have no link for so long. They cannot know what they are, so they take provisional work.
+/// Half of the rolled-back nodes start cut off for this long. They cannot detect the rollback, so they accept provisional work.
 const UNPLUGGED: Duration = Duration::from_secs(3);
-/// The isolation of a node waits at most so long for the worst moment. Its clerk makes a call or two meanwhile.
+/// How long an isolation may wait for the worst moment. The node's clerk makes one or two calls in this time.
 const AIMING_MAX: Duration = Duration::from_secs(1);
-/// What a fault that came alone did to a node shows within this.
+/// The effects of a fault that must run alone become visible within this time.
 const SHOWN: Duration = Duration::from_secs(2);
-/// A leader that runs for so long has heard every node. Of two machines with one identity it works with the one that it heard first.
+/// A leader with this uptime has heard from every node. Between a node and its clone, it keeps the one that it heard first.
 const FAMILIAR: Duration = Duration::from_secs(3);
-/// Between two looks whether images are on other nodes too.
+/// How often a pending rollback checks whether other nodes have copies of all images.
 const COPIED_EVERY: Duration = Duration::from_secs(1);
 
-/// Stream of the seed that says which bit flips.
+/// The random stream that chooses which bit flips.
 const ROT: u64 = 1 << 35;
 
 struct Active {
-    /// Its place in [`Injector::spans`].
+    /// The fault's index in [`Injector::spans`].
     nth: usize,
     fault: Fault,
     ends: Duration,
-    /// Whom it met.
+    /// The affected node.
     node: u64,
-    /// The next turn of a link that flaps.
+    /// The time at which a flapping link next changes state.
     turn: Duration,
     open: bool,
 }
 
-/// Faults as they are due.
+/// Begins and ends faults when they are due.
 pub(crate) struct Injector {
     cluster: Cluster,
     random: StdRng,
     chance: Chance,
     planned: std::vec::IntoIter<Planned>,
     next: Option<Planned>,
-    /// How much later than planned faults come: some wait until the network is whole.
+    /// How far the schedule has slipped, because some faults wait until the cluster is healthy.
     late: Duration,
-    /// After a fault that wants to be alone, until the network is whole again.
+    /// True from the end of a fault that must run alone until the cluster has recovered.
     is_mending: bool,
-    /// Not before this, by the time of the simulation.
+    /// The cluster does not count as recovered before this simulated time.
     whole_from: Duration,
     active: Vec<Active>,
     down: BTreeSet<u64>,
-    /// Older copies of directories that are to be put back.
+    /// The copies made by active rollback faults.
     copies: Vec<(u64, Copy)>,
-    /// Those that are put back as soon as the others are a majority without these nodes.
+    /// Copies of ended rollback faults. Each node is rolled back as soon as the other nodes form a majority without it.
     returning: Vec<(u64, Copy)>,
-    /// Nodes that were put back without a link, and when they get one.
+    /// Rolled-back nodes that are still cut off, and the time at which their links return.
     unplugged: Option<(Vec<u64>, Duration)>,
-    /// Until when the next fault waits for the worst moment.
+    /// The deadline until which the next fault waits for the worst moment.
     aims_until: Option<Duration>,
     recorder: Recorder,
     desk: Desk,
-    /// What came so far, and what was left out.
+    /// The faults so far, including the skipped ones.
     pub(crate) spans: Vec<Span>,
 }
 
@@ -126,7 +126,7 @@ impl Injector {
         }
     }
 
-    /// Does what is due at `now`, counted from the start of the safety phase.
+    /// Begins and ends the faults that are due. `now` counts from the start of the safety phase.
     pub(crate) fn tick(&mut self, sim: &mut Sim<'static>, now: Duration) {
         let mut changed = false;
         self.mend(sim);
@@ -143,7 +143,7 @@ impl Injector {
             if self.active[at].ends <= now {
                 let ended = self.active.swap_remove(at);
                 self.end(sim, &ended);
-                // The operator holds links of its own meanwhile.
+                // During a stalled transfer the operator holds links itself, and resetting the links would release them.
                 changed |= !matches!(ended.fault, Fault::StalledTransfer { .. });
             } else if let Fault::Flap { every_ms, .. } = self.active[at].fault
                 && self.active[at].turn <= now
@@ -158,14 +158,14 @@ impl Injector {
         }
     }
 
-    /// What an operator does about nodes that say that they are old copies, and older copies that are to be put back.
+    /// Rejoins the nodes that report being rolled back, as an operator would, and performs pending rollbacks.
     pub(crate) fn mend(&mut self, sim: &mut Sim<'static>) {
         if self.unplugged.take_if(|(_, until)| *until <= sim.elapsed()).is_some() {
             self.set_links(sim);
         }
         let refused: Vec<u64> = self.cluster.refused.borrow().keys().copied().collect();
         for id in refused {
-            // Those that do not run are joining anew.
+            // A node that is not running is already rejoining.
             if self.cluster.running.borrow().contains_key(&id) {
                 self.cluster.crash(sim, id, &mut self.random);
                 let outbox = self.cluster.set_aside(sim, id).expect(FILES);
@@ -198,12 +198,12 @@ impl Injector {
         }
     }
 
-    /// Whether the network was whole again after every fault that came alone.
+    /// Whether the cluster has recovered from every fault that must run alone.
     pub(crate) const fn is_done(&self) -> bool {
         !self.is_mending
     }
 
-    /// Whether every node runs, is what it is to be, and is not far behind, and no operator has anything to do.
+    /// Whether every node runs, has its intended role and is caught up, and the operator has no work left.
     fn is_whole(&self) -> bool {
         let running = self.cluster.running.borrow();
         let applied: Vec<u64> = running.values().map(|node| node.digests().0).collect();
@@ -215,7 +215,8 @@ impl Injector {
         is_quiet && is_all && is_close && take_part() && self.cluster.is_whole()
     }
 
-    /// A fault that wants to be alone waits until nothing else is wrong, and the others wait until it is mended.
+    /// A fault that must run alone waits until the cluster is healthy, and other faults wait until the cluster has recovered from
+    /// it.
     fn may_begin(&self, fault: &Fault, now: Duration) -> bool {
         let is_free = !self.is_mending && !self.active.iter().any(|other| other.fault.wants_to_be_alone());
         let is_familiar = || self.cluster.leader_since().is_some_and(|since| since + FAMILIAR <= now);
@@ -224,15 +225,15 @@ impl Injector {
             && (!matches!(fault, Fault::Clone(_)) || is_familiar())
     }
 
-    /// Whether an isolation still waits until the leader has decided a request of the node's clerk, whose answer is then lost.
-    /// Chance alone hardly ever cuts a link at that moment.
+    /// Whether to delay an isolation until the leader has decided a request of the node's clerk, so that the response is lost. A
+    /// random cut hardly ever hits that moment.
     fn is_aiming(&mut self, fault: Fault, now: Duration) -> bool {
         let Fault::Isolate(Whom::Node(at)) = fault else { return false };
         let until = *self.aims_until.get_or_insert(now + AIMING_MAX);
         now < until && !self.cluster.is_answer_on_its_way(node_at(at), &self.recorder)
     }
 
-    /// Ends everything.
+    /// Ends all active faults, and cancels the rest of the schedule.
     pub(crate) fn heal(&mut self, sim: &mut Sim<'static>) {
         self.next = None;
         for ended in std::mem::take(&mut self.active) {
@@ -259,7 +260,7 @@ impl Injector {
         left_out.is_none()
     }
 
-    /// Makes a fault, or says why not now.
+    /// Injects a fault, or returns the reason for skipping it.
     fn make(&mut self, sim: &mut Sim<'static>, fault: Fault, node: u64, nodes: &[usize]) -> Option<&'static str> {
         match fault {
             Fault::Kill(_) => {
@@ -268,7 +269,7 @@ impl Injector {
                 }
                 self.cluster.crash(sim, node, &mut self.random);
             }
-            // Everybody loses power at once: what was acknowledged must be on a majority's disks.
+            // All nodes lose power at once, so every acknowledged write must be on the disks of a majority.
             Fault::KillAll => {
                 for id in 1..=self.cluster.options.nodes {
                     if self.down.insert(id) {
@@ -341,7 +342,7 @@ impl Injector {
         }
     }
 
-    /// Links as all active faults together want them.
+    /// Resets all links, then applies the cuts and holds of the active faults.
     fn set_links(&self, sim: &mut Sim<'static>) {
         let nodes = self.cluster.options.nodes;
         let hosts = self.cluster.addresses.keys();
@@ -362,7 +363,7 @@ impl Injector {
                     cut.extend([(one, other), (other, one)]);
                 }
                 Fault::OneWay { from, to } => drop(cut.insert((node_at(from), node_at(to)))),
-                // Its messages come all at once when it goes on, as those of a process that was stopped.
+                // A paused node's messages arrive all at once when it resumes, as with a suspended process.
                 Fault::Pause(_) => others.for_each(|other| self.cluster.hold(sim, *node, other)),
                 _ => {}
             }
@@ -374,7 +375,7 @@ impl Injector {
     }
 }
 
-/// The node at a position.
+/// Converts a position, counted from 0, to a machine id, counted from 1.
 fn node_at(at: usize) -> u64 {
     u64::try_from(at).unwrap_or(0) + 1
 }

@@ -1,4 +1,4 @@
-//! What must hold between nodes after every tick, seen from inside. A history shows that something was lost; this shows when.
+//! Invariants on the nodes' internal state, checked after every tick. A history shows that data was lost; these checks show when.
 
 use super::cluster::Cluster;
 use super::log::Contents;
@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 
 static PLAINTEXT: LazyLock<Needle> = LazyLock::new(|| Needle::of(NEEDLE));
 
-/// An entry, with its content.
+/// A committed entry's id and the hash of its payload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Committed {
     id: EntryId,
@@ -28,36 +28,36 @@ impl Committed {
     }
 }
 
-/// What was seen so far.
+/// The observations from earlier ticks that the checks compare against.
 #[derive(Default)]
 pub(crate) struct Invariants {
     /// The entry that was committed at each index.
     committed: BTreeMap<u64, Committed>,
-    /// Up to where each node's committed entries were compared with those; from 0 again after a start.
+    /// For each node, the highest index that was compared with `committed`. A restart resets it.
     compared: BTreeMap<u64, u64>,
-    /// Up to where each disk holds for certain what was committed: it never loses that again.
+    /// For each disk, the index up to which it durably holds the committed entries. The disk must never lose them.
     kept: BTreeMap<u64, u64>,
-    /// Digests of the rows and of the answers at each index.
+    /// The digests of the rows and of the responses at each index.
     digests: BTreeMap<u64, ([u8; 32], [u8; 32])>,
     last: BTreeMap<u64, Status>,
     /// The index of each node's checkpoint and the number of its engine's syncs, at the last tick.
     checkpoints: BTreeMap<u64, (u64, u64)>,
     /// How often each machine had started at the last tick.
     starts: BTreeMap<u64, u64>,
-    /// Terms and nodes that led: openraft's votes are ordered by both, so a term may have two leaders, and the one with the
-    /// higher number is the later one.
+    /// The term and node id of each leader. openraft orders votes by both, so a term may have two leaders, and the one with the
+    /// higher node id is the later one.
     leaders: BTreeSet<(u64, u64)>,
     votes: BTreeMap<u64, (u64, u64)>,
     told: BTreeSet<String>,
 }
 
 impl Invariants {
-    /// Every node that runs, as it was at the last tick.
+    /// The status of every running node at the last tick.
     pub(crate) const fn nodes(&self) -> &BTreeMap<u64, Status> {
         &self.last
     }
 
-    /// Leaders seen.
+    /// The number of distinct pairs of term and leader seen so far.
     pub(crate) fn leaderships(&self) -> usize {
         self.leaders.len()
     }
@@ -74,7 +74,7 @@ impl Invariants {
             self.compared.remove(&id);
             self.last.remove(&id);
         }
-        // A node that moves loses its power and starts again between two ticks.
+        // A relocated node crashes and restarts between two ticks, so only its start counter shows the restart.
         for (id, machine) in cluster.machines.iter() {
             if self.starts.insert(*id, machine.starts()) != Some(machine.starts()) {
                 self.compared.remove(id);
@@ -85,7 +85,7 @@ impl Invariants {
         self.last.retain(|id, _| running.contains_key(id));
         self.compared.retain(|id, _| running.contains_key(id));
         let statuses: BTreeMap<u64, Status> = running.iter().map(|(id, node)| (*id, node.status())).collect();
-        // All leaders first: whoever is behind a newer one is excused.
+        // Record all leaders first, because a leader that a newer one has superseded is exempt from leader completeness.
         for status in statuses.values().filter(|status| status.role == Role::Leader) {
             if self.leaders.insert((status.term, status.node)) {
                 self.durable_votes(cluster, status, findings);
@@ -119,7 +119,7 @@ impl Invariants {
         }
     }
 
-    /// Leader completeness: whoever leads has everything that was committed before, and not something else in its place.
+    /// Checks leader completeness: the newest leader's log holds every entry that was committed before.
     fn leader_has_all(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
         let (node, term) = (status.node, status.term);
         if status.role != Role::Leader || self.leaders.last().is_some_and(|newest| *newest > (term, node)) {
@@ -128,7 +128,7 @@ impl Invariants {
         let Some(id) = cluster.machine_of(node) else { return };
         let log = cluster.machines[&id].log.lock();
         let led_before = self.last.get(&id).is_some_and(|last| last.role == Role::Leader && last.term == term);
-        // All of them once, and then the newest.
+        // Check all committed entries when the node becomes leader, and afterwards only the newest.
         let count = if led_before { 1 } else { usize::MAX };
         let before: Vec<EntryId> = self.committed.values().rev().map(|entry| entry.id).take(count).collect();
         let missing = before.into_iter().find(|id| !log.image.holds(*id));
@@ -138,7 +138,7 @@ impl Invariants {
         });
     }
 
-    /// Whoever leads a term was elected by votes that are on the disks of a majority: one that is forgotten could be given again.
+    /// Checks that a new leader's votes are on the disks of a majority, because a forgotten vote could be cast twice.
     fn durable_votes(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
         let (node, term) = (status.node, status.term);
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
@@ -147,8 +147,8 @@ impl Invariants {
             vote.is_some_and(|vote| (vote.term, vote.node) >= (term, node))
         };
         let count = voters.iter().filter(voted).count();
-        // While voters change, the votes that count are those of another list. Whoever votes alone has nobody to elect another, and
-        // acknowledges nothing before its own disk has what came after its vote.
+        // During a membership change, the votes came from a different set of voters. A sole voter has no rival, and acknowledges
+        // nothing before the entries after its vote are on its own disk.
         let is_alone = voters.len() == 1;
         self.require(status.changing || is_alone || 2 * count > voters.len(), "durable votes", findings, || {
             format!("n{node} leads term {term}, and its votes are on the disks of {count} of {} voters", voters.len())
@@ -157,7 +157,7 @@ impl Invariants {
 
     fn never_goes_back(&mut self, id: u64, status: &Status, findings: &mut Findings) {
         let Some(last) = self.last.get(&id) else { return };
-        // What it knows to be committed begins anew with each leader, itself included.
+        // The commit index is left out: a node learns it anew from each leader, including itself.
         let figures = |status: &Status| [status.term, status.applied_index, status.purged_index];
         let (before, now) = (figures(last), figures(status));
         let holds = before.iter().zip(&now).all(|(before, now)| before <= now);
@@ -166,12 +166,12 @@ impl Invariants {
         });
     }
 
-    /// What a leader says is committed is on the disks of a majority, whatever else happens to them.
+    /// Checks that the entry at a leader's commit index is durable on a majority of the voters.
     fn durable_majority(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
         let Some(id) = cluster.machine_of(status.node) else { return };
         let index = status.committed_index;
         let known = self.last.get(&id).map_or(0, |last| last.committed_index);
-        // While voters change, two majorities count; the tick after shows it.
+        // A membership change needs two majorities, so the check waits for a tick after the change.
         if status.role != Role::Leader || status.changing || index <= known {
             return;
         }
@@ -188,8 +188,8 @@ impl Invariants {
         });
     }
 
-    /// A start applies the log up to the commit that it has noted, without asking anybody. The status may be older than that note,
-    /// so this requires only what holds for every list of voters: two disks.
+    /// At startup a node applies its log up to the saved commit index without asking its peers. The status may be older than that
+    /// index, so this check requires only what holds for any set of voters: the entry is on two disks.
     fn saved_commit(&mut self, cluster: &Cluster, id: u64, status: &Status, findings: &mut Findings) {
         let Some(entry) = cluster.machines[&id].log.lock().image.committed else { return };
         let voters = status.members.iter().filter(|member| member.voter).count();
@@ -199,9 +199,9 @@ impl Invariants {
         });
     }
 
-    /// What one node holds committed at an index, every node does, and it is sealed.
+    /// Checks that all nodes hold the same committed entry at each index, and that the entry contains no plaintext.
     fn logs_match(&mut self, cluster: &Cluster, status: &Status, findings: &mut Findings) {
-        // What a follower is told to be committed may lie beyond what it shares with its leader; what it applied does not.
+        // A follower's commit index may lie beyond the part of its log that matches the leader's, but its applied index cannot.
         let upto = if status.role == Role::Leader { status.committed_index } else { status.applied_index };
         let Some(id) = cluster.machine_of(status.node) else { return };
         let from = self.compared.get(&id).map_or(0, |compared| compared + 1);
@@ -235,7 +235,7 @@ impl Invariants {
         });
     }
 
-    /// A disk that held a committed entry for certain holds it until it is purged, over every power cut and start.
+    /// Checks that a disk keeps each durable committed entry until the entry is purged, across all power cuts and restarts.
     fn disk_keeps(&mut self, id: u64, log: &Contents, findings: &mut Findings) {
         let mut upto = self.kept.get(&id).copied();
         let held = upto.and_then(|upto| self.committed.get(&upto));
@@ -243,8 +243,9 @@ impl Invariants {
         self.require(lost.is_none(), "disk", findings, || format!("n{id} has lost {lost:?}, which is committed"));
         for (index, entry) in self.committed.range(upto.map_or(0, |upto| upto + 1)..) {
             if !log.durable.holds(entry.id) {
-                // Another entry stands here, so a majority without this disk has all up to here. Before Raft installs a snapshot
-                // over such a log, it cuts off all that this node does not know to be committed.
+                // This disk has a conflicting entry here, so a majority without this disk holds everything up to this index.
+                // Before Raft installs a snapshot over such a log, it truncates all entries that this node does not know to be
+                // committed.
                 if log.durable.entries.contains_key(index) {
                     self.kept.remove(&id);
                     return;
@@ -258,7 +259,7 @@ impl Invariants {
         }
     }
 
-    /// Once for each text: what holds no more goes on not to hold.
+    /// Reports each distinct violation only once, because a broken invariant stays broken on later ticks.
     fn require(&mut self, holds: bool, check: &'static str, findings: &mut Findings, what: impl FnOnce() -> String) {
         if !holds {
             let what = what();

@@ -6,15 +6,15 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::time::{Sleep, sleep};
 
-/// What one TCP segment carries, and what its IP and TCP headers add.
+/// The payload of one TCP segment, and (below) the size of its IP and TCP headers.
 const SEGMENT_BYTES: usize = 1_448;
 const HEADER_BYTES: usize = 52;
-/// What a limited line takes from one socket at once.
+/// The most bytes that a rate-limited link accepts from one socket in one write.
 const BURST_BYTES: usize = 4 * SEGMENT_BYTES;
-/// What the router holds before it makes senders wait.
+/// The router's queue length. Senders wait while the queue is longer.
 const QUEUE: Duration = Duration::from_millis(50);
 
-/// Clones are the same line.
+/// Clones share the same link.
 #[derive(Clone, Default)]
 pub(crate) struct Line(Arc<Mutex<State>>);
 
@@ -22,7 +22,7 @@ pub(crate) struct Line(Arc<Mutex<State>>);
 struct State {
     sent_bytes: u64,
     bits_per_second: Option<u64>,
-    /// When all that was sent has left, in simulated time.
+    /// The simulated time at which all bytes sent so far will have left the link.
     free_at: Duration,
 }
 
@@ -31,7 +31,7 @@ impl Line {
         self.state().bits_per_second = Some(bits_per_second);
     }
 
-    /// With the headers of IP and TCP, and without bare acknowledgements.
+    /// Includes IP and TCP headers, but not bare acknowledgements.
     pub(crate) fn sent_bytes(&self) -> u64 {
         self.state().sent_bytes
     }
@@ -45,14 +45,14 @@ impl Line {
     }
 }
 
-/// One socket's use of a line.
+/// One socket's handle for sending on a link.
 pub(super) struct Sender {
     line: Line,
     pause: Option<Pin<Box<Sleep>>>,
 }
 
 impl Sender {
-    /// How many of `bytes` may go now. A socket that has waited for its turn goes, so none starves.
+    /// Returns how many of `bytes` may be sent now. A socket that has waited once always sends next, so no socket starves.
     pub(super) fn poll_room(&mut self, cx: &mut Context<'_>, bytes: usize) -> Poll<usize> {
         let State { bits_per_second: Some(_), free_at, .. } = *self.line.state() else { return Poll::Ready(bytes) };
         let wait = free_at.saturating_sub(now() + QUEUE);

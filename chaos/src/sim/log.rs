@@ -1,4 +1,5 @@
-//! A simulated log: readable at once, durable when its disk has flushed, and at a power cut whatever had got there by then.
+//! A simulated Raft log. Writes are readable at once and durable after a flush. A power cut keeps a prefix of the unflushed
+//! writes.
 //!
 //! ```text
 //! append, vote, truncate, purge ──► image (readers) + pending ──► one flush for all that queued up ──► durable ──► callbacks
@@ -15,7 +16,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// What a log holds.
+/// The contents of a log at one moment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Image {
     pub(crate) vote: Option<Ballot>,
@@ -33,7 +34,7 @@ impl Image {
         WalState { vote: self.vote, last: self.last(), purged: self.purged, committed: self.committed }
     }
 
-    /// Whether the entry is here, or went when everything up to it had become a snapshot.
+    /// Whether the log holds the entry, or has purged its index after a snapshot.
     pub(crate) fn holds(&self, id: EntryId) -> bool {
         self.purged.is_some_and(|purged| purged.index >= id.index)
             || self.entries.get(&id.index).is_some_and(|entry| entry.id == id)
@@ -66,26 +67,27 @@ enum Operation {
 
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
-    /// What readers see.
+    /// The contents that readers see, including unflushed writes.
     pub(crate) image: Image,
-    /// What survives a power cut for certain.
+    /// The contents that certainly survive a power cut.
     pub(crate) durable: Image,
-    /// What did before the directory was last replaced, and the time before: an old copy is set aside moments after it was put back.
+    /// The durable contents before each of the last two replacements: a rolled-back directory is set aside moments later.
     before: [Image; 2],
-    /// Numbered: a log that was closed in the middle of a flush leaves some, and the next flush of the same disk writes them too.
+    /// Unflushed operations with sequence numbers. A log that closes during a flush leaves some, which the disk's next flush
+    /// writes.
     pending: VecDeque<(u64, Operation)>,
     submitted: u64,
 }
 
 impl Contents {
-    /// Whether the entry survives a power cut, or would have if nobody had put the directory back: what the node acknowledged just
-    /// before is committed a moment later.
+    /// Whether the entry is durable, or was durable before a rollback. The leader may commit an entry a moment after the node
+    /// that acknowledged it was rolled back.
     pub(crate) fn has_kept(&self, id: EntryId) -> bool {
         self.durable.holds(id) || self.before.iter().any(|image| image.holds(id))
     }
 }
 
-/// One node's log disk. It outlives the node.
+/// One node's log disk, which survives the node's restarts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogDisk(Arc<Mutex<Contents>>);
 
@@ -94,17 +96,17 @@ impl LogDisk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Looks at the content of every entry that is in the log.
+    /// Calls `look` with the payload of every entry in the log.
     pub(crate) fn contents(&self, mut look: impl FnMut(&[u8])) {
         self.lock().image.entries.values().for_each(|entry| look(&entry.payload));
     }
 
-    /// What a power cut would leave for certain.
+    /// Returns the contents that would certainly survive a power cut.
     pub(crate) fn copied(&self) -> Image {
         self.lock().durable.clone()
     }
 
-    /// Has this and nothing else from now on; no log on it may be open.
+    /// Replaces the disk's contents with `image`. No log may be open on the disk.
     pub(crate) fn put_back(&self, image: &Image) {
         let mut contents = self.lock();
         contents.pending.clear();
@@ -113,7 +115,7 @@ impl LogDisk {
         contents.image = image.clone();
     }
 
-    /// Of what was not flushed, a random first part got to the disk, and not always whole entries of one call.
+    /// Simulates a power cut: a random prefix of the unflushed operations survives, and may end in the middle of an append.
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
         let mut contents = self.lock();
         let reached = random.random_range(0..=contents.pending.len());
@@ -131,7 +133,7 @@ impl LogDisk {
         contents.image = contents.durable.clone();
     }
 
-    /// The log on it, with a flusher on the runtime of the host that runs.
+    /// Opens the log, and spawns its flush task on the current host's runtime. `stalls` is the probability that a flush stalls.
     pub(crate) fn open(&self, seed: u64, stalls: f64) -> Arc<dyn ForeignLog> {
         let (queue, callbacks) = mpsc::unbounded_channel();
         tokio::spawn(flush(self.clone(), StdRng::seed_from_u64(seed), stalls, callbacks));
@@ -155,8 +157,8 @@ impl SimulatedLog {
     }
 }
 
-/// Group commit: what queued up during one flush shares the next one. Times vary widely, and now and then a disk stalls: with
-/// constant times whole classes of faults never show.
+/// Group commit: the operations that queue up during one flush share the next flush. Flush times vary widely and sometimes stall,
+/// because constant times would hide whole classes of bugs.
 async fn flush(
     disk: LogDisk,
     mut random: StdRng,
@@ -227,7 +229,7 @@ impl ForeignLog for SimulatedLog {
     }
 
     fn save_committed(&self, committed: EntryId) {
-        // Fails only when the flusher is gone, and then so is the node.
+        // This fails only if the flush task is gone, which means that the node has stopped.
         let _ = self.submit(Operation::Committed(committed), None);
     }
 

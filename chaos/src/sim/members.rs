@@ -1,5 +1,5 @@
-//! The profile `members`: an operator replaces, adds and removes servers over thin lines, voters fail for long, and at the end a
-//! majority of the voters is rolled back. That loses confirmed writes on purpose, so these runs have checks of their own.
+//! The profile `members`: an operator replaces, adds and removes servers over slow links, voters have long outages, and at the
+//! end a majority of the voters is rolled back. That loses confirmed writes on purpose, so these runs have their own checks.
 //!
 //! ```text
 //! ( images are stored ─► one drawn step ─► the members settle ─► checks )* ─► rollback ─► checks
@@ -32,14 +32,14 @@ use std::time::Duration;
 use tokio::time::sleep;
 use turmoil::Sim;
 
-/// A run has one step for so many of its seconds, and a spare host for each step.
+/// A run has one step per this many seconds of its duration, and a spare host for each step.
 pub(super) const STEP_SECONDS: u64 = 10;
 /// The setting `members.replace_silent_after` in these runs.
 pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
 
 const TICK: Duration = Duration::from_millis(10);
 const AGAIN: Duration = Duration::from_millis(500);
-/// Several megabytes of images need this long on a thin line.
+/// Timeout for a membership change, which may copy several megabytes of images over a slow link.
 const SETTLING_MAX: Duration = Duration::from_secs(300);
 const THIN_BITS_PER_SECOND: u64 = 2_000_000;
 const FAST_BITS_PER_SECOND: u64 = 1_000_000_000;
@@ -48,7 +48,7 @@ const PHOTOGRAPHING: Duration = Duration::from_secs(2);
 const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 /// A rollback is repeated until the same node wins the same term as before, because only then do the ids of the entries agree.
 const ROLLBACKS_MAX: u32 = 8;
-/// The stream of the seed that draws the steps.
+/// The random stream that chooses the steps.
 const STREAM: u64 = 1 << 38;
 
 type Errands = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
@@ -56,13 +56,13 @@ type Errands = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
 struct Story {
     sim: Sim<'static>,
     cluster: Cluster,
-    /// The operator's host does these, one after the other.
+    /// A queue of tasks that the operator's host runs one after another.
     errands: Errands,
     chance: Chance,
     random: StdRng,
     clinic: Arc<Clinic>,
     album: Album,
-    /// The hosts whose nodes have joined and are not removed. A node has the number of its host.
+    /// The hosts whose nodes have joined and were not removed. A node's id equals its host's id.
     members: BTreeSet<u64>,
     steps: BTreeMap<&'static str, u64>,
     findings: Findings,
@@ -129,7 +129,7 @@ impl Story {
         self.roll_back()
     }
 
-    /// Draws and makes one change, and returns its name once the members have settled.
+    /// Makes one random membership change or outage, and returns its name once the membership has settled.
     fn step(&mut self) -> anyhow::Result<&'static str> {
         let members = Vec::from_iter(self.members.iter().copied());
         let (node, voters) = (*self.chance.one_of(&members).context("no member")?, self.voters());
@@ -142,7 +142,7 @@ impl Story {
                 "outage"
             }
             0..=2 => {
-                // Half of the new servers stand beside another one.
+                // Half of the new servers share the site of an existing server.
                 let site = self.chance.percent(50).then(|| self.cluster.site(node));
                 let request = admin::CreateJoinTokenRequest { keyed: true, voter: voters.len() < 3, lifetime_ms: 0 };
                 let made = self.order(move |leader| Box::pin(leader.create_join_token(request)))?;
@@ -191,7 +191,8 @@ impl Story {
         Ok(())
     }
 
-    /// Rolls a majority of the voters back, while the other members are off with later writes, and then starts those.
+    /// Rolls a majority of the voters back while the other members, which hold later writes, are stopped. Then starts those
+    /// members.
     fn roll_back(&mut self) -> anyhow::Result<()> {
         let mut majority = self.voters();
         majority.truncate(majority.len() / 2 + 1);
@@ -234,11 +235,11 @@ impl Story {
         nodes.iter().map(|id| self.cluster.copy(&self.sim, *id)).collect()
     }
 
-    /// Returns the leader and its term.
+    /// Starts these nodes, writes through them, and returns the leader and its term.
     fn start_and_write(&mut self, nodes: &[u64]) -> anyhow::Result<(u64, u64)> {
         for id in nodes {
             self.cluster.bounce(&mut self.sim, *id);
-            // The first one then usually wins the election.
+            // With this delay, the node that starts first usually wins the election.
             self.pass(AGAIN * 4)?;
         }
         self.write()?;
@@ -253,7 +254,7 @@ impl Story {
 
     fn photograph(&mut self, number: u64) -> anyhow::Result<()> {
         let (world, clinic, album) = (Inside(self.cluster.clone()), Arc::clone(&self.clinic), self.album.clone());
-        // Every third number would be a careless photographer.
+        // Avoid multiples of three, which make a photographer leave its uploads unfinished.
         let number = u32::try_from(number * 3 + 1)?;
         self.at_desk(async move {
             let stop = Arc::new(AtomicBool::new(false));
@@ -265,7 +266,7 @@ impl Story {
         })
     }
 
-    /// The disks of the members hold each chunk of each file on two sites, or on the only one.
+    /// Checks that the members' disks hold every chunk of every file on two sites, or on one if there is only one site.
     fn check_copies(&mut self) -> anyhow::Result<()> {
         let mut sites_of = BTreeMap::<String, BTreeSet<String>>::new();
         for id in &self.members {
@@ -306,7 +307,7 @@ impl Story {
         Ok(())
     }
 
-    /// No site keeps a majority of the votes if a learner elsewhere could take one of them.
+    /// Checks that no site keeps a majority of the votes if a learner at another site could take one of them.
     fn check_votes(&mut self) -> anyhow::Result<()> {
         self.pass(AGAIN * 6)?;
         self.settle()?;
@@ -320,7 +321,7 @@ impl Story {
         Ok(())
     }
 
-    /// Exactly the nodes `forked` are suspended, and the others come to the same data.
+    /// Checks that only nodes in `forked` are suspended, and that all nodes that still serve converge on the same data.
     fn check_agreement(&mut self, forked: &BTreeSet<u64>) -> anyhow::Result<()> {
         let agree = |story: &Self| {
             let running = story.cluster.running.borrow();
@@ -335,7 +336,7 @@ impl Story {
         Ok(())
     }
 
-    /// Waits until the rows and Raft agree on the members, and all of them run and have the root key.
+    /// Waits until the applied state and Raft agree on the members and their roles, and every member has caught up.
     fn settle(&mut self) -> anyhow::Result<()> {
         let is_settled = |story: &Self| {
             let Ok(leader) = story.leader() else { return false };
@@ -364,7 +365,7 @@ impl Story {
         members.iter().filter(|member| member.voter).map(|member| member.id).collect()
     }
 
-    /// Repeats an operator's call until a leader takes it.
+    /// Retries an operator's request until a leader accepts it.
     fn order<T: 'static>(
         &mut self,
         call: impl Fn(&AdminNode) -> LocalBoxFuture<'_, Result<T, Error>> + 'static,
@@ -395,7 +396,7 @@ impl Story {
         self.until(time, |_| false).map(drop)
     }
 
-    /// Lets time pass, and returns whether the condition came true.
+    /// Runs the simulation until the condition holds or `time_max` has passed, and returns whether the condition holds.
     fn until(&mut self, time_max: Duration, holds: impl Fn(&Self) -> bool) -> anyhow::Result<bool> {
         let end = self.sim.elapsed() + time_max;
         while !holds(self) && self.sim.elapsed() < end {

@@ -1,5 +1,5 @@
-//! The simulated world: whole nodes of `plantao_node` in one thread, over a simulated network, simulated time and disks that lose
-//! what was not flushed. One seed decides everything that happens, and the same seed does it again.
+//! The deterministic simulation: whole nodes of `plantao_node` in one thread, with a simulated network, simulated time, and disks
+//! that lose unflushed data. One seed decides everything that happens, so the same seed repeats the run.
 //!
 //! ```text
 //!  programs ── client, mutual TLS ──► [ node: api, requests, sealing, consensus, state ] ── mutual TLS ──► other nodes
@@ -7,7 +7,7 @@
 //!                                          └ flushed later, lost at a power cut ┘   files of chunks and outbox: chunks.rs
 //!  each tick: faults.rs does what is due, invariants.rs looks into every node, trace.rs takes it down
 //! ```
-//! What runs here and what does not is in docs/testing.md.
+//! docs/testing.md lists which parts of the product run in the simulation.
 
 mod chunks;
 pub(crate) mod cluster;

@@ -1,5 +1,5 @@
-//! What an operator does: makes a network of the hosts with `init`, tokens and `join`, does what a node asks for whose directory
-//! is an old copy, and moves the lead at a bad moment.
+//! Plays the operator: forms a cluster with `init`, tokens and `join`, runs the repair that a rolled-back node asks for, and
+//! transfers leadership at a bad moment.
 
 use super::cluster::{Cluster, PEER, host};
 use crate::checks::Findings;
@@ -22,33 +22,33 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
-/// Between two tries.
+/// The delay between retries.
 const AGAIN: Duration = Duration::from_millis(500);
-/// Between two looks whether a handover is announced: shorter than any message takes.
+/// How often to check whether a leadership transfer is announced. This is shorter than the latency of any message.
 const LOOK_EVERY: Duration = Duration::from_millis(1);
-/// How long each node is waited for that may say something about itself.
+/// Timeout of the status request to each node.
 const STATUS_MAX: Duration = Duration::from_secs(1);
-/// Longer than any run with faults.
+/// How long automatic leader changes are paused: longer than any run with faults.
 const PAUSE: Duration = Duration::from_secs(60 * 60);
-/// After a transfer that came to nothing somebody leads again within this.
+/// After a failed leadership transfer, the cluster must have a leader again within this time.
 const LEADERLESS_MAX: Duration = Duration::from_secs(10);
-/// A leader that hears nobody takes itself for one no longer than this.
+/// A leader that hears from no peer believes in its leadership for at most this long.
 const LEAD_CLAIMED_MAX: Duration = Duration::from_secs(3);
-/// How long an operator tries to begin or end a pause.
+/// The number of attempts to pause or resume automatic leader changes.
 const POLICY_MAX: u32 = 60;
 
-/// Something to be done once the network is asked.
+/// A task for the operator that needs requests to the cluster.
 #[derive(Clone, Debug)]
 pub(crate) enum Errand {
-    /// Hand the lead over.
+    /// Transfer leadership.
     Switchover,
-    /// Hand it over to a node that stalls for so long, while leaders may not change by themselves.
+    /// Pause automatic leader changes, and transfer leadership to a node that stalls for this long.
     StalledTransfer(Duration),
     /// Import this outbox, whose directory was set aside.
     Import(PathBuf),
 }
 
-/// What operators still have to do; somebody on a host of the simulation does it.
+/// The operator's task queue. A simulated host works through it.
 #[derive(Clone, Default)]
 pub(crate) struct Desk(Rc<RefCell<Waiting>>);
 
@@ -56,7 +56,7 @@ pub(crate) struct Desk(Rc<RefCell<Waiting>>);
 struct Waiting {
     errands: VecDeque<Errand>,
     is_busy: bool,
-    /// Whether nodes may ask for something after a fault that came alone.
+    /// Whether the operator reads the nodes' warnings, which is needed after a fault that must run alone.
     is_watching: bool,
 }
 
@@ -65,30 +65,30 @@ impl Desk {
         self.0.borrow_mut().errands.push_back(errand);
     }
 
-    /// Whether to read what nodes print.
+    /// Sets whether the operator reads the nodes' warnings.
     pub(crate) fn watch(&self, is_watching: bool) {
         self.0.borrow_mut().is_watching = is_watching;
     }
 
-    /// Whether a node may have to join anew.
+    /// Whether a node may have to rejoin as a new member.
     pub(super) fn is_mending(&self) -> bool {
         self.0.borrow().is_watching
     }
 
-    /// Whether everything is done.
+    /// Whether no task is queued or running.
     pub(crate) fn is_clear(&self) -> bool {
         let waiting = self.0.borrow();
         waiting.errands.is_empty() && !waiting.is_busy
     }
 
-    /// Does what waits. On a host.
+    /// Runs the queued tasks. Must be called on a simulated host.
     pub(super) async fn work(&self, cluster: &Cluster, operator: &Way, findings: &RefCell<Findings>) {
         if self.0.borrow().is_watching {
             cluster.read_warnings(operator, findings).await;
         }
         while let Some(errand) = self.next() {
             match errand {
-                // Refused while nobody leads or nobody can take over: then there is no switchover.
+                // The cluster refuses a switchover while it has no leader or no suitable successor. That is not a violation.
                 Errand::Switchover => {
                     let _ = Box::pin(operator.transfer_leadership(admin::TransferLeadershipRequest::default())).await;
                 }
@@ -116,12 +116,12 @@ impl Desk {
 }
 
 impl Cluster {
-    /// Where `init` writes the first paper passphrase.
+    /// The file to which `init` writes the first recovery key.
     pub(super) fn paper_file(&self) -> PathBuf {
         self.options.directory.join("recovery.txt")
     }
 
-    /// What an operator does once: `init` on the first node, a token and `join` on each further one.
+    /// Adds a node to the cluster: `init` for the first node, and a token and `join` for each further node.
     pub(super) async fn join(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
         if id == 1 {
             let cluster = self.name.clone();
@@ -151,12 +151,12 @@ impl Cluster {
         Ok(())
     }
 
-    /// Takes down which nodes say that their directories are old copies, with the commands that they print.
+    /// Records which nodes report being rolled back, with the commands that they print.
     async fn read_warnings(&self, operator: &Way, findings: &RefCell<Findings>) {
         let asked = operator.admin_nodes().iter().map(|admin| tokio::time::timeout(STATUS_MAX, admin.get_status()));
         for status in join_all(asked).await.into_iter().flatten().flatten() {
             let Some(reinit) = Reinit::asked_by(&status) else { continue };
-            // An answer of before the node joined anew means nothing.
+            // Ignore a response from before the node rejoined.
             let id = self.machine_of(status.node_id).filter(|id| self.running.borrow().contains_key(id));
             if let Some(id) = id
                 && self.refused.borrow_mut().insert(id, reinit).is_none()
@@ -168,13 +168,13 @@ impl Cluster {
         }
     }
 
-    /// The command that the node printed, and `join`: it comes back under its name, with a fresh number, and takes the place of what it
-    /// was.
+    /// Follows the command that a rolled-back node printed, then runs `join`. The node keeps its name, gets a new id, and
+    /// replaces its former membership.
     pub(super) async fn join_anew(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
         let (node_id, operator) = (self.machines[&id].number(), self.way(Kind::Operator, id)?);
         let reason = self.refused.borrow().get(&id).context("a directory is gone")?.reason.clone();
         let token = 'asked: loop {
-            // Only the leader plans.
+            // Only the leader accepts a request to plan a replacement.
             for admin in operator.admin_nodes() {
                 let request = admin::PlanReplacementRequest { node_id, reason: reason.clone(), lifetime_ms: 0 };
                 if let Ok(answer) = admin.plan_replacement(request).await {
@@ -190,7 +190,7 @@ impl Cluster {
                 fs::remove_file(path)?;
             }
         }
-        // Any other node may be an old copy too.
+        // Join through the leader, because any other node may be rolled back too.
         let peer = loop {
             match self.leader_now() {
                 Some(leader) => break leader,
@@ -203,7 +203,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Spends a token through the peer port of a member; gives the node's number.
+    /// Joins with a token through the peer port of the member `peer`, and returns the new node id.
     async fn spend(
         &self,
         id: u64,
@@ -227,15 +227,15 @@ impl Cluster {
         Ok(id_of)
     }
 
-    /// In a pause, hands the lead to a node of which nothing is heard for `stall` as soon as the log announces it: a leader gives its lead
-    /// to nobody who is silent before. `false`: nobody leads afterwards.
+    /// Pauses automatic leader changes and transfers leadership to a node that stalls. The stall begins once the log announces
+    /// the transfer, because a leader never chooses a silent node. Returns `false` if the cluster has no leader afterwards.
     async fn stalled_transfer(&self, operator: &Way, stall: Duration) -> bool {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let until = i64::try_from((now + PAUSE).as_millis()).unwrap_or(i64::MAX);
         if !set_policy(operator, Change::PauseUntilMs(until)).await {
             return true;
         }
-        // Every node has read of the pause by then.
+        // Give every node time to learn of the pause.
         tokio::time::sleep(AGAIN * 4).await;
         let mut leads = true;
         if let Some(leader) = self.leader_now() {
@@ -268,7 +268,7 @@ impl Cluster {
         leads
     }
 
-    /// Whether the rows of `leader` say that node `to` is to lead.
+    /// Whether the applied state of `leader` announces a transfer to node `to`.
     fn is_announced(&self, leader: u64, to: u64) -> bool {
         let running = self.running.borrow();
         let announced = running.get(&leader).and_then(|node| rows::handover(node.view()).ok().flatten());
@@ -286,7 +286,7 @@ impl Cluster {
     }
 }
 
-/// `false`: nobody took it.
+/// Changes the leadership policy, with retries. Returns `false` if no node accepted the change.
 async fn set_policy(operator: &Way, change: Change) -> bool {
     for _ in 0..POLICY_MAX {
         for admin in operator.admin_nodes() {

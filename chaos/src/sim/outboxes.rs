@@ -1,4 +1,4 @@
-//! The outboxes of simulated nodes: an operator imports those of directories that were set aside, and none shows plaintext.
+//! Imports the outboxes of directories that were set aside, as an operator would, and checks that no outbox holds plaintext.
 
 use super::cluster::Cluster;
 use crate::checks::Findings;
@@ -17,28 +17,28 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Within a data directory.
+/// The outbox's path within a data directory.
 pub(super) const DIRECTORY: &str = "outbox";
-/// An operator repeats an import so often, with a pause after each, until the network has everything.
+/// Maximum number of import rounds, with a pause after each, until the cluster has every request.
 const ROUNDS_MAX: u32 = 60;
 const PAUSE: Duration = Duration::from_millis(500);
 /// No file of the workload has more chunks.
 const PARTS_MAX: u32 = 4;
 
 impl Cluster {
-    /// Notes that the clerk of a node no longer has the outbox that it had.
+    /// Records that a node's clerk was separated from its outbox.
     pub(super) fn part_from_outbox(&self, id: u64, at: Duration, cause: Cause) {
         self.breaks.borrow_mut().push(Break { client: clerk_at(id), at_ns: nanos(at), cause });
     }
 
-    /// Whether the leader has decided the request for which the clerk of a node still waits. Outside of all hosts.
+    /// Whether the leader has decided a request for which this node's clerk still waits. Must be called outside all hosts.
     pub(super) fn is_answer_on_its_way(&self, id: u64, recorder: &Recorder) -> bool {
         let Some((leader, request)) = self.leader().zip(recorder.open_request(clerk_at(id))) else { return false };
         let request = RequestId::from_bytes(*request.as_bytes());
         rows::outcome(self.running.borrow()[&leader].view(), request).is_ok_and(|outcome| outcome.is_some())
     }
 
-    /// Outboxes are empty at the end of a run, so this searches them while it goes on.
+    /// Searches the outboxes for plaintext. This must happen during the run, because outboxes are empty at its end.
     pub(super) fn search_outboxes(&self, findings: &mut Findings) -> io::Result<()> {
         let needle = Needle::of(NEEDLE);
         for outbox in self.machines.keys().map(|id| self.data(*id).join(DIRECTORY)).filter(|outbox| outbox.exists()) {
@@ -49,8 +49,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Imports an outbox through the leader, again and again until each request is delivered. So most requests are also
-    /// imported while they wait and after their delivery, which must change nothing.
+    /// Imports an outbox through the leader, and repeats the import until every request is delivered. Most requests are therefore
+    /// also imported while they wait and after their delivery, which must change nothing.
     pub(super) async fn import(
         &self,
         operator: &Way,
@@ -59,7 +59,7 @@ impl Cluster {
     ) -> anyhow::Result<()> {
         let files = request_files(outbox)?;
         let leader = || operator.admin_nodes().get(usize::try_from(self.leader_now()?).ok()? - 1);
-        // The node stays the same when the lead moves: two outboxes would deliver in no order.
+        // Keep using the same node if leadership moves, because two outboxes would deliver the requests in no defined order.
         let mut through = None;
         for _ in 0..ROUNDS_MAX {
             through = through.or_else(leader);
@@ -74,11 +74,11 @@ impl Cluster {
     }
 }
 
-/// One round. Returns whether the network has decided every request.
+/// Imports each file once. Returns whether the cluster has decided every request.
 async fn import_all(node: &AdminNode, files: &[PathBuf], findings: &RefCell<Findings>) -> anyhow::Result<bool> {
     let mut is_delivered = true;
     for file in files {
-        // Later requests must not overtake one that got no answer.
+        // Later requests must not overtake a request that got no response.
         let Some(result) = import_file(node, file).await? else { return Ok(false) };
         match result {
             ImportResult::Taken => findings.borrow_mut().provisional.imported += 1,
@@ -90,7 +90,7 @@ async fn import_all(node: &AdminNode, files: &[PathBuf], findings: &RefCell<Find
     Ok(is_delivered)
 }
 
-/// In the order of their positions.
+/// Lists an outbox's request files in queue order.
 fn request_files(outbox: &Path) -> io::Result<Vec<PathBuf>> {
     if !outbox.exists() {
         return Ok(Vec::new());

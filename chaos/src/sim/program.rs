@@ -1,4 +1,4 @@
-//! `chaos-sim` as a program: what it takes and what it prints.
+//! The command line and the output of `chaos-sim`.
 
 use super::cluster::Options;
 use super::faults::KINDS;
@@ -72,8 +72,8 @@ fn named(name: &str) -> Result<Bug, String> {
     Bug::named(name).ok_or_else(|| format!("no bug has the name {name}"))
 }
 
-/// Runs one seed as the command line says. `replace` gives this process the clocks and the entropy of that seed, for as long as what
-/// it returns lives.
+/// Runs the seed that the command line names. `replace` installs that seed's simulated clocks and entropy in this process, and
+/// returns a guard that keeps them installed.
 pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
     let arguments = Arguments::parse();
     #[cfg(feature = "planted")]
@@ -83,7 +83,7 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
     }
     let seed = arguments.seed;
     std::panic::set_hook(Box::new(move |panic| {
-        // Unwinding through the simulator would only bury the cause.
+        // Exit at once, because unwinding through the simulator would hide the cause.
         let _ = writeln!(std::io::stderr(), "seed {seed}: {panic}");
         let place = panic.location().map(|place| format!("{}:{}", place.file(), place.line())).unwrap_or_default();
         std::process::exit(if is_of_the_product(&place) {
@@ -153,7 +153,7 @@ pub fn main<Replaced>(replace: impl FnOnce(u64) -> Replaced) -> ExitCode {
     }
 }
 
-/// Whether a node would have come to this line too.
+/// Whether a panic's source location is in the product or in openraft, and not in the harness.
 fn is_of_the_product(place: &str) -> bool {
     ["node/", "domain/", "client/", "proto/"].iter().any(|ours| place.starts_with(ours)) || place.contains("/openraft-")
 }

@@ -1,4 +1,4 @@
-//! One run: the network makes itself, programs work while faults come, everything is healed, and then it is looked at.
+//! One simulated run: the cluster forms, clients work under faults, all faults are healed, and the final checks run.
 
 use super::chunks::TwoSites;
 use super::cluster::{Cluster, Options, simulation};
@@ -36,38 +36,38 @@ use std::time::{Duration, SystemTime};
 use turmoil::Sim;
 
 const TICK: Duration = Duration::from_millis(5);
-/// With more nodes than this every tick is twice as long: what is done at each, for each node, would take most of the time.
+/// With more nodes than this, ticks are twice as long. Otherwise the per-node work at each tick would dominate the run time.
 const TICK_NODES_MAX: u64 = 10;
-/// And so many times as long where hours pass in which little is done: still a fifth of the shortest heartbeat interval.
+/// Ticks are this many times longer in slow-paced runs. A tick is then still a fifth of the shortest heartbeat interval.
 const TICK_SLOW: u32 = 4;
-/// So long may a network take to make itself and to register a clinic, and so much longer for each node: they join one by one.
+/// Timeout for forming the cluster and registering a clinic. Nodes join one by one, so each node adds `JOINING_MAX`.
 const MAKING_MAX: Duration = Duration::from_secs(180);
 const JOINING_MAX: Duration = Duration::from_secs(20);
-/// After the last write: copies become equal within it.
+/// All replicas must converge within this time after the last write.
 const EQUAL_MAX: Duration = Duration::from_secs(20);
-/// Between two looks at images that came, and at network time.
+/// How often the slower checks run: images, outboxes, keys and cluster time.
 const LOOKS_EVERY: Duration = Duration::from_millis(500);
-/// After the last fault: every node has read its chunks again by then, and repair has brought what was bad.
+/// Within this time after the last fault, every node must have scrubbed its chunks and repaired the corrupt ones.
 const SCRUBBED_MAX: Duration = Duration::from_secs(90);
-/// Writes that were begun in each second of the second half of healing: programs make some ten.
+/// Minimum confirmed writes per second in the second half of the healing phase. The clients start about ten per second.
 const CONFIRMED_MIN: u64 = 3;
-/// After the last fault: records are on every node by then, however long one was away.
+/// Every node must catch up within this time after the last fault, however long it was away.
 const BEHIND_MAX: Duration = Duration::from_secs(60);
-/// After healing: a node that joins anew has its vote again by then.
+/// A node that rejoins must be a voter again within this time after the healing phase.
 const WHOLE_MAX: Duration = Duration::from_secs(60);
-/// Calls under way may take a write's life, and reads their deadline.
+/// Timeout for the clients to finish. A call in flight may last until its write or read deadline.
 const ENDING_MAX: Duration = Duration::from_secs(180);
 
-/// The first so many nodes have a clerk, so that two of them serve one unit.
+/// The number of nodes with a clerk. With three, two clerks serve the same unit.
 const CLERKS: u64 = 3;
 
-/// Programs that store images. A third, the careless one, stores as much as both, in every third seed: and only where messages are
-/// fast, because at the end every node is asked for every image.
+/// The number of clients that store images. Every third seed adds a careless one, which stores as much as the other two. This
+/// happens only with LAN latency, because the final check reads every image from every node.
 const fn photographers(options: &Options) -> u32 {
     if options.all_careless || (options.lan && options.seed.is_multiple_of(3)) { 3 } else { 2 }
 }
 
-/// What a run found, as one line of JSON.
+/// The result of a run, printed as one line of JSON.
 #[derive(Debug, Serialize)]
 pub(crate) struct Report {
     schema_version: u32,
@@ -76,46 +76,46 @@ pub(crate) struct Report {
     nodes: u64,
     timers: &'static str,
     profile: Profile,
-    /// Simulated seconds with faults, and in all.
+    /// The simulated seconds with faults, and (below) of the whole run.
     fault_seconds: u64,
     simulated_seconds: u64,
     calls: usize,
     confirmed: usize,
     committed_index: u64,
     leaderships: usize,
-    /// From the last fault until every node had applied what was committed then. Null: not while it was looked for.
+    /// Time from the last fault until every node had applied all entries committed by then. Null if not reached during healing.
     caught_up_ms: Option<u64>,
-    /// How often chunks that no image names were condemned.
+    /// How often unreferenced chunks were marked for deletion.
     burials: u64,
     #[serde(flatten)]
     privacy: Tally,
     faults: BTreeMap<&'static str, u64>,
     findings: Findings,
-    /// Equal for equal seeds.
+    /// A hash of the run, which must be equal for equal seeds.
     trace: String,
-    /// `pass`, `violation`, or `harness-failure`: nothing was shown either way.
+    /// `pass`, `violation`, or `harness-failure`, which proves nothing.
     pub(crate) verdict: &'static str,
     why: Option<String>,
 }
 
-/// How to run.
+/// The parameters of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     pub(crate) options: Options,
     pub(crate) profile: Profile,
     pub(crate) kinds: Vec<faults::Kind>,
-    /// How long they come.
+    /// The duration of the phase with faults.
     pub(crate) faults: Duration,
     pub(crate) trace: Option<PathBuf>,
-    /// Where the history, the faults, a picture and the report go.
+    /// The directory for the history, the faults, the plot and the report.
     pub(crate) out: Option<PathBuf>,
-    /// Without faults, under load: the network has to become whole within its first half.
+    /// The duration of the phase with load but without faults. The cluster must recover within its first half.
     pub(crate) healing: Duration,
-    /// The run ends at the first tick at which this check has found something.
+    /// The name of a check. The run ends at the first tick at which this check has found a violation.
     pub(crate) until: Option<String>,
 }
 
-/// The simulated world as programs see it.
+/// The simulation as the workload's clients see it.
 #[derive(Clone)]
 pub(super) struct Inside(pub(super) Cluster);
 
@@ -139,16 +139,16 @@ struct Run {
     cluster: Cluster,
     recorder: Recorder,
     ready: Rc<Cell<bool>>,
-    /// The last fault is over.
+    /// Set once the last fault has ended.
     is_healed: Rc<Cell<bool>>,
     stop: Arc<AtomicBool>,
     desk: Desk,
-    /// What the network itself said at the end.
+    /// The findings of the operator's host, including the final comparison with the cluster.
     end: Rc<RefCell<Findings>>,
-    /// The history with the provisional calls closed; `None` if the run did not get that far.
+    /// The history with the final outcomes of provisional calls; `None` if the run did not get that far.
     settled: Rc<RefCell<Option<Vec<Call>>>>,
     until: Option<String>,
-    /// When faults began, when the last was gone, and when programs stopped; 0 where it did not come to that.
+    /// The times at which faults began, the last fault ended, and the clients stopped. Each is 0 if the run did not get that far.
     began_ns: u64,
     healed_ns: u64,
     ended_ns: u64,
@@ -249,7 +249,7 @@ fn tick(options: &Options) -> Duration {
     }
 }
 
-/// Adds what the network itself said.
+/// Merges the findings of the final checks into `findings`.
 fn absorb(findings: &mut Findings, end: Findings) {
     let told = end.violations.len() as u64;
     end.violations.into_iter().for_each(|violation| findings.add(violation.check, violation.what));
@@ -274,7 +274,7 @@ fn nodes_of(options: &Options) -> usize {
 }
 
 impl Run {
-    /// Programs, each on a host of its own, and the one who prepares for them and does an operator's work.
+    /// Registers the hosts of the clients, and the host that prepares the clinic, plays the operator and runs the final checks.
     fn people(&mut self, seed: u64) {
         let pace = self.cluster.options.pace;
         let shape = Shape::of(5).slower(pace);
@@ -306,14 +306,14 @@ impl Run {
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             };
-            // Nothing new begins after the last fault, so that the waits end while the network heals.
+            // No rotation or erasure begins after the last fault, so that their waiting periods end during the healing phase.
             let work = select(Box::pin(privacy.work(&desk, &end)), Box::pin(until(&is_healed)));
             tokio::join!(errands, async { drop(work.await) });
             while all_ended.get() < programs {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
             if recorder.calls().iter().any(|call| call.outcome == Outcome::Unknown) {
-                // Nothing of unknown outcome may still come after the trail was read.
+                // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
                 tokio::time::sleep(life + Duration::from_secs(1)).await;
             }
             let (auditor, programs) = (world.0.way(Kind::Auditor, 0)?, world.0.way(Kind::Integration, 0)?);
@@ -376,7 +376,7 @@ impl Run {
         self.clerks(shape, clinic, ended);
     }
 
-    /// All clerks share one host, because each host costs time at every tick. They count as one program that ends.
+    /// Starts all clerks on one host, because each host costs time at every tick. They count as one client in `ended`.
     fn clerks(&mut self, shape: Shape, clinic: Arc<Clinic>, ended: Rc<Cell<u32>>) {
         let Options { seed, pace, .. } = self.cluster.options;
         let (world, recorder, album) = (Inside(self.cluster.clone()), self.recorder.clone(), self.album.clone());
@@ -395,13 +395,13 @@ impl Run {
         });
     }
 
-    /// `true` once all programs have ended.
+    /// Advances the simulation by one tick, and runs the checks. Returns `true` once all clients have ended.
     fn step(&mut self) -> anyhow::Result<bool> {
         let ended = match self.sim.step() {
             Ok(ended) => ended,
             Err(error) => {
-                // Nobody stands still while the network makes itself or when all is healed: what a host is refused then is
-                // the network's doing.
+                // No fault is active while the cluster forms or after healing. A host's request that fails then is the cluster's
+                // fault, so it counts as a violation.
                 self.findings.add("ended", error.to_string());
                 anyhow::bail!("a host failed: {error}");
             }
@@ -476,13 +476,13 @@ impl Run {
         self.chunks_are_good()
     }
 
-    /// Whether every node has applied what is at `index`.
+    /// Whether every node has applied the entry at `index`.
     fn all_have(&self, index: u64) -> bool {
         let running = self.cluster.running.borrow();
         running.len() == nodes_of(&self.cluster.options) && running.values().all(|node| node.digests().0 >= index)
     }
 
-    /// Whatever rotted was found and replaced, on every node.
+    /// Checks that every node finds and replaces its corrupt chunks in time.
     fn chunks_are_good(&mut self) -> anyhow::Result<()> {
         let (since, scrubbed_max) = (self.sim.elapsed(), SCRUBBED_MAX * self.cluster.options.pace);
         loop {
@@ -505,7 +505,7 @@ impl Run {
         }
     }
 
-    /// What programs sent as content is in no file, no log and no row.
+    /// Checks that no file, log entry or row contains the clients' plaintext.
     fn plaintext(&mut self, directory: &Path) -> anyhow::Result<()> {
         let needle = Needle::of(NEEDLE);
         let (found, mut bytes) = search(directory, &needle)?;
@@ -528,7 +528,7 @@ impl Run {
         Ok(())
     }
 
-    /// No power cut makes a node distrust its own rows: what it says is durable is, and its digests are right.
+    /// Checks that no node has set its state aside as corrupt: no power cut may lose durable rows or break their digests.
     fn set_aside(&mut self, directory: &Path) -> anyhow::Result<()> {
         for id in self.cluster.machines.keys() {
             let state = directory.join(super::cluster::host(*id)).join("data").join("state");
@@ -541,7 +541,7 @@ impl Run {
         Ok(())
     }
 
-    /// Every node comes to the same rows.
+    /// Checks that all nodes converge on the same rows.
     fn copies_agree(&mut self) -> anyhow::Result<()> {
         let since = self.sim.elapsed();
         loop {

@@ -1,4 +1,4 @@
-//! The simulated network's sockets, as the product wants them. TLS and everything above is the product's.
+//! Implements the product's socket traits on the simulated network. TLS and all layers above it are the product's real code.
 
 use super::line::{Line, Sender};
 use plantao_client::transport::{Later, Network, Port, Socket, Sockets};
@@ -12,16 +12,16 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use turmoil::net::{TcpListener, TcpStream};
 
-/// Between two tries of a system whose call nobody answers.
+/// The delay between attempts to connect over a silent link, as an operating system retries an unanswered call.
 const DIALLED_EVERY: Duration = Duration::from_secs(1);
 
-/// Links that say nothing to whoever calls, as a line that is cut. On others that are cut the simulator refuses a call at once, as a
-/// router does that knows. Clones are the same links.
+/// The cut links on which a connection attempt gets no response. On other cut links the simulator refuses the attempt at once,
+/// like a router that knows of the outage. Clones share the same set.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Silent(Arc<Mutex<BTreeSet<(IpAddr, IpAddr)>>>);
 
 impl Silent {
-    /// From whom, to whom: these and no others.
+    /// Replaces the set. Each pair is a source address and a destination address.
     pub(crate) fn set(&self, links: BTreeSet<(IpAddr, IpAddr)>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = links;
     }
@@ -32,12 +32,12 @@ impl Silent {
     }
 }
 
-/// The network of the simulation as programs have it. To be used on its hosts only.
+/// The simulated network for clients. Must be used on a simulated host.
 pub(crate) fn network() -> Network {
     network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), Silent::default(), Line::default())
 }
 
-/// The same for the node at this address.
+/// The simulated network for the node at the address `own`.
 pub(crate) fn network_of(own: IpAddr, silent: Silent, line: Line) -> Network {
     Network::Foreign(Arc::new(Simulated { own, silent, line }))
 }
@@ -61,7 +61,7 @@ impl Sockets for Simulated {
 
     fn listen(&self, address: SocketAddr) -> Later<'_, io::Result<Box<dyn Port>>> {
         Box::pin(async move {
-            // A host has one address, and the simulator opens ports on all of them only.
+            // A host has one address, and the simulator can bind only to the wildcard address.
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await?;
             Ok(Box::new(OpenPort(listener, self.line.clone())) as Box<dyn Port>)
         })

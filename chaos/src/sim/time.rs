@@ -1,31 +1,32 @@
-//! What must hold of network time: a leader that has stamped the right time does not follow clocks that jump ahead. Time never
-//! steps back, so one such stamp would date every record of the next day, or of ten years, wrongly.
+//! Checks cluster time: a leader that has stamped the correct time must not follow clocks that jump ahead. Cluster time never
+//! goes back, so one such timestamp would misdate every record for the next day, or the next ten years.
 
 use super::cluster::Cluster;
 use crate::checks::Findings;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How far a stamp may be ahead of the world's time: more than any allowed skew, less than the jumps that matter.
+/// How far a timestamp may be ahead of true time: more than any allowed skew, and less than the jumps that matter.
 const AHEAD_MAX: Duration = Duration::from_secs(5 * 60);
 
-/// What is known of one leader in one term.
+/// The state of the check for one leader in one term.
 #[derive(Clone, Copy)]
 enum Leadership {
-    /// Stamps after this time are its own. After a stop of all nodes it may rightly begin by wrong clocks.
+    /// Timestamps after this time are the leader's own. After all nodes have stopped, a leader may legitimately start from wrong
+    /// clocks.
     Begun(Duration),
-    /// It has stamped the right time.
+    /// The leader has stamped the correct time.
     Right,
-    /// Its time is ahead.
+    /// The leader's timestamps are ahead of true time.
     Ahead,
 }
 
-/// Leaderships by term and machine.
+/// The state of the check for each leader, by term and machine.
 #[derive(Default)]
 pub(crate) struct SteadyTime(BTreeMap<(u64, u64), Leadership>);
 
 impl SteadyTime {
-    /// Looks at whoever leads; `now` is the world's time since 1970.
+    /// Checks the latest timestamp of each leader. `now` is the true simulated time since 1970.
     pub(crate) fn look(&mut self, cluster: &Cluster, now: Duration, findings: &mut Findings) {
         let running = cluster.running.borrow();
         self.0.retain(|(_, id), _| running.contains_key(id));

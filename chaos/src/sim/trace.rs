@@ -1,5 +1,5 @@
-//! A running hash of everything that can be seen of the nodes and of what programs were told: equal for equal seeds, or the
-//! simulation is worth nothing.
+//! A running hash of the nodes' Raft status and the clients' calls. Equal seeds must give equal hashes, or the simulation is not
+//! deterministic.
 
 use crate::history::Call;
 use plantao_node_raft::consensus::status::Status;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 pub(crate) struct Trace {
     hash: u64,
-    /// Two of these show where two runs part.
+    /// An optional text log of the hashed status. A diff of two such files shows where two runs diverge.
     file: Option<BufWriter<File>>,
 }
 
@@ -21,7 +21,7 @@ impl Trace {
         Ok(Self { hash: 0xcbf2_9ce4_8422_2325, file })
     }
 
-    /// Takes down every node as it is after a tick.
+    /// Adds every node's status after a tick to the trace.
     pub(crate) fn tick(&mut self, at: Duration, nodes: &BTreeMap<u64, Status>) -> io::Result<()> {
         for (&id, status) in nodes {
             let words = [
@@ -41,7 +41,7 @@ impl Trace {
         Ok(())
     }
 
-    /// Takes down what programs asked and were told.
+    /// Adds the clients' calls to the trace.
     pub(crate) fn history(&mut self, calls: &[Call]) {
         for call in calls {
             self.mix(&[u64::from(call.client), call.invoked_ns, call.returned_ns.unwrap_or(0)]);

@@ -1,4 +1,4 @@
-//! `chaos-sim --uplink`: what the other nodes cost the leader's uplink, on slow lines and without faults.
+//! `chaos-sim --uplink`: measures the leader's outgoing traffic to the other nodes, on slow links and without faults.
 //!
 //! ```text
 //! the network makes itself ─► every line is limited ─► nobody works: count ─► one program adds records: count
@@ -16,12 +16,12 @@ use std::time::Duration;
 use tokio::time::{Instant, interval, sleep, timeout};
 
 const TICK: Duration = Duration::from_millis(10);
-/// Nodes join one by one.
+/// Timeout per node, because nodes join one by one.
 const JOINING_MAX: Duration = Duration::from_secs(30);
-/// Until the last node's start is no news any more.
+/// The wait before measuring, until the traffic from the last node's start has died down.
 const CALMING: Duration = Duration::from_secs(6);
 const COUNTED: Duration = Duration::from_secs(8);
-/// Fifty busy units together.
+/// The combined write rate of fifty busy units.
 const WRITE_EVERY: Duration = Duration::from_millis(500);
 const DOCUMENT_BYTES: usize = 500;
 
@@ -29,14 +29,14 @@ const DOCUMENT_BYTES: usize = 500;
 pub(super) struct Figures {
     nodes: u64,
     line_kbit: u64,
-    /// What the leader sends while nobody works, and while records come.
+    /// The leader's sending rate when idle, and (below) while a client adds records.
     idle_kbit: u64,
     busy_kbit: u64,
-    /// What one record adds, for each other node.
+    /// The extra bytes that the leader sends per record and per other node.
     bytes_per_write_and_node: u64,
     write_median_ms: u64,
     write_worst_ms: u64,
-    /// Otherwise the line was too thin, and the figures say little.
+    /// If the leader changed, the link was too slow and the figures mean little.
     is_same_leader: bool,
 }
 
@@ -61,7 +61,7 @@ async fn measure(cluster: &Cluster, line_kbit: u64) -> anyhow::Result<Figures> {
     };
     timeout(JOINING_MAX * u32::try_from(nodes)?, joining).await.context("the network does not make itself")?;
     let leader = cluster.leader_now().context("nobody leads")?;
-    // Through another node, so that the leader sends nothing to the program.
+    // Connect through another node, so that the leader sends nothing to the client.
     let desk = Desk::open(cluster.way(Kind::Integration, leader)?).await?;
     cluster.lines.values().for_each(|line| line.limit(line_kbit * 1_000));
     sleep(CALMING).await;

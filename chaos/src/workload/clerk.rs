@@ -1,11 +1,11 @@
-//! A clerk is a program at the desk of one unit. It stays with the node of that unit and accepts provisional work, so it goes on
-//! while the node is cut off. It seeks the conflicts that delivery must handle:
+//! A clerk is a client at one unit's reception. It uses only that unit's node and accepts provisional work, so it continues while
+//! the node is cut off. It provokes the conflicts that outbox delivery must handle:
 //!
-//! - It books, moves, cancels and amends what the other programs want too.
+//! - It books, moves, cancels and amends the objects that the other clients contend for.
 //! - It builds on its own provisional versions.
 //! - Each day has one new patient for each unit. Clerks on both sides of a cut register that patient and write the same note.
-//! - It retries soon, and its requests expire soon. So a request whose answer was lost enters the outbox, and the network has
-//!   forgotten the answer when the link returns.
+//! - It retries soon, and its requests expire soon. So a request whose response was lost enters the outbox, and the cluster has
+//!   forgotten the response when the link returns.
 
 use super::{Album, Clinic, Photographer, Program, World, day_of, requests};
 use crate::history::{Booking, Life, Operation, Outcome, Stage};
@@ -18,22 +18,22 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The number of a clerk is this plus the number of its node.
+/// A clerk's client number is this plus the number of its node.
 const NUMBERS_FROM: u32 = 1_000;
 /// Longer than a node needs to notice a cut, and shorter than most cuts.
 const WRITE_LIFE_MS: i64 = 2_500;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(700);
-/// An ordinary answer proves little that the other programs do not, so a clerk pauses for long after one.
+/// Ordinary responses test little that other clients do not cover, so a clerk takes a long pause after each.
 const PAUSE: [Duration; 2] = [Duration::from_millis(200), Duration::from_millis(600)];
 const HURRY: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(50)];
-/// After so many provisional answers in a row, the clerk rests between calls. Otherwise its outbox would never become empty, and
-/// the next cut could not meet an ordinary request on its way.
+/// After this many provisional responses in a row, the clerk slows down. Otherwise its outbox would never empty, and the next cut
+/// could not interrupt an ordinary request.
 const HURRIED_MAX: u32 = 30;
 const REST: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
-/// A clerk remembers the bookings of so many days before the current one.
+/// A clerk remembers the bookings of this many days before the current day.
 const DAYS_BACK: u64 = 1;
 
-/// The number in a history of the clerk at a node. Nodes count from 1, in the order of their addresses.
+/// Returns the client number of a node's clerk. Nodes count from 1, in the order of their addresses.
 pub(crate) fn clerk_at(node: u64) -> u32 {
     NUMBERS_FROM + u32::try_from(node).unwrap_or(0)
 }
@@ -43,20 +43,20 @@ pub(crate) fn node_of_clerk(number: u32) -> usize {
     usize::try_from(number.saturating_sub(NUMBERS_FROM)).unwrap_or(0)
 }
 
-/// One program that accepts provisional work.
+/// A client that uses one node and accepts provisional work.
 pub(crate) struct Clerk<W> {
     program: Program<W>,
     photographer: Photographer<W>,
-    /// The position of its unit.
+    /// The position of the clerk's unit.
     home: usize,
-    /// Provisional answers since the last decision of the network.
+    /// The number of provisional responses since the cluster last decided one of the clerk's requests.
     waiting: u32,
-    /// The new patients that it has registered, and the first notes that it has sent.
+    /// The ids of the new patients that the clerk has registered, and of the first notes that it has sent.
     welcomed: BTreeSet<Id>,
 }
 
 impl<W: World> Clerk<W> {
-    /// Makes a clerk of a program whose number comes from [`clerk_at`]. `None` if the network has no such node.
+    /// Makes a clerk from a client whose number comes from [`clerk_at`]. Returns `None` if the cluster has no such node.
     pub(crate) fn new(mut program: Program<W>, seed: u64, album: &Album) -> Option<Self> {
         let node = node_of_clerk(program.number);
         let all = program.world.cluster(program.number);
@@ -70,7 +70,7 @@ impl<W: World> Clerk<W> {
         Some(Self { program, photographer, home, waiting: 0, welcomed: BTreeSet::new() })
     }
 
-    /// Works until it is told to stop, and finishes the call under way. Its pauses are `pace` times as long.
+    /// Runs until `stop` is set, and finishes the call in flight. Pauses are multiplied by `pace`.
     pub(crate) async fn run(mut self, pace: u32, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
             self.turn();
@@ -95,7 +95,7 @@ impl<W: World> Clerk<W> {
         self.program.clinic.units()[self.home]
     }
 
-    /// A cut outlasts a day, so a clerk keeps its bookings for longer than other programs do.
+    /// A cut outlasts an agenda day, so a clerk remembers its bookings for longer than other clients do.
     fn turn(&mut self) {
         let mut bookings = std::mem::take(&mut self.program.bookings);
         self.program.turn();
@@ -104,7 +104,7 @@ impl<W: World> Clerk<W> {
     }
 
     fn choose(&mut self) -> Operation {
-        // While it works with the network, it also registers the other unit's new patients: it is the other side of their cuts.
+        // A connected clerk also registers the other unit's new patients, to conflict with that unit's clerk during a cut.
         let units = self.program.clinic.units();
         let in_turn = usize::try_from(self.program.day + u64::from(self.program.number)).unwrap_or(0) % units.len();
         let nth = if self.waiting > 0 { self.home } else { in_turn };
@@ -136,7 +136,7 @@ impl<W: World> Clerk<W> {
         }
     }
 
-    /// A record of its unit that every program wants now.
+    /// Picks a record of the clerk's unit that all clients contend for.
     fn hot_record(&mut self) -> Id {
         loop {
             let (record, _, unit) = self.program.hot();
@@ -173,7 +173,7 @@ impl<W: World> Clerk<W> {
         Operation::Move { appointment: booking.id, seen: booking.version, slot }
     }
 
-    /// Makes a call and remembers what it says. `false`: the history is full.
+    /// Makes a call and learns from its response. Returns `false` if the history is full.
     async fn call(&mut self, operation: &Operation) -> bool {
         let not_after_ms = self.program.world.unix_ms().saturating_add(WRITE_LIFE_MS);
         let header = v1::RequestHeader { request_id: self.program.chance.id().to_wire(), not_after_ms };
@@ -205,8 +205,8 @@ impl<W: World> Clerk<W> {
     }
 }
 
-/// What a clerk learns from an answer, as the answer of a network would say it. It takes a provisional version only from the
-/// request that made it, so that the checks know which request that was.
+/// Converts a response to the ordinary outcome that the clerk learns from. A clerk takes a provisional version only from the
+/// request that created it, so that the checks know which request that was.
 fn lesson(outcome: &Outcome) -> Option<Outcome> {
     match outcome {
         &Outcome::Provisional { version, changed } => {

@@ -1,5 +1,5 @@
-//! What programs work on: two units with two professionals and two rooms each, four patients whom both units treat, days of
-//! eight quarters of an hour. Everything follows from the seed, so programs need not tell each other.
+//! The workload's clinic: two units with two professionals and two rooms each, four patients whom both units treat, and days of
+//! eight 15-minute slots. All ids follow from the seed, so clients need not share them.
 
 use super::{World, requests};
 use crate::history::{Call, Life, Operation, Outcome, Recorder, Slot};
@@ -9,37 +9,36 @@ use plantao_client::Id;
 use plantao_proto::public::v1;
 use std::time::Duration;
 
-/// Stands in every name and document: nobody may find it on a disk or in a log. Letters and digits alone, so
-/// that every field takes it.
+/// A marker in every name and document, which must never appear on a disk or in a log. It has only letters and digits, so that
+/// every field accepts it.
 pub(crate) const NEEDLE: &str = "AGULHA0do0caos05e1f";
 
-/// 2100-01-01T00:00:00Z: no booking of a clinic's data is there.
+/// 2100-01-01T00:00:00Z, later than any booking in a clinic's data.
 pub(crate) const AGENDA_START_MS: i64 = 4_102_444_800_000;
-/// Of a day.
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
-/// Bookings begin and end on these.
+/// Bookings begin and end on multiples of this.
 const QUARTER_MS: i64 = 15 * 60 * 1_000;
-/// Of a day that programs book in, from eight o'clock.
+/// The number of start times per day at which clients book, from 08:00.
 const QUARTERS: u64 = 8;
-/// From eight o'clock to two.
+/// The offset from 08:00 to 14:00.
 const AFTERNOON_MS: i64 = 24 * QUARTER_MS;
 
-/// Streams of the seed, beside those of the programs.
+/// Random streams of the seed, distinct from the clients' streams.
 const FURNITURE: u64 = 1 << 32;
 const HOT: u64 = 1 << 33;
 const NEWCOMERS: u64 = 1 << 37;
 
-/// Programs begin at 1; this one prepares.
+/// The client number used for preparation. The workload's clients start at 1.
 const PREPARING: u32 = 0;
-/// How long a registration may take: a network that was just made.
+/// The lifetime of a registration, which is long because the cluster has only just formed.
 const REGISTRATION_LIFE: Duration = Duration::from_secs(60);
 
-/// The number of the day in which an instant lies; the first one is 0.
+/// The number of the agenda day that contains this time, counted from 0.
 pub(crate) fn day_of(at_ms: i64) -> i64 {
     at_ms.saturating_sub(AGENDA_START_MS).div_euclid(DAY_MS)
 }
 
-/// Why there is no clinic to work in.
+/// A registration that was not confirmed, so the workload cannot start.
 #[derive(Debug, thiserror::Error)]
 #[error("the workload cannot be prepared: {operation:?} was told {outcome:?}")]
 pub(crate) struct NotPrepared {
@@ -47,24 +46,24 @@ pub(crate) struct NotPrepared {
     outcome: Outcome,
 }
 
-/// Ids of what is registered.
+/// The ids of the clinic's units, professionals, rooms, patients and consents.
 #[derive(Clone, Debug)]
 pub(crate) struct Clinic {
     seed: u64,
     units: Vec<Id>,
     practitioners: Vec<Id>,
-    /// With their units.
+    /// Pairs of a room and its unit.
     rooms: Vec<(Id, Id)>,
     patients: Vec<Id>,
-    /// Of each patient, to clinical images.
+    /// Each patient's consent to clinical images.
     consents: Vec<Id>,
 }
 
 impl Clinic {
-    /// Records that all programs want at once.
+    /// The number of records that all clients contend for in each epoch.
     pub(crate) const HOT_RECORDS: u64 = 4;
 
-    /// Of a seed.
+    /// Derives the clinic's ids from a seed.
     pub(crate) fn of(seed: u64) -> Self {
         let mut chance = Chance::of(seed, FURNITURE);
         let mut ids = |count: usize| (0..count).map(|_| chance.id()).collect::<Vec<_>>();
@@ -74,7 +73,7 @@ impl Clinic {
         Self { seed, practitioners, rooms, patients, consents: ids(4), units }
     }
 
-    /// Registers everything, and writes it into the history.
+    /// Registers the units, professionals, rooms and patients, and records these calls in the history.
     pub(crate) async fn prepare(&self, world: &impl World, recorder: &Recorder) -> Result<(), NotPrepared> {
         let mut chance = Chance::of(self.seed, FURNITURE + 1);
         let cluster = world.cluster(PREPARING);
@@ -122,7 +121,6 @@ impl Clinic {
         units.chain(practitioners).chain(rooms).chain(patients).collect()
     }
 
-    /// Its units.
     pub(crate) fn units(&self) -> &[Id] {
         &self.units
     }
@@ -132,12 +130,12 @@ impl Clinic {
         format!("caos-{nth}-{}", &self.units[nth].to_string()[..8])
     }
 
-    /// The position of the unit whose work a node takes. Nodes count from 1, and the units alternate.
+    /// The position of the unit whose provisional work a node accepts. Nodes count from 1, and the units alternate.
     pub(crate) fn home_of(&self, node: usize) -> usize {
         (node + 1) % self.units.len()
     }
 
-    /// The new patient of a day in the unit at a position, and the id of the first note about that patient.
+    /// Returns the ids of the day's new patient in unit `nth`, and of the first note about that patient.
     pub(super) fn newcomer(&self, day: u64, nth: usize) -> (Id, Id) {
         let mut chance = Chance::of(self.seed, NEWCOMERS + day * self.units.len() as u64 + nth as u64);
         (chance.id(), chance.id())
@@ -154,12 +152,12 @@ impl Clinic {
         chance.one_of(&self.units).copied().unwrap_or(self.units[0])
     }
 
-    /// Patients with their consents.
+    /// Returns pairs of a patient and that patient's consent.
     pub(super) fn consents(&self) -> impl Iterator<Item = (Id, Id)> + '_ {
         self.patients.iter().copied().zip(self.consents.iter().copied())
     }
 
-    /// A patient, with the consent.
+    /// Picks a random patient, and returns the ids of the patient and the consent.
     pub(super) fn consent(&self, chance: &mut Chance) -> (Id, Id) {
         let nth = usize::try_from(chance.below(self.patients.len() as u64)).unwrap_or(0);
         (self.patients[nth], self.consents[nth])
@@ -169,7 +167,7 @@ impl Clinic {
         chance.one_of(&self.patients).copied().unwrap_or(self.patients[0])
     }
 
-    /// One to three quarters of a day, with any professional: they work in both units, so units want the same one.
+    /// Picks a slot of 15 to 45 minutes with any professional. Professionals work in both units, so the units contend for them.
     pub(super) fn slot(&self, day: u64, chance: &mut Chance) -> Slot {
         let (room, unit) = chance.one_of(&self.rooms).copied().unwrap_or(self.rooms[0]);
         let practitioner = chance.one_of(&self.practitioners).copied().unwrap_or(self.practitioners[0]);
@@ -178,7 +176,7 @@ impl Clinic {
         Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + chance.below(3)) }
     }
 
-    /// The same in a room of one unit. Half of these slots lie in the afternoon, which few programs want.
+    /// Picks a slot in a room of `unit`. Half of these slots are in the afternoon, where few clients book.
     pub(super) fn slot_in(&self, unit: Id, day: u64, chance: &mut Chance) -> Slot {
         let rooms: Vec<Id> = self.rooms.iter().filter(|(_, of)| *of == unit).map(|(room, _)| *room).collect();
         let slot = self.slot(day, chance);
@@ -187,13 +185,13 @@ impl Clinic {
         Slot { unit, room, start_ms: slot.start_ms + later_ms, end_ms: slot.end_ms + later_ms, ..slot }
     }
 
-    /// First instant of a day, and first instant after it.
+    /// Returns the start of a day and its exclusive end.
     pub(super) fn day(nth: u64) -> (i64, i64) {
         let start = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * DAY_MS;
         (start, start + DAY_MS)
     }
 
-    /// All days that programs can have booked in by `now_ns`.
+    /// Returns the range of all days in which clients can have booked by `now_ns`.
     pub(crate) fn whole(day: Duration, now_ns: u64) -> (i64, i64) {
         let days = now_ns / nanos(day).max(1) + 1;
         (AGENDA_START_MS, Self::day(days).0)

@@ -1,6 +1,6 @@
-//! Programs that store images and documents and look at them: of a few contents that come again and again, so that images share chunks, in
-//! one piece and in several; some lose patience and go on with the same ids, give the upload up, or never come back. What one
-//! left behind is stored by it again just when nodes may be deleting it. Everything that they are shown is compared byte by byte.
+//! Photographers: clients that store and read images and documents. A few contents of one or more chunks recur, so images share
+//! chunks. After a timeout, a client retries with the same ids, abandons the upload, or leaves it open. It stores the same
+//! content again just when nodes may be deleting the leftover chunks. Every download is compared byte by byte.
 
 use super::clinic::NEEDLE;
 use super::{Clinic, World};
@@ -16,69 +16,69 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// Streams of the seed, beside those of the other programs.
+/// The base of the photographers' random streams, distinct from those of the other clients.
 const STREAM: u64 = 1 << 34;
-/// Contents that there are, for all patients: few, so that what one upload leaves behind another one needs.
+/// The number of distinct contents for all patients. They are few, so that one upload needs the chunks that another left behind.
 const CONTENTS: u64 = 12;
-/// Their lengths: less than a chunk, a chunk and one more byte, three chunks.
+/// The lengths of the contents: less than a chunk, a chunk plus one byte, and three chunks.
 const LENGTHS: [usize; 6] = [900, 12_345, 140_000, 400_000, 1_048_577, 2_300_000];
-/// As a JPEG begins; what comes then is none, so it has no thumbnail.
+/// The start of a JPEG file. The rest is not valid JPEG, so the image gets no thumbnail.
 const HEAD: &[u8] = b"\xff\xd8\xff\xe0\0\x10JFIF\0";
-/// Where the segment that `HEAD` begins is over.
+/// The offset at which the JPEG segment that `HEAD` begins ends.
 const HEAD_SEGMENT_END: usize = 20;
-/// Where the text stands that no disk may show.
+/// The offset of the marker that must never appear on a disk.
 const NEEDLE_AT: usize = 64;
 /// The contents that a clerk sends: mostly short ones, and one of two chunks.
 const CLERKS_CONTENTS: [u64; 8] = [0, 1, 2, 4, 6, 7, 7, 8];
 const CLERKS_PATIENCE: Duration = Duration::from_secs(3);
-/// Between two calls.
+/// The minimum and maximum pause between two calls.
 const PAUSE: [Duration; 2] = [Duration::from_millis(150), Duration::from_millis(1_200)];
-/// A program that waits longer does something else.
+/// The range of a call's timeout.
 const PATIENCE: [Duration; 2] = [Duration::from_millis(150), Duration::from_secs(12)];
-/// One photographer of so many is careless: most of what it begins, long contents that nobody else stores, it leaves after a
-/// chunk or two, which then belong to nobody and are collected.
+/// One photographer in this many is careless: it mostly uploads long, unique contents and stops after a chunk or two. Those
+/// chunks stay unreferenced, and are garbage-collected.
 const CARELESS_EVERY: u32 = 3;
 const CARELESS_PERCENT: u64 = 75;
 const CARELESS_CONTENTS: u64 = 1 << 32;
 const CARELESS_LENGTH: usize = 3_300_000;
 const HURRY: [Duration; 2] = [Duration::from_millis(80), Duration::from_millis(500)];
-/// How long it waits for an upload that it will leave: with twice as much, half as many of them leave a chunk that nobody names.
+/// The timeout of an upload that is meant to stay unfinished. With twice this time, half as many leave an unreferenced chunk.
 const HASTE: [Duration; 2] = [Duration::from_millis(60), Duration::from_millis(200)];
-/// Chunks that nobody names are condemned ten to thirteen seconds after they came, and unlinked four to six later, where seconds
-/// stand for days; in this span the same content comes again for the same patient, which needs the very chunks.
+/// The delay before an unfinished content is uploaded again for the same patient, which needs the same chunks. With the test's
+/// settings, nodes mark unreferenced chunks 10 to 13 seconds after they arrive, and delete them 4 to 6 seconds later.
 const RETURN: [Duration; 2] = [Duration::from_millis(11_500), Duration::from_millis(17_500)];
-/// An upload that returns is interrupted once, for longer than a condemned chunk is kept. Its chunks have receipts meanwhile, and
-/// no part names them yet.
+/// A repeated upload is interrupted once, for longer than a chunk marked for deletion is kept. Meanwhile its chunks have
+/// receipts, but no part refers to them yet.
 const INTERRUPTION: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(6)];
-/// How long consents may take: a network that was just made.
+/// The number of retries for a consent, which is high because the cluster has only just formed.
 const CONSENT_TRIES: u32 = 60;
-/// Yesterday, for every clock that a run may have.
+/// One day before 1970, so that a consent is already valid by every clock that a run may have.
 const VALID_FROM_MS: i64 = -24 * 60 * 60 * 1_000;
 
 /// One image of the workload.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Stored {
     content: u64,
-    /// When it was acknowledged.
+    /// The time at which the cluster acknowledged the image.
     pub(crate) acknowledged_ns: Option<u64>,
 }
 
-/// What a program saw of an image.
+/// The result of reading an image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Sight {
-    /// Its bytes.
+    /// The bytes match the upload.
     Right,
-    /// Other bytes.
+    /// The bytes differ from the upload.
     Other,
-    /// No such image.
+    /// The cluster says that the image does not exist.
     Absent,
-    /// Nobody had it just then, or nobody answered.
+    /// The image was temporarily unavailable, or no node responded.
     NotToBeHad,
-    /// A refusal that nothing explains, with its number.
+    /// An unexpected refusal, with its error code.
     Refused(Option<u32>),
 }
 
-/// One look at an image.
+/// One read of an image.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Look {
     pub(crate) image: Id,
@@ -90,7 +90,7 @@ pub(crate) struct Look {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Kept {
     pub(crate) image: Id,
-    /// The program that sent it.
+    /// The number of the client that sent the file.
     pub(crate) client: u32,
     pub(crate) begun_ns: u64,
     pub(crate) answered_ns: u64,
@@ -101,41 +101,41 @@ struct Pages {
     kept: Vec<Kept>,
     stored: BTreeMap<Id, Stored>,
     looks: Vec<Look>,
-    /// Answers to uploads that the workload should never get.
+    /// Responses to uploads that the workload should never get.
     odd: Vec<(Id, String)>,
 }
 
-/// Where programs note what they stored and saw. Clones are the same album.
+/// The photographers' shared record of uploads and reads. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Album(Arc<Mutex<Pages>>);
 
 impl Album {
     fn with<T>(&self, look: impl FnOnce(&mut Pages) -> T) -> T {
-        // Each change is one insertion: a panic elsewhere leaves it whole.
+        // Each change is one insertion, so the album is consistent even if the lock is poisoned.
         look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Every image that a program began to store.
+    /// Every image that a client began to store.
     pub(crate) fn stored(&self) -> BTreeMap<Id, Stored> {
         self.with(|pages| pages.stored.clone())
     }
 
-    /// Every look, in the order in which they ended.
+    /// All reads of images, in the order in which they ended.
     pub(crate) fn looks(&self) -> Vec<Look> {
         self.with(|pages| pages.looks.clone())
     }
 
-    /// Answers to uploads that no fault explains.
+    /// Responses to uploads that no fault explains.
     pub(crate) fn odd(&self) -> Vec<(Id, String)> {
         self.with(|pages| pages.odd.clone())
     }
 
-    /// Every file that got a provisional answer.
+    /// Every file that got a provisional response.
     pub(crate) fn kept(&self) -> Vec<Kept> {
         self.with(|pages| pages.kept.clone())
     }
 
-    /// The network has the image from now on.
+    /// Records the time at which the cluster first acknowledged the image.
     pub(crate) fn acknowledged(&self, image: Id, now_ns: u64) {
         self.with(|pages| {
             if let Some(stored) = pages.stored.get_mut(&image) {
@@ -146,7 +146,7 @@ impl Album {
 
     fn one_of(&self, chance: &mut Chance) -> Option<(Id, Stored)> {
         self.with(|pages| {
-            // Mostly the newest: they are the ones that something can still be wrong with.
+            // Prefer the newest images, because those can still be affected by a bug.
             let among = pages.stored.len().min(if chance.percent(70) { 6 } else { usize::MAX }) as u64;
             let nth = usize::try_from(chance.below(among)).unwrap_or(0);
             pages.stored.iter().nth_back(nth).map(|(id, stored)| (*id, *stored))
@@ -154,7 +154,7 @@ impl Album {
     }
 }
 
-/// The bytes of a content.
+/// Generates the bytes of the content with this number.
 fn content(seed: u64, number: u64) -> Bytes {
     let mut chance = Chance::of(seed, STREAM + 1 + number);
     let nth = usize::try_from(number).unwrap_or(0) % LENGTHS.len();
@@ -165,14 +165,14 @@ fn content(seed: u64, number: u64) -> Bytes {
         eight.copy_from_slice(&chance.word().to_be_bytes()[..eight.len()]);
     }
     bytes[NEEDLE_AT..][..NEEDLE.len()].copy_from_slice(NEEDLE.as_bytes());
-    // The client library refuses a JPEG without an end. The zero keeps it from taking chance for a segment's length.
+    // The client library refuses a JPEG without an end marker. The zero stops it from parsing random bytes as a segment's length.
     bytes[HEAD_SEGMENT_END] = 0;
     bytes[length - 2..].copy_from_slice(b"\xff\xd9");
     bytes.into()
 }
 
 impl Stored {
-    /// The bytes that it was sent with.
+    /// The bytes that were uploaded for this image.
     pub(crate) fn bytes(&self, seed: u64) -> Bytes {
         content(seed, self.content)
     }
@@ -194,8 +194,8 @@ fn new_image(image_id: Id, unit_id: Id, (patient_id, consent_id): (Id, Id)) -> N
     }
 }
 
-/// One content of five is a patient's document, and one a unit's. A content stays what it is, so that a later upload needs the
-/// very chunks that an earlier one left behind.
+/// One content in five is stored as a patient's document, and one as a unit's. The kind depends only on the content, so that a
+/// later upload needs exactly the chunks that an earlier upload left behind.
 fn as_document(image: &NewImage, content: u64) -> Option<NewDocument> {
     let patient_id = match content % 5 {
         0 => Some(image.patient_id),
@@ -214,7 +214,7 @@ fn as_document(image: &NewImage, content: u64) -> Option<NewDocument> {
     })
 }
 
-/// Looks at so much of an image and compares it with the same part of what was stored.
+/// Reads the range `part` of an image, and compares it with the same range of the uploaded bytes.
 pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Range<usize>) -> Sight {
     let mut bytes = Vec::with_capacity(part.len());
     let (offset, length) = (part.start as u64, part.len() as u64);
@@ -227,30 +227,30 @@ pub(crate) async fn look(cluster: &Cluster, image: Id, stored: &Bytes, part: Ran
         Ok(_) if stored.get(part).is_some_and(|part| part == bytes) => Sight::Right,
         Ok(_) | Err(ReadError::OtherDigest) => Sight::Other,
         Err(ReadError::Call(Error::NotFound(_))) => Sight::Absent,
-        // An image needs its manifest, its key and its chunks, and none of them may be reachable just then.
+        // A read needs the image's manifest, key and chunks, and any of them may be temporarily unreachable.
         Err(ReadError::Call(Error::Unavailable(_) | Error::Unknown { .. })) => Sight::NotToBeHad,
-        // A node whose clock is years ahead takes every certificate for expired.
+        // A node whose clock is years ahead considers every certificate expired.
         Err(ReadError::Call(Error::Denied(answer))) if answer.code.is_none() => Sight::NotToBeHad,
         Err(ReadError::Call(error)) => Sight::Refused(error.code()),
         Err(_) => Sight::Refused(None),
     }
 }
 
-/// An upload that was left in its middle.
+/// An unfinished upload.
 #[derive(Clone, Copy, Debug)]
 struct Left {
-    /// When it is stored after all.
+    /// The time at which the content is uploaded again.
     due_ns: u64,
-    /// Open as far as anybody knows: while it is, nothing of its patient is deleted.
+    /// The upload may still be open. While it is open, nodes delete no chunk of its patient.
     upload: Id,
     content: u64,
     patient: Id,
     consent: Id,
-    /// Image and unit of an upload that was only interrupted, and goes on with the same ids.
+    /// The image and unit of an upload that was only interrupted, and resumes with the same ids.
     interrupted: Option<(Id, Id)>,
 }
 
-/// One program.
+/// A client that stores and reads images.
 pub(crate) struct Photographer<W> {
     world: W,
     cluster: Cluster,
@@ -259,13 +259,13 @@ pub(crate) struct Photographer<W> {
     album: Album,
     chance: Chance,
     is_careless: bool,
-    /// Between its calls it waits so many times as long.
+    /// The factor by which the pauses between calls are stretched.
     pace: u32,
     left: Vec<Left>,
 }
 
 impl<W: World> Photographer<W> {
-    /// The photographer `number`, from 1 on, of a seed.
+    /// Creates the photographer `number` for a seed. Numbers start at 1.
     pub(crate) fn new(world: &W, number: u32, seed: u64, clinic: &Arc<Clinic>, album: &Album) -> Self {
         Self {
             cluster: world.cluster(number),
@@ -280,25 +280,25 @@ impl<W: World> Photographer<W> {
         }
     }
 
-    /// The same in `pace` times the time. A single call waits no longer.
+    /// Spreads the same work over `pace` times the time. The timeouts of single calls stay the same.
     pub(crate) fn slower(self, pace: u32) -> Self {
         Self { pace, ..self }
     }
 
-    /// The same, careless whatever its number.
+    /// Makes the photographer leave most uploads unfinished, whatever its number.
     pub(crate) fn careless(self) -> Self {
         Self { is_careless: true, ..self }
     }
 
-    /// The same, with another way to the network.
+    /// Replaces the photographer's connection to the cluster.
     pub(super) fn through(self, cluster: Cluster) -> Self {
         Self { cluster, ..self }
     }
 
-    /// Asks the patients for their consent: once, before any photographer works.
+    /// Records each patient's consent to images. Call this once, before any photographer runs.
     ///
     /// # Errors
-    /// The network does not take it.
+    /// Fails if the cluster does not accept a consent after all retries.
     pub(crate) async fn prepare(world: &W, clinic: &Clinic) -> anyhow::Result<()> {
         let cluster = world.cluster(0);
         for (patient, consent) in clinic.consents() {
@@ -325,7 +325,7 @@ impl<W: World> Photographer<W> {
         Ok(())
     }
 
-    /// Works until it is told to stop; the call under way is finished, within its patience.
+    /// Runs until `stop` is set. The call in flight is finished or times out.
     pub(crate) async fn run(mut self, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
             match self.album.one_of(&mut self.chance) {
@@ -345,14 +345,14 @@ impl<W: World> Photographer<W> {
         self.album.with(|pages| pages.looks.push(Look { image, begun_ns, sight }));
     }
 
-    /// What was left so long ago that it is due.
+    /// Removes and returns an unfinished upload whose repetition is due.
     fn returning(&mut self) -> Option<Left> {
         let now_ns = self.world.now_ns();
         let at = self.left.iter().position(|left| left.due_ns <= now_ns)?;
         Some(self.left.remove(at))
     }
 
-    /// Gives an upload up: its chunks belong to nobody then, unless another image has them.
+    /// Abandons an upload. Its chunks become unreferenced, unless another image uses them.
     async fn give_up(&self, upload: Id) {
         let giving_up = self.cluster.abandon_upload(upload);
         let _ = tokio::time::timeout(PATIENCE[1], Box::pin(giving_up)).await;
@@ -360,7 +360,7 @@ impl<W: World> Photographer<W> {
 
     async fn store(&mut self, stop: &AtomicBool) {
         if let Some(left) = self.left.iter().rfind(|left| left.interrupted.is_none()) {
-            // In vain before, or forgotten.
+            // An earlier attempt to abandon this upload may have failed, or there was none.
             self.give_up(left.upload).await;
         }
         let returning = self.returning();
@@ -388,7 +388,7 @@ impl<W: World> Photographer<W> {
             }
             match self.chance.below(100) {
                 _ if is_interrupted => break,
-                // The same ids again, as a program does that was started anew; whoever is told to stop leaves it.
+                // Retry with the same ids, as a restarted client does, unless the run is stopping.
                 0..60 if !is_hasty && !stop.load(Ordering::Relaxed) => {}
                 0..85 => break self.give_up(new.upload_id).await,
                 _ => break,
@@ -403,7 +403,7 @@ impl<W: World> Photographer<W> {
         self.left.push(Left { due_ns, upload, content: number, patient, consent, interrupted });
     }
 
-    /// Stores one file of a unit for the program `client`, which accepts provisional work, and does not try again.
+    /// Stores one file of a unit, without retries, for the client `client`, which accepts provisional work.
     pub(super) async fn store_once(&mut self, client: u32, unit: Id) {
         let number = self.chance.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
         let new = new_image(self.chance.id(), unit, self.clinic.consent(&mut self.chance));
@@ -437,12 +437,12 @@ impl<W: World> Photographer<W> {
         }
     }
 
-    /// What an upload may be told while faults come, and what not.
+    /// Records an upload's error as unexpected, unless a fault can explain it.
     fn judge(&self, image: Id, error: &PutError) {
         let is_odd = match error {
             PutError::Waiting { .. } | PutError::Call(Error::Unavailable(_) | Error::Unknown { .. }) => false,
             PutError::Call(Error::Denied(answer)) => answer.code.is_some(),
-            // Simulated time begins in 1970. A node whose clock is years ahead takes such a time limit for seconds.
+            // Simulated time begins in 1970. A node whose clock is years ahead mistakes such a deadline for a value in seconds.
             PutError::Call(Error::Invalid(answer)) => !answer.message.starts_with("header.not_after_ms: lies in 1970"),
             _ => true,
         };
@@ -457,7 +457,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn contents_differ_and_come_again() {
+    fn contents_are_distinct_and_reproducible() {
         for number in 0..CONTENTS {
             let bytes = content(7, number);
             assert_eq!(bytes.len(), LENGTHS[number as usize % LENGTHS.len()]);

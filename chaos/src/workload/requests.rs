@@ -1,4 +1,4 @@
-//! Calls of the public plane, as operations and outcomes of a history.
+//! Sends a history's operations through the public API, and converts the responses to outcomes.
 
 use super::clinic::NEEDLE;
 use crate::history::{AsOf, Booking, Operation, Outcome, Slot, Stage};
@@ -10,10 +10,10 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_proto::public::v1;
 use std::collections::BTreeMap;
 
-/// The number in a document stands behind this.
+/// The prefix of the number in a document.
 const MARK: &str = "caos-";
 
-/// Sends a write and waits for its end, until the life in its header is over.
+/// Sends a write and waits for its outcome, at most until the deadline in its header.
 pub(crate) async fn write(cluster: &Cluster, operation: &Operation, header: &v1::RequestHeader) -> Outcome {
     match Box::pin(send(cluster, operation, Some(header.clone()))).await {
         Some(Ok(Written { version, changed, is_provisional: true, .. })) => Outcome::Provisional { version, changed },
@@ -30,18 +30,18 @@ pub(crate) async fn write(cluster: &Cluster, operation: &Operation, header: &v1:
             if refusal.is_provisional { Outcome::Forecast(Box::new(refused)) } else { refused }
         }
         Some(Err(Error::Unavailable(answer))) => Outcome::NotDone { code: answer.code },
-        // A node whose clock is years ahead takes every certificate for expired, and does nothing.
+        // A node whose clock is years ahead considers every certificate expired, and does not process the request.
         Some(Err(Error::Denied(answer))) if answer.code.is_none() => Outcome::NotDone { code: None },
         Some(Err(Error::Invalid(answer) | Error::Denied(answer) | Error::NotFound(answer))) => {
             Outcome::Unfit { code: answer.code }
         }
-        // An answer that cannot be read says nothing of what was done.
+        // An unreadable response does not say whether the write was applied.
         Some(Err(Error::Unknown { .. } | Error::Protocol(_))) => Outcome::Unknown,
         Some(Err(Error::Randomness(_)) | Ok(_)) | None => Outcome::Unfit { code: None },
     }
 }
 
-/// `None` for what is no write.
+/// Returns `None` if the operation is a read.
 async fn send(
     cluster: &Cluster,
     operation: &Operation,
@@ -142,7 +142,7 @@ async fn send(
     })
 }
 
-/// Reads.
+/// Sends a read, and converts the response to an outcome.
 pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
     let how = match (operation.is_local(), cluster.accepts_provisional()) {
         (true, _) => LOCAL,
@@ -166,7 +166,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
                 page: Some(v1::Page { size: 500, token: Bytes::new() }),
             };
             cluster.list_appointments(request).await.map(|response| {
-                // A day has fewer than a page; two pages would be of two moments.
+                // A day's bookings fit on one page. Two pages would reflect two different moments.
                 let bookings = response.appointments.iter().map(booking).collect::<Option<Vec<_>>>();
                 let mut bookings = bookings.filter(|_| response.next_page_token.is_empty())?;
                 bookings.sort_unstable();
@@ -177,7 +177,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
     };
     match answered {
         Ok(Some(outcome)) => outcome,
-        // An error does not say whether it comes from a forecast.
+        // An error does not say whether it comes from the node's provisional state.
         Err(Error::NotFound(_)) if cluster.accepts_provisional() => Outcome::Forecast(Box::new(Outcome::Absent)),
         Err(Error::NotFound(_)) => Outcome::Absent,
         Err(Error::Unavailable(answer)) => Outcome::NotDone { code: answer.code },
@@ -187,7 +187,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
     }
 }
 
-/// Every booking of a unit between two instants, page by page: for a network that is at rest.
+/// Reads all of a unit's bookings between two times. This takes several pages, so the cluster must be idle.
 pub(crate) async fn agenda_of(
     cluster: &Cluster,
     unit: Id,
@@ -205,7 +205,7 @@ pub(crate) async fn agenda_of(
     bookings.collect::<Option<_>>().ok_or(Error::Protocol("a booking without a slot"))
 }
 
-/// Version and number of a record; `None` when there is none.
+/// Reads a record's version and the number in its document. Returns `None` if the record does not exist.
 pub(crate) async fn record_of(cluster: &Cluster, record: Id) -> Result<Option<(u32, Option<u64>)>, Error> {
     let request = v1::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version: 0 };
     match cluster.get_record(request).await {
@@ -215,7 +215,7 @@ pub(crate) async fn record_of(cluster: &Cluster, record: Id) -> Result<Option<(u
     }
 }
 
-/// The answer to a read, which is a forecast if the node says so.
+/// Builds the outcome of a read, and wraps it in `Forecast` if the node marks the response as provisional.
 fn shown(told: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
     let told = told?;
     let outcome = answer(AsOf { index: told.index, node: told.node_id });
@@ -253,8 +253,8 @@ fn booking(told: &v1::Appointment) -> Option<Booking> {
     Some(Booking { id: id(&told.id)?, patient: id(&told.patient_id)?, slot, stage, version: told.version })
 }
 
-/// The kind of every document. Rules read it, so nobody seals it: a program that says something of a patient here shows whether
-/// the checks find what lies open in the log.
+/// The kind of every document. The rules read this field, so it is never encrypted. A planted bug puts patient data here, to
+/// prove that the checks find plaintext in the log.
 fn kind() -> &'static str {
     if planted(Bug::ContentNotSealed) { NEEDLE } else { "Observation" }
 }
@@ -279,7 +279,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_document_tells_its_number_and_one_with_a_changed_byte_none() {
+    fn document_yields_its_number_unless_a_byte_is_changed() {
         for value in [0, 7, u64::MAX] {
             let bytes = document(value);
             assert_eq!(number(&bytes), Some(value));

@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Largest document of an appointment, as the cluster takes it.
+/// The largest appointment document that the cluster accepts.
 const DOCUMENT_BYTES_MAX: u64 = plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX as u64;
 
 /// Appointments.
@@ -70,7 +70,7 @@ pub(crate) struct ListArgs {
 }
 
 impl ListArgs {
-    /// A day as `--to` is included. Without `--to`, the list ends with the day of `--from`.
+    /// A date given as `--to` is inclusive. Without `--to`, the list ends with the day of `--from`.
     fn interval(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
         let Some(from) = &self.from else {
             return zone.day(&self.day.clone().unwrap_or_else(|| zone.day_of(when::now_ms())));
@@ -128,7 +128,7 @@ struct SlotArgs {
 
 impl SlotArgs {
     async fn slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot, Failure> {
-        // A mistyped time needs no network.
+        // Reports a mistyped time before contacting the cluster.
         session.zone.parse(&self.start).and(session.zone.parse(&self.end))?;
         let unit_id = ids::unit(cluster, &self.unit).await?.to_wire();
         let zone = session.unit_zones(cluster).await?.of_unit(&unit_id);
@@ -184,7 +184,6 @@ pub(crate) struct StepArgs {
     write: Write,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         AgendaCommand::List(args) => list(args, session).await,
@@ -235,7 +234,7 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
     session.list(&list_view(&people, at.as_ref(), &appointments))
 }
 
-/// What professionals and rooms are called: by name for people, by label for programs that read a table.
+/// Returns how to show professionals and rooms: by name for people, by label for programs that read a table.
 pub(super) async fn directory(session: &Session, cluster: &ClusterCalls) -> Names {
     let names = Names::of_directory(session, cluster).await;
     if names.are_for_people() || session.out.format.is_json() {
@@ -244,7 +243,7 @@ pub(super) async fn directory(session: &Session, cluster: &ClusterCalls) -> Name
     Names::labels(labels(cluster).await)
 }
 
-/// Labels of professionals and rooms, by id. A table without them is still a table.
+/// Returns the labels of professionals and rooms by id. Errors are ignored, because the table is usable without labels.
 async fn labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
     let mut labels = BTreeMap::new();
     if let Ok((_, all)) = cluster.practitioners(None).await {
@@ -357,7 +356,7 @@ impl People<'_> {
     }
 }
 
-/// The login or the certificate that made a change; its id if the network has no name for it.
+/// Returns the login or certificate name that made a change, or its id if the cluster has no name for it.
 pub(super) fn author(name: &str, id: &[u8]) -> String {
     if name.is_empty() { ids::text(id) } else { name.to_owned() }
 }
@@ -382,7 +381,7 @@ fn value(one: &Appointment) -> Value {
     value
 }
 
-/// Where a booking takes place, and whether it does.
+/// Returns a booking's slot and state as JSON.
 pub(super) fn slot_value(one: &Appointment) -> Value {
     let slot = one.slot.clone().unwrap_or_default();
     json!({
@@ -475,18 +474,18 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{MOMENT, at, id, zone};
 
-    /// As a program gets it.
+    /// The list as a program gets it.
     pub(crate) fn list(lang: Lang) -> Report {
         let labels = BTreeMap::from([(vec![5; 16], "centro-prof-1".to_owned())]);
         with(lang, &Names::labels(labels))
     }
 
-    /// As somebody at a terminal reads it, who may not read every patient.
+    /// The list at a terminal, for a user who may not read every patient.
     pub(crate) fn named(lang: Lang) -> Report {
         with(lang, &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]))
     }
 
-    /// A unit that is cut off has booked.
+    /// The list with a provisional booking of a unit that is cut off.
     pub(crate) fn forecast(lang: Lang) -> Report {
         let slot = Slot {
             unit_id: id(1),

@@ -1,4 +1,4 @@
-//! `plantao audit list|verify`: who did what, and whether the chain of the trail is whole.
+//! `plantao audit list|verify`: who did what, and whether the hash chain of the audit trail is intact.
 
 mod who;
 
@@ -17,7 +17,7 @@ use plantao_proto::public::v1::{AsOf, AuditEntry, ListEntriesRequest, Module, Ve
 use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
-/// Entries of one answer, as large as the cluster gives.
+/// The largest page that the cluster returns.
 const PAGE: u32 = 500;
 
 /// The audit trail.
@@ -119,7 +119,6 @@ pub(crate) struct ListArgs {
     actor: Option<Id>,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.decided_cluster()?;
     match command {
@@ -145,7 +144,7 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
                 let answer = cluster.audit_entries(request.clone()).await?;
                 at = at.or(answer.as_of);
                 entries.extend(answer.entries);
-                // The end is a page that leads nowhere new.
+                // The audit trail ends with a page that does not advance the sequence number.
                 if entries.len() >= limit || answer.next_sequence <= request.from_sequence {
                     break;
                 }
@@ -194,7 +193,7 @@ fn value(entry: &AuditEntry) -> Value {
     })
 }
 
-/// What an entry is about, where it has a name: one without it may be wanted whole, for the next command.
+/// Returns the name of an entry's object. An object without a name shows its full id, which a next command may need.
 fn object(entry: &AuditEntry, names: &Names) -> String {
     match entry.object_kind.as_str() {
         "unit" | "practitioner" | "room" | "patient" => names.of(&entry.object_id),
@@ -308,7 +307,7 @@ pub(crate) mod samples {
         list_view(lang, &zone(), Some(&at()), &[entry(1, 0), entry(2, 1204)], &Names::default())
     }
 
-    /// What a node did, and a patient's name, as somebody at a terminal reads them.
+    /// Entries with a node's action and a patient's name, as shown at a terminal.
     pub(crate) fn named(lang: Lang) -> Report {
         let node = AuditEntry {
             at_ms: MOMENT,

@@ -1,5 +1,5 @@
-//! `plantao bench write|book|read|read-local|image-put|image-get`: load from the client library, and how long it took. Each of them
-//! writes patients that stay for ever, so it refuses a network unless every node says that it is a trial.
+//! `plantao bench write|book|read|read-local|image-put|image-get`: generates load with the client library, and times it. Every
+//! benchmark writes patients that stay forever, so it runs only if every node reports that the cluster is a trial.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -16,10 +16,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::task::JoinSet;
 
-/// How `Diagnose` says that a node has `chunks.simulated_media`.
+/// The check and case with which `Diagnose` reports that a node has `chunks.simulated_media`.
 const SIMULATED: (&str, &str) = ("D16", "simulated");
 
-/// Between two steps of the spinner.
+/// The spinner's refresh interval.
 const TICK: Duration = Duration::from_millis(200);
 
 /// What is measured.
@@ -64,7 +64,6 @@ pub(crate) struct BenchArgs {
     bytes: u32,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Failure> {
     check_trial(session).await?;
     let size = |number: u32| usize::try_from(number).unwrap_or(usize::MAX);
@@ -88,7 +87,7 @@ pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Fail
     Ok(if report.errors == 0 { Exit::Done } else { Exit::Partial })
 }
 
-/// Asks every node, because one of them alone may have been set up by mistake.
+/// Asks every node, because a single node may have been configured as a trial by mistake.
 async fn check_trial(session: &Session) -> Result<(), Failure> {
     let (cluster, _) = session.admin()?;
     let mut asking = JoinSet::new();
@@ -201,7 +200,7 @@ mod tests {
     use plantao_proto::admin::v1::{Check, Member};
 
     #[test]
-    fn every_member_has_to_say_that_the_network_is_a_trial() {
+    fn every_member_must_report_that_the_cluster_is_a_trial() {
         let node = |node_id: u64, case: &str| {
             let member = |node_id| Member { node_id, name: format!("n{node_id}"), ..Member::default() };
             let members = vec![member(1), member(2), member(3)];

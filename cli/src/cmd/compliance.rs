@@ -1,6 +1,7 @@
-//! `plantao compliance 321`: asks a node for a proof of 3-2-1, adds the state of the backups, shows it, writes it down and signs it.
+//! `plantao compliance 321`: asks a node for a proof of the 3-2-1 rule, adds the state of the backups, then shows, saves and
+//! signs it.
 //!
-//! What is signed is the JSON document as it is written, byte by byte, so that nobody needs our code to verify it.
+//! The signature covers the exact bytes of the JSON file, so that nobody needs our code to verify it.
 
 use super::archive::Archives;
 use super::archive::view::{Reader, copy_value};
@@ -44,10 +45,9 @@ pub(crate) struct ProofArgs {
     sign: Option<PathBuf>,
 }
 
-/// Runs it.
 pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result<Exit, Failure> {
     let ComplianceCommand::ThreeTwoOne(args) = command;
-    // A key that cannot be used is told before the work, not after it.
+    // Loads the key first, so that an unusable key is reported before the work.
     let key = args.sign.as_deref().map(ReportKey::read).transpose();
     let key = key.map_err(|error| Failure::Authority { why: chain(&error) })?;
     let proof = prove(&args, session).await?;
@@ -147,7 +147,7 @@ pub(crate) fn answer_cell(answer: HolderAnswer, lang: Lang) -> Cell {
     Cell { text: lang.word(word).to_owned(), tone }
 }
 
-/// An age in whole units, the largest that fits.
+/// Formats an age in the largest whole unit that fits.
 pub(crate) fn age(ms: u64) -> String {
     match ms / 1_000 {
         seconds @ 0..=119 => format!("{seconds} s"),
@@ -196,10 +196,10 @@ fn holder_value(holder: &ProofHolder) -> Value {
     })
 }
 
-/// Lines of findings that a person reads; the document has each of them.
+/// The most lines of findings that the table shows. The JSON document has all findings.
 const SHOWN_MAX: usize = 10;
 
-/// The first finding of each kind on each node, and how many there are of it.
+/// Returns the first finding of each kind on each node, with the number of such findings.
 fn alike(findings: &[ProofFinding]) -> Vec<(&ProofFinding, u64)> {
     let mut alike: Vec<(&ProofFinding, u64)> = Vec::new();
     for finding in findings {

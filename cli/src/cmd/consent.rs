@@ -104,7 +104,6 @@ pub(crate) struct RevokeArgs {
     write: Write,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     match command {

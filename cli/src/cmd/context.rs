@@ -1,4 +1,4 @@
-//! `plantao context list|use|setup|add|rm|show`: the networks that this tool knows. Files hold paths, never keys.
+//! `plantao context list|use|setup|add|rm|show`: the clusters that the CLI knows. The contexts file holds paths, never keys.
 
 use crate::access::{check_is_boxed, computer_name};
 use crate::authority::AuthorityArgs;
@@ -81,7 +81,6 @@ pub(crate) struct AddArgs {
     replace: bool,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
     let path = path(&session.global)?;
     let mut contexts = Contexts::load_or_empty(&path).map_err(|error| file_failure(&error))?;
@@ -109,7 +108,7 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
             let name = args.name.clone();
             let context = made(args, &session.global)?;
             contexts.contexts.insert(name.clone(), context);
-            // The first one is meant, or nothing would work without a second command.
+            // The first context becomes the current one, or nothing would work without a second command.
             contexts.current.get_or_insert_with(|| name.clone());
             text!("cli-context-added", name)
         }
@@ -121,7 +120,7 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
     };
     contexts.save(&path).map_err(|error| file_failure(&error))?;
     session.out.note(&said);
-    // A program is told what there is now; people were told what was done.
+    // A program gets the resulting list. A person has already seen a message about the change.
     if session.out.format.is_json() { session.list(&list_view(&contexts)) } else { Ok(Exit::Done) }
 }
 
@@ -132,7 +131,7 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
         let directory = contexts.with_file_name(authority.cluster().as_str());
         let name = args.name.map_or_else(|| computer_name(&authority, &directory), Ok)?;
         check_is_boxed(&directory, &name)?;
-        // The address of another network must not cost the access that this computer has.
+        // Keeps the old files, because another cluster's address must not destroy the access that this computer has.
         let CredentialsPaths { certificate, key, roots } = CredentialsPaths::in_directory(&directory, name.as_str());
         let before = [contexts.to_owned(), certificate, key, roots].map(|file| (std::fs::read(&file), file));
         let access = OperatorAccess { name, node, contexts, options: session.options() };
@@ -150,11 +149,11 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reached {
     Node,
-    /// The context that this computer has leads through it now.
+    /// The address is a temporary relay, and this computer's existing context was updated to use it.
     StandIn,
 }
 
-/// Nothing is written until somebody answers, so an operator who gives up keeps their access.
+/// Waits until the node answers. Nothing is written before that, so an operator who gives up keeps their access.
 async fn reach(node: &Ports, network: &Slug, contexts: &Path, session: &Session) -> Result<Reached, Failure> {
     let (lang, until, mut told) = (session.out.lang, Instant::now() + session.patience(), String::new());
     loop {
@@ -197,7 +196,7 @@ async fn grant(access: &OperatorAccess<'_>, authority: &Authority, session: &Ses
 
 fn made(args: AddArgs, global: &Global) -> Result<Context, Failure> {
     let missing = |missing| Failure::NoContext { missing };
-    // Paths in the file are relative to the file; those of a command line to where it was typed.
+    // Paths in the contexts file are relative to that file, but command-line paths are relative to the working directory.
     let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
     if global.endpoint.is_empty() {
         return Err(missing("--endpoint"));

@@ -1,5 +1,5 @@
-//! `plantao copies`: where the copies of an image, of a patient's images, of all images or of the records lie, as their
-//! holders say now. `plantao compliance 321` is the proof.
+//! `plantao copies`: lists where the copies of an image, of a patient's images, of all images or of the records are, as their
+//! holders report. `plantao compliance 321` verifies the copies.
 
 use super::compliance::{age, answer_cell, answer_key, verdict_key, verdict_word};
 use crate::exit::Exit;
@@ -40,8 +40,8 @@ enum CopiesModule {
     State,
 }
 
-/// What a label means only the public plane says, and to nobody who may not read patients: then it is taken for one of
-/// those whose id is the hash of their label.
+/// Resolves a patient's label. Only the public plane can do that, and only for a caller who may read patients. If the lookup
+/// fails, the id is assumed to be the hash of the label.
 async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
     let public = ids::direct(Phrase("patient"), LabelKind::Patient, text)?;
     if text.parse::<Id>().is_ok() {
@@ -50,7 +50,6 @@ async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
     Ok(ids::patient_label(&session.cluster()?, text).await.unwrap_or(public))
 }
 
-/// Runs it.
 pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let of = match (&args.image, &args.patient, args.module) {
@@ -127,7 +126,7 @@ fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
     let rows = found.objects.iter().flat_map(|object| {
         let (word, tone) = verdict_word(object.verdict());
         object.copies.iter().enumerate().map(move |(number, copy)| {
-            // The object is named once.
+            // Only an object's first row shows its name.
             let first = |text: String| if number == 0 { text } else { String::new() };
             let name = if object.id.is_empty() { object.kind.clone() } else { ids::text(&object.id) };
             let held = if copy.chunks == 0 { String::new() } else { format!("{}/{}", copy.held, copy.chunks) };

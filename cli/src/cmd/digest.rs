@@ -1,4 +1,4 @@
-//! `plantao digest`: asks every node for the digest of its state, and compares what was said at the same index.
+//! `plantao digest`: asks every node for the digest of its state, and compares the digests at the same log index.
 //!
 //! Nodes apply at their own pace, so they are asked again until all of them were seen at one common index.
 
@@ -15,7 +15,7 @@ use serde_json::{Map, json};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// Between two rounds.
+/// The pause between two polling rounds.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// For how long.
@@ -25,22 +25,21 @@ pub(crate) struct DigestArgs {
     wait: u64,
 }
 
-/// What was heard: by index, then by node.
+/// The digests received so far, by log index and then by node.
 #[derive(Debug, Default)]
 struct Comparison {
     heard: BTreeMap<u64, BTreeMap<u64, GetDigestResponse>>,
-    /// Last answer or silence of each endpoint.
+    /// The last response or error of each endpoint.
     last: BTreeMap<String, Result<GetDigestResponse, String>>,
-    /// Names by node id, of those that told theirs.
+    /// The names that nodes have reported, by node id.
     names: BTreeMap<u64, String>,
 }
 
-/// What the comparison says.
 #[derive(Debug, PartialEq, Eq)]
 enum Verdict {
-    /// Two nodes differ at this index.
+    /// Two nodes have different digests at this index.
     Differ(u64),
-    /// Every node that answers is equal at this index.
+    /// All nodes that respond have the same digest at this index.
     Equal { index: u64, nodes: usize },
     /// No common index yet, or fewer than two nodes.
     NotYet,
@@ -140,7 +139,6 @@ impl Comparison {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let until = Instant::now() + Duration::from_secs(args.wait);
@@ -190,7 +188,7 @@ pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Fai
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! Fixed answers, and what they compare to.
+    //! Fixed responses and their comparisons.
     use super::*;
 
     fn digest(node_id: u64, applied_index: u64, byte: u8) -> GetDigestResponse {

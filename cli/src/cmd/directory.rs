@@ -127,7 +127,7 @@ fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Repo
     });
     let mut sorted: Vec<&Unit> = units.iter().collect();
     sorted.sort_by_cached_key(|unit| (unit.retired_ms != 0, in_order(&unit.slug)));
-    // No column, because scripts read these three as TSV.
+    // Time zones get no column, because scripts read the three existing columns as TSV.
     let zones =
         sorted.iter().map(|unit| (&unit.slug, zone.of_unit(&unit.id))).filter(|(_, own)| own.name() != zone.name());
     let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name())).collect();
@@ -156,12 +156,12 @@ pub(super) fn former_names(names: &[FormerName]) -> Vec<&str> {
     names.iter().map(|former| former.name.as_str()).collect()
 }
 
-/// A mark in the name and no column, because scripts read the columns as TSV.
+/// Marks a retired entry in its name instead of a new column, because scripts read the columns as TSV.
 fn shown(name: &str, retired_ms: i64, lang: Lang) -> String {
     if retired_ms == 0 { name.to_owned() } else { say!(lang, "cli-retired", name) }
 }
 
-/// A key that sorts as people do: `sala-2` before `sala-10`, whatever the case.
+/// Returns a case-insensitive key for natural order: `sala-2` before `sala-10`.
 fn in_order(text: &str) -> Vec<(String, u64)> {
     let text = plantao_client::words::fold(text);
     let (mut parts, mut rest) = (Vec::new(), text.as_str());
@@ -176,7 +176,7 @@ fn in_order(text: &str) -> Vec<(String, u64)> {
     parts
 }
 
-/// What professionals and rooms have in common.
+/// The fields that professionals and rooms have in common.
 struct Labelled<'a> {
     id: String,
     unit: String,
@@ -294,7 +294,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn names_sort_as_people_do() {
+    fn names_sort_in_natural_order() {
         let mut names = ["sala-10", "Sala-2", "sala-1a", "", "10", "9", "sala"];
         names.sort_by_cached_key(|name| in_order(name));
         assert_eq!(names, ["", "9", "10", "sala", "sala-1a", "Sala-2", "sala-10"]);

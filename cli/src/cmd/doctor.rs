@@ -1,5 +1,5 @@
-//! `plantao doctor`: each node is asked what goes wrong around it, and what only the caller can see is added. The findings of
-//! the tool are pure over what was gathered, so that golden files and tests can hold them.
+//! `plantao doctor`: collects each node's diagnosis, and adds the checks that only the caller can make. The CLI's own findings
+//! are a pure function of the gathered data, so that golden files and tests can cover them.
 //!
 //! ```text
 //! every admin endpoint: Diagnose + GetStatus, with the time that took ─┐
@@ -37,7 +37,7 @@ use std::path::Path;
 use std::time::SystemTime;
 use tokio::task::JoinSet;
 
-/// The pairs among five nodes.
+/// The number of pairs among five nodes.
 const PAIRS_SHOWN_MAX: usize = 10;
 
 /// How much.
@@ -47,7 +47,6 @@ pub(crate) struct DoctorArgs {
     all: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let context = context::resolve(&session.global)?.context;
@@ -93,7 +92,7 @@ async fn gather(cluster: &Cluster, context: &Context) -> Gathered {
         let admin = known.and_then(KnownNode::ports).map(|ports| ports.admin());
         knocking.spawn(async move {
             let answer = try_port(&address, patience).await;
-            // A router that forwards only the port for nodes keeps both other ports to its unit.
+            // If the admin port is unreachable too, the unit's router forwards only the peer port, which is no fault.
             let is_local = match (&answer, admin) {
                 (Err(_), Some(admin)) => try_port(&admin, patience).await.is_err(),
                 _ => false,
@@ -132,7 +131,7 @@ async fn ask(node: &AdminNode) -> NodeAnswer {
     }
 }
 
-/// `None`: it could not be read, which ended the command before.
+/// Returns `None` if the certificate is unreadable, but in that case the command has already failed.
 fn credential(context: &Context, cert: &Path, key: &Path) -> Option<Credential> {
     let paths = CredentialsPaths { certificate: cert.to_owned(), key: key.to_owned(), roots: context.ca.clone() };
     let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;
@@ -144,16 +143,16 @@ fn credential(context: &Context, cert: &Path, key: &Path) -> Option<Credential> 
     })
 }
 
-/// One finding, of a node or of the tool.
+/// One finding, from a node or from the CLI.
 #[derive(Clone, Debug)]
 struct Finding {
     id: String,
     case: String,
     verdict: CheckVerdict,
-    /// Node or address that it is about; empty: the network, or this computer.
+    /// The node or address that the finding concerns. Empty for the cluster or for this computer.
     about: String,
     values: Vec<String>,
-    /// English; of the tool's own it is made when it is printed.
+    /// The node's observation and advice, in English. `None` for the CLI's own findings, whose text is built when printed.
     seen: Option<(String, String)>,
 }
 
@@ -169,7 +168,7 @@ impl Finding {
         }
     }
 
-    /// What was seen, and what to do.
+    /// Returns the observation and the advice.
     fn told(&self, lang: Lang) -> (String, String) {
         let own = || {
             let (seen, help) = text::of_tool(&self.id, &self.case)?.told(lang, &self.values);
@@ -198,7 +197,7 @@ fn findings(gathered: &Gathered) -> Vec<Finding> {
         .filter_map(|node| node.answer.as_ref().ok())
         .flat_map(|answer| answer.checks.iter().map(|check| Finding::of_node(&answer.node_name, check)));
     let mut all: Vec<Finding> = of_nodes.chain(own::findings(gathered)).collect();
-    // The worst first; within it by check, then by node.
+    // Sorts by severity, the worst first, then by check, then by node.
     all.sort_by(|one, other| {
         let key = |finding: &Finding| (severity(finding.verdict), finding.id.clone(), finding.about.clone());
         key(one).cmp(&key(other))
@@ -229,7 +228,7 @@ fn verdict_key(verdict: CheckVerdict) -> &'static str {
     }
 }
 
-/// What to do, the worst first: one advice for all nodes that need it.
+/// Returns the advice, the worst finding first. Nodes that need the same advice share one line.
 fn advice(findings: &[Finding], lang: Lang) -> Vec<Text> {
     let mut advice: Vec<(&str, Vec<&str>, String)> = Vec::new();
     for finding in findings.iter().filter(|finding| !finding.fine()) {
@@ -268,7 +267,7 @@ fn status(gathered: &Gathered) -> Option<Status> {
     Status::merge(&gathered.nodes.iter().map(asked).collect::<Vec<_>>())
 }
 
-/// Says how each pair of nodes is connected. In a large network, only `all` lists the direct links too.
+/// Adds how each pair of nodes is connected. In a large cluster, the direct links are listed only with `all`.
 fn add_pairs(report: &mut Report, pairs: &[Pair], all: bool, lang: Lang) {
     report.head.insert("pairs".to_owned(), pairs.iter().map(Pair::json).collect());
     let shown = pairs.iter().filter(|pair| all || pairs.len() <= PAIRS_SHOWN_MAX || !pair.is_direct());

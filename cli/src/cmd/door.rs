@@ -1,4 +1,4 @@
-//! `plantao gateway open|close|show`: the way through which staff and programs reach another unit.
+//! `plantao gateway open|close|show`: the failover gateway, through which staff and programs reach another unit.
 
 use super::status;
 use crate::exit::Exit;
@@ -78,7 +78,7 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
         }
         DoorCommand::Open(args) => {
             let (node, status) = choose(&network).await?;
-            // The settings of a door that never opened are those of a failed attempt.
+            // If the gateway never opened, its settings come from a failed attempt and are not reused.
             let former = status.door.filter(|door| door.open || door.certificate_not_after_ms != 0);
             let request = request(args, former.unwrap_or_default())?;
             session.out.remark(&say!(lang, "gateway-opening", node = status.node_name));
@@ -96,7 +96,7 @@ pub(crate) async fn run(command: DoorCommand, session: &Session) -> Result<Exit,
     Ok(exit)
 }
 
-/// Only a node with the root key can open the door's secrets. Among those, the leader knows most.
+/// Chooses a node with the root key, which alone can decrypt the gateway's secrets. Prefers the leader, which is most up to date.
 async fn choose(network: &Cluster) -> Result<(AdminNode, GetStatusResponse), Failure> {
     let asked = status::ask(network).await;
     let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
@@ -151,7 +151,7 @@ fn view(door: &Door, session: &Session) -> Report {
     Report { kind: "door", head: Map::new(), items: Items::One("door", json(door)), table }
 }
 
-/// One line for all the units that are ready, and one for each thing that others lack.
+/// Returns one line for all units that are ready, and one line for each requirement that other units lack.
 pub(crate) fn staff_lines(door: &Door, lang: Lang) -> Vec<String> {
     let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for DoorUnit { node_name, lack, .. } in &door.units {

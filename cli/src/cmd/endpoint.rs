@@ -1,5 +1,5 @@
-//! `plantao endpoint`: the address of a node with a role, one line, for scripts. Which public address belongs to which node is
-//! asked of the nodes themselves: a context need not list both planes in one order.
+//! `plantao endpoint`: prints the address of a node with a given role, as one line for scripts. Each public address is asked for
+//! its node id, because a context need not list public and admin addresses in the same order.
 
 use crate::cmd::health;
 use crate::exit::Exit;
@@ -45,7 +45,6 @@ enum EndpointPlane {
     Admin,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let probes = health::ask(&cluster).await;
@@ -84,9 +83,9 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
     Ok(Exit::Done)
 }
 
-/// Numbers of the nodes that fit, the best first.
+/// Returns the ids of the nodes that fit `role`, the best first.
 fn choose(nodes: &[&GetHealthResponse], role: EndpointRole) -> Vec<u64> {
-    // A deposed leader may not know it yet: the higher term is the later one.
+    // A deposed leader may still claim leadership, so the higher term wins.
     let leading = nodes.iter().filter(|node| node.role() == NodeRole::Leader).max_by_key(|node| node.term);
     let leader = leading.map(|node| node.node_id);
     match role {
@@ -99,7 +98,7 @@ fn choose(nodes: &[&GetHealthResponse], role: EndpointRole) -> Vec<u64> {
     }
 }
 
-/// The public address of the first of `wanted` that has one: each endpoint is asked who it is.
+/// Returns the public address of the first node in `wanted` that has one. Each endpoint is asked for its node id.
 async fn public_of(cluster: &Cluster, wanted: &[u64]) -> Result<String, Failure> {
     let mut known = Vec::new();
     let mut last = None;
@@ -108,7 +107,7 @@ async fn public_of(cluster: &Cluster, wanted: &[u64]) -> Result<String, Failure>
     let request = || ListUnitsRequest { read: Some(LOCAL), page: Some(Page { size: 1, ..Page::default() }) };
     let mut asking: FuturesUnordered<_> =
         nodes.map(|(address, node)| async move { (address, node.list_units(request()).await) }).collect();
-    // Once one of the wanted nodes has answered, a better one gets only a moment more.
+    // Once a wanted node has answered, the wait for a better node is short.
     let mut patience = cluster.policy().attempt_timeout * 2;
     while let Ok(Some((address, answer))) = tokio::time::timeout(patience, asking.next()).await {
         match answer.map(|answer| answer.as_of.map_or(0, |at| at.node_id)) {
@@ -138,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn the_leader_of_the_highest_term_leads_and_reads_go_elsewhere() {
+    fn leader_has_the_highest_term_and_reads_prefer_other_nodes() {
         let nodes = [
             node(1, NodeRole::Leader, 4, true),
             node(2, NodeRole::Leader, 5, true),

@@ -1,5 +1,5 @@
-//! `plantao events`: what happened on every node, merged, one line each; with `-f` as it happens, across lost connections.
-//! Each node tells what it saw itself, so one change may be told by several.
+//! `plantao events`: merges the events of all nodes, one line each. With `-f` it follows them live, and reconnects.
+//! Each node reports what it saw itself, so several nodes may report the same change.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -15,7 +15,7 @@ use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-/// Events that wait for a slow terminal.
+/// The most events that are buffered for a slow terminal.
 const WAITING_MAX: usize = 256;
 
 /// How long.
@@ -27,7 +27,7 @@ pub(crate) struct EventsArgs {
     count: Option<u64>,
 }
 
-/// An event with who tells it.
+/// An event, and the node that reported it.
 #[derive(Debug)]
 struct Told {
     by: String,
@@ -35,7 +35,6 @@ struct Told {
     event: Event,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let nodes = Session::nodes(&cluster);
@@ -87,10 +86,10 @@ fn order(told: &Told) -> (i64, u64, u64) {
     (told.event.at_ms, told.by_id, told.event.sequence)
 }
 
-/// Address, and why it does not answer.
+/// An address, and why it does not answer.
 type Lost = (String, String);
 
-/// Everything that one node keeps.
+/// Reads all events that one node has retained.
 async fn kept(mut follower: EventFollower) -> (Vec<Told>, Option<Lost>) {
     let (mut told, mut lost, mut by) = (Vec::new(), None, (0, follower.address().to_owned()));
     while let Some(next) = follower.next().await {
@@ -124,7 +123,7 @@ fn print(session: &Session, told: &Told) -> Result<(), Failure> {
     session.out.raw(line(session.out.format, session.out.lang, &session.zone, told).as_bytes())
 }
 
-/// What happened; `None`: something of a newer node.
+/// Describes an event. `None` for a kind of event that only a newer node knows.
 fn happened(event: &Event) -> Option<Text> {
     let (node, other) = (event.node_name.clone(), event.other_node_name.clone());
     let before = (!other.is_empty()).then(|| other.clone());
@@ -151,7 +150,7 @@ fn happened(event: &Event) -> Option<Text> {
     })
 }
 
-/// The name of an event in documents.
+/// The name of an event in JSON.
 pub(super) const fn event_key(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Unspecified => "unknown",
@@ -174,7 +173,7 @@ pub(super) const fn event_key(kind: EventKind) -> &'static str {
     }
 }
 
-/// An event as one line, whatever the format: a stream has no end to close a document with.
+/// Formats an event as one line in every format, because a stream has no end at which a JSON document could close.
 fn line(format: Format, lang: Lang, zone: &Zone, told: &Told) -> String {
     let event = &told.event;
     if format.is_json() {

@@ -19,7 +19,6 @@ pub(crate) struct ExplainArgs {
     code: String,
 }
 
-/// Runs it.
 pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure> {
     let lang = session.out.lang;
     if let Some(code) = parse(&args.code) {
@@ -49,7 +48,7 @@ fn view(lang: Lang, code: Code) -> Report {
     let why = code.why(lang).map(|why| (Phrase("reason"), why.into()));
     let fields = [(Phrase("code"), name.as_str().into()), (Phrase("what"), code.what(lang).into())];
     let exits = exit.map(|exit| (Phrase("exit"), format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
-    // The Portuguese texts have no such part.
+    // The Portuguese texts have no extended explanation.
     let footer = code.more().filter(|_| lang == Lang::En).map(str::to_owned).into_iter().collect();
     let rest = std::iter::once((Phrase("fix"), code.fix(lang).into())).chain(exits);
     Report {
@@ -111,7 +110,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn an_event_has_no_exit_code_and_a_warning_has_that_of_status() {
+    fn event_code_has_no_exit_code_and_warning_has_the_exit_code_of_status() {
         let last_row = |code| view(Lang::En, parse(code).unwrap()).table.rows.pop().unwrap().pop().unwrap().text;
         assert_eq!(last_row("2378"), parse("2378").unwrap().fix(Lang::En));
         assert!(last_row("2377").starts_with("4 (") && last_row("2101").starts_with("5 ("));

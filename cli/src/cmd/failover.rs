@@ -1,5 +1,5 @@
-//! `plantao failover`: for a leader that is sick or gone, or while automation is paused. A leader that still answers is asked
-//! to hand over; else the named node stands for election. A majority has to vote for it, so nothing acknowledged is lost.
+//! `plantao failover`: replaces a degraded or lost leader, also while automation is paused. A leader that still answers is asked
+//! to hand over. Otherwise the named node campaigns, and needs a majority, so no acknowledged write is lost.
 
 use crate::cmd::status::{self, Asked, Status};
 use crate::exit::Exit;
@@ -15,7 +15,7 @@ use plantao_proto::admin::v1::{StandForElectionRequest, TransferLeadershipReques
 use plantao_text::Lang;
 use serde_json::{Map, json};
 
-/// The leader did not hand over in time, or its Raft has stopped: an election is what is left.
+/// Error codes after which only an election remains: the leader did not hand over in time, or its Raft has stopped.
 const GAVE_UP: [u32; 2] = [code::TIMED_OUT, code::REPLICATION_STOPPED];
 
 /// To whom, and why.
@@ -38,7 +38,6 @@ struct Done {
     leader_silent_ms: Option<u64>,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
@@ -91,7 +90,7 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
     Ok(Exit::Done)
 }
 
-/// The admin plane of a node, by its own answer.
+/// Finds the admin endpoint that answered with node id `id`.
 fn admin_of(cluster: &Cluster, asked: &[Asked], id: u64) -> Option<AdminNode> {
     let found = asked.iter().find(|one| one.answer.as_ref().is_ok_and(|answer| answer.node_id == id))?;
     Session::nodes(cluster).into_iter().find(|node| node.address() == found.address)

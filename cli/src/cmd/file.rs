@@ -84,7 +84,6 @@ pub(crate) struct WithdrawArgs {
     reason: String,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         FileCommand::Put(args) => Box::pin(put::run(args, session)).await,
@@ -150,14 +149,14 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     };
     if out == Path::new("-") {
         return match calls.client().read_image(request, |piece| session.out.bytes(&piece)).await {
-            // Flushes what is left.
+            // The empty write flushes the output.
             Ok(_) => session.out.raw(b"").map(|()| Exit::Done),
             Err(ReadError::Sink(error)) => Err(Failure::of_output(error)),
             Err(error) => Err(failure(error)),
         };
     }
 
-    // Refused before a download of gigabytes, and again at its end.
+    // The output path is checked before a download of gigabytes, and again at its end.
     let name = out.file_name().and_then(|name| name.to_str()).filter(|_| !out.is_dir());
     let name =
         name.ok_or_else(|| Failure::BadValue { field: "--out", why: Phrase("cli-must-name-file").to_string() })?;

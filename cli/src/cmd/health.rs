@@ -1,4 +1,4 @@
-//! `plantao health`: each admin endpoint is asked whether its node does its work. Small and quick, for probes.
+//! `plantao health`: asks each admin endpoint whether its node is healthy. The request is small and fast, for monitoring probes.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -12,14 +12,13 @@ use serde_json::{Map, json};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// What one endpoint said.
+/// The health check of one endpoint.
 pub(crate) struct Probe {
     address: String,
     took: Duration,
     answer: Result<GetHealthResponse, String>,
 }
 
-/// Runs it.
 pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let probes = ask(&cluster).await;
@@ -31,7 +30,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     Ok(exit(&probes))
 }
 
-/// Asks every admin endpoint at once.
+/// Asks all admin endpoints concurrently.
 pub(crate) async fn ask(cluster: &Cluster) -> Vec<Probe> {
     let mut asking = JoinSet::new();
     for (position, node) in Session::nodes(cluster).into_iter().enumerate() {
@@ -47,7 +46,7 @@ pub(crate) async fn ask(cluster: &Cluster) -> Vec<Probe> {
 }
 
 impl Probe {
-    /// What the node said, if it did.
+    /// Returns the node's response, or `None` if it did not answer.
     pub(crate) fn answer(&self) -> Option<&GetHealthResponse> {
         self.answer.as_ref().ok()
     }
@@ -61,7 +60,7 @@ impl Probe {
         self.answer().is_some_and(|answer| answer.healthy)
     }
 
-    /// Why it is not well, or silent; empty when it is well.
+    /// Returns why the node is unhealthy or unreachable. Empty if the node is healthy.
     pub(crate) fn error(&self, lang: Lang) -> String {
         match &self.answer {
             Ok(answer) => {
@@ -81,7 +80,7 @@ impl Probe {
     }
 }
 
-/// Without any node that knows a leader nothing can be written; else a node that is not well is a degraded network.
+/// If no node knows a leader, the cluster cannot write. Otherwise any unhealthy node makes the cluster degraded.
 fn exit(probes: &[Probe]) -> Exit {
     if !probes.iter().filter_map(Probe::answer).any(|answer| answer.leader_id != 0) {
         Exit::NoLeader
@@ -173,7 +172,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn the_exit_code_tells_well_from_ill_from_lost() {
+    fn exit_code_distinguishes_healthy_degraded_and_no_leader() {
         assert_eq!(exit(&[probe(1, "centro"), probe(2, "jardins")]), Exit::Done);
         assert_eq!(exit(&some()), Exit::Degraded);
         let mut lost = probe(1, "centro");

@@ -1,4 +1,4 @@
-//! `plantao history`: each change of leader and each outage, as the nodes' rows have it.
+//! `plantao history`: each change of leader and each outage, as the nodes have recorded them.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -15,11 +15,11 @@ use plantao_proto::admin::v1::{
 use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 
-/// Planned changes whose median tells what the next one will take.
+/// The median of this many recent switchovers predicts the interruption of the next switchover.
 const MEDIAN_OF: usize = 5;
 
-/// Acknowledged entries that a change of leader loses. Raft elects only who has them all, so none of these kinds loses any:
-/// only a quorum recovery can, which is told with the bound of what it may have lost.
+/// Acknowledged entries that a change of leader loses: none, because Raft elects only a node that has them all. Only a quorum
+/// recovery can lose entries, and its row shows a bound on the loss.
 const LOST: u64 = 0;
 /// A new leader writes its row within this time of the end of an outage.
 const ROW_DELAY_MS_MAX: i64 = 2_000;
@@ -34,7 +34,6 @@ pub(crate) struct HistoryArgs {
     limit: u32,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, _) = session.admin()?;
     let since_ms = args.since.as_deref().map(|text| session.zone.ago(text)).transpose()?.unwrap_or(0);
@@ -45,7 +44,7 @@ pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Fa
     session.list(&view(&found, args.limit, session.out.lang, &session.zone))
 }
 
-/// The answer of the node that has applied most, for each tells what its own rows have; and whether one that answers leads.
+/// Returns the history of the node with the highest applied index, and whether any node that answered is the leader.
 pub(crate) async fn newest(
     cluster: &Cluster,
     request: GetHistoryRequest,
@@ -55,13 +54,13 @@ pub(crate) async fn newest(
     let mut why = String::new();
     let answers = asked.into_iter().filter_map(|answer| answer.map_err(|error| why = chain(&error)).ok());
     let answers: Vec<GetHistoryResponse> = answers.collect();
-    // A node goes on naming a leader that died: only its own word counts.
+    // A follower keeps naming a dead leader, so only a node's claim about itself counts.
     let led = answers.iter().any(|answer| answer.leader_id == answer.node_id);
     let best = answers.into_iter().max_by_key(|answer| answer.applied_index);
     best.map(|best| (best, led)).ok_or(Failure::Connect { why })
 }
 
-/// How many of the last planned changes were measured, and the median of their interruptions in milliseconds.
+/// Returns how many recent switchovers were measured, and the median of their interruptions in milliseconds.
 pub(crate) fn median(found: &GetHistoryResponse) -> Option<(usize, u64)> {
     let planned = found.changes.iter().filter(|change| change.kind() == LeadKind::Planned);
     let mut gaps: Vec<u64> = planned.filter_map(|change| change.gap_ms).take(MEDIAN_OF).collect();
@@ -77,19 +76,19 @@ fn name(id: u64, name: &str) -> String {
     }
 }
 
-/// What the history tells.
 enum Entry<'a> {
     Change(LeadershipChange),
     Outage(&'a Stoppage),
     Recovery(&'a QuorumRecovery),
 }
 
-/// Changes of leader and recoveries of a lost majority in one order, the latest first, at most `limit`.
+/// Merges changes of leader, outages and quorum recoveries, the latest first, up to `limit` entries.
 fn entries(found: &GetHistoryResponse, limit: u32) -> Vec<Entry<'_>> {
     let (mut changes, mut outages) = (found.changes.clone(), Vec::new());
     for stoppage in &found.stoppages {
         let is_within = |at_ms: i64| (stoppage.start_ms..=stoppage.end_ms + ROW_DELAY_MS_MAX).contains(&at_ms);
-        // An election that ends an outage is one event. A single node belongs to it if it was out no longer than the election took.
+        // An outage and the election that ends it are one entry. A single node's outage merges only if it was no longer than the
+        // election.
         let is_same = |change: &&mut LeadershipChange| {
             is_within(change.at_ms)
                 && (stoppage.node_id == 0
@@ -146,7 +145,7 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
     }
 }
 
-/// How a leader came to lead; `None`: in a way of a newer node.
+/// Returns the word for how a node became leader. `None` for a kind that only a newer node knows.
 const fn kind_word(kind: LeadKind) -> Option<Phrase> {
     Some(match kind {
         LeadKind::Unspecified => return None,
@@ -219,7 +218,7 @@ fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
     ]
 }
 
-/// It has the keys of a change of leader, so that one loop reads all entries.
+/// An outage has the same JSON keys as a change of leader, so that a script reads all entries in one loop.
 fn outage_value(stoppage: &Stoppage) -> Value {
     let (from_node_id, from_name) = (stoppage.node_id, stoppage.node_name.clone());
     let mut entry = value(&LeadershipChange {
@@ -258,7 +257,7 @@ fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell>
     ]
 }
 
-/// Seconds to the hundredth, with the language's mark.
+/// Formats seconds with two decimals, using the language's decimal separator.
 fn decimal(ms: u64, lang: Lang) -> String {
     let hundredths = ms.saturating_add(5) / 10;
     let mark = if lang == Lang::PtBr { ',' } else { '.' };
@@ -284,7 +283,8 @@ fn value(change: &LeadershipChange) -> Value {
     })
 }
 
-/// The keys of a change, where they make sense. How many entries were lost nobody knows: only after which one.
+/// Uses the JSON keys of a change of leader where they apply. The number of lost entries is unknown; only the last kept index is
+/// known.
 fn recovery_value(recovery: &QuorumRecovery) -> Value {
     json!({
         "term": recovery.last_term,
@@ -386,7 +386,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn the_median_is_of_planned_changes_alone() {
+    fn median_counts_only_planned_changes() {
         let mut found = found();
         assert_eq!(median(&found), Some((2, 37)));
         for change in &mut found.changes {

@@ -1,5 +1,5 @@
-//! `plantao image put|get|list|show|verify`. Files go in under ids and come out under ids: a file's name is kept only
-//! where `--keep-names` says so, and then sealed.
+//! `plantao image put|get|list|show|verify`. Files are stored and retrieved by id. A file's name is kept only with
+//! `--keep-names`, and is then encrypted.
 
 mod files;
 mod headers;
@@ -36,9 +36,9 @@ pub(crate) use view::samples;
 use view::{Put, PutTotals};
 pub(super) use view::{status_name, text_or_null, waiting_request};
 
-/// Longest remarks, in bytes, as the cluster takes them or more.
+/// The read limit for remarks, in bytes. It is no lower than the cluster's limit.
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
-/// What a kind is when nobody says.
+/// The default kind of an image.
 const KIND: &str = "photo";
 
 /// Clinical images.
@@ -108,7 +108,6 @@ pub(crate) struct GetArgs {
     force: bool,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         ImageCommand::Put(args) => Box::pin(put(args, session)).await,
@@ -139,7 +138,7 @@ fn image_of(text: &str) -> Result<Id, Failure> {
     ids::direct(Phrase("image"), LabelKind::Image, text)
 }
 
-/// `FIRST-LAST` or `FIRST-` as offset and length; a length of 0 is up to the end.
+/// Parses `FIRST-LAST` or `FIRST-` into offset and length. A length of 0 means up to the end.
 fn range(text: &str) -> Result<(u64, u64), String> {
     let bad = || Phrase("cli-first-and-last-byte").to_string();
     let (first, last) = text.split_once('-').ok_or_else(bad)?;
@@ -155,7 +154,7 @@ fn range(text: &str) -> Result<(u64, u64), String> {
     Ok((first, length))
 }
 
-/// A bar over all files of a command; bytes that a cut took back are taken back here too.
+/// One progress bar for all files of a command. The bar moves back if a lost connection discards uploaded bytes.
 pub(super) struct Bar {
     bar: ProgressBar,
     by_file: Mutex<HashMap<usize, u64>>,
@@ -190,7 +189,7 @@ impl Bar {
     }
 }
 
-/// What every image of a command has in common.
+/// The fields that all images of a command share.
 struct Common {
     patient: Id,
     unit: Id,
@@ -225,7 +224,7 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     let consent = ids::pick(Phrase("consent"), LabelKind::Consent, &args.consent, &candidates.collect::<Vec<_>>())?;
     let unit = match &args.unit {
         Some(unit) => ids::unit(&calls, unit).await?,
-        // A consent that is not among them is for the cluster to refuse, with its reason; any unit will do until then.
+        // Without `--unit`, the image gets the unit of its consent.
         None => consents
             .iter()
             .find(|one| one.id == consent.as_bytes().as_slice())
@@ -282,7 +281,7 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     told(puts, &skipped, started.elapsed(), session)
 }
 
-/// Reading the patient is audited, so it happens only if a header names somebody.
+/// Reading the patient is audited, so it happens only if a DICOM header names a patient.
 async fn check_headers(calls: &ClusterCalls, patient: Id, files: &[Found], session: &Session) -> Result<(), Failure> {
     if files.iter().all(|file| file.header.is_none()) {
         return Ok(());
@@ -362,7 +361,7 @@ impl Common {
     }
 }
 
-/// What a command ends with whose only image was not stored.
+/// Converts the upload error of a command's only image into the command's failure.
 pub(super) fn put_failure(path: &Path, error: PutError) -> Failure {
     match error {
         PutError::Call(error) => Failure::from(error),
@@ -401,7 +400,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
                 if header.image.as_ref().is_some_and(view::is_for_treatment_only) {
                     session.advise(&say!(session.out.lang, "image-treatment-only"));
                 }
-                // Flushes what is left.
+                // The empty write flushes the output.
                 session.out.raw(b"").map(|()| Exit::Done)
             }
             Err(ReadError::Sink(error)) => Err(Failure::of_output(error)),
@@ -423,7 +422,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
             }
             Err(error) => {
                 bar.clear();
-                // What is there is told before the reason why the rest is not.
+                // Reports the downloaded images before the error that stopped the rest.
                 session.out.report(&view::got(session.out.lang, &got))?;
                 return Err(get_failure(&args.out, error));
             }
@@ -438,7 +437,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     without_thumbnail.pop().map_or(Ok(Exit::Done), |(_, error)| Err(error.into()))
 }
 
-/// `<id>.jpg`, `<id>.thumbnail.jpg`, `<id>.1024-2047.part`: a part of an image is no image.
+/// Returns `<id>.jpg`, `<id>.thumbnail.jpg` or `<id>.1024-2047.part`. A byte range is not a valid image, so it ends in `.part`.
 fn file_name(id: Id, header: &v1::ImageHeader, thumbnail: bool) -> String {
     let small = if thumbnail { ".thumbnail" } else { "" };
     if header.length < header.bytes {
@@ -461,7 +460,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_range_has_two_ends_that_belong_to_it() {
+    fn byte_range_includes_both_ends() {
         assert_eq!(range("0-1023"), Ok((0, 1_024)));
         assert_eq!(range("7-7"), Ok((7, 1)));
         assert_eq!(range("1024-"), Ok((1_024, 0)));
@@ -470,9 +469,9 @@ mod tests {
         }
     }
 
-    // A part under the name of the whole would pass for it.
+    // A byte range under the name of the whole image would be mistaken for the image.
     #[test]
-    fn files_are_named_by_id_and_a_part_never_as_the_whole() {
+    fn files_are_named_by_id_and_byte_ranges_get_a_distinct_name() {
         let id = Id::from_bytes([7; 16]);
         let header = |offset, length| v1::ImageHeader {
             media_type: v1::MediaType::Png.into(),

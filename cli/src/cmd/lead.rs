@@ -1,5 +1,5 @@
-//! What automation is to do about the lead: `pause`, `resume`, `maintenance`, `node drain|undrain|prefer`, and the switchover
-//! that waits for its time. Whether it may be so is checked by the cluster.
+//! Commands that control automatic changes of leadership: `pause`, `resume`, `maintenance`, `node drain|undrain|prefer`, and the
+//! scheduled switchover. The cluster checks whether each change is allowed.
 
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
@@ -98,7 +98,7 @@ pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit
     change_policy(&cluster, session, &label, Wanted { change, say, consent }).await
 }
 
-/// Keeps leaders from changing by themselves.
+/// Pauses automatic changes of leader.
 pub(crate) async fn pause(args: Until, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let at = session.zone.ahead(&args.until)?;
@@ -114,7 +114,7 @@ pub(crate) async fn resume(consent: Consent, session: &Session) -> Result<Exit, 
     change_policy(&cluster, session, &label, wanted).await
 }
 
-/// Begins or ends work on the network.
+/// Begins or ends a maintenance window of the cluster.
 pub(crate) async fn maintenance(command: MaintenanceCommand, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let wanted = match command {
@@ -130,7 +130,7 @@ pub(crate) async fn maintenance(command: MaintenanceCommand, session: &Session) 
     change_policy(&cluster, session, &label, wanted).await
 }
 
-/// Schedules a switchover; whether it is safe is looked at when its time comes.
+/// Schedules a switchover. The cluster checks its safety at the scheduled time.
 pub(crate) async fn schedule(
     at: &str,
     to: Option<&str>,
@@ -149,7 +149,7 @@ pub(crate) async fn schedule(
     change_policy(&cluster, session, &label, Wanted { change, say, consent: Consent { reason, yes } }).await
 }
 
-/// Cancels the switchover that waits.
+/// Cancels the scheduled switchover.
 pub(crate) async fn cancel(consent: Consent, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let wanted = Wanted { change: Change::CancelSchedule(Nothing {}), say: text!("lead-schedule-cancelled"), consent };
@@ -186,7 +186,7 @@ async fn change_policy(cluster: &Cluster, session: &Session, label: &str, wanted
     Ok(Exit::Done)
 }
 
-/// What a change says, for programs.
+/// The fields of a change in JSON.
 struct Facts {
     action: &'static str,
     node_id: Option<u64>,

@@ -1,4 +1,4 @@
-//! `plantao logs`: the last lines of a node's or a page's log.
+//! `plantao logs`: the last lines of a node's or a web app's log.
 
 use super::processes::Machines;
 use crate::escape;
@@ -46,7 +46,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
     Ok(Exit::Done)
 }
 
-/// A node that logs JSON for a collector is still read by a person here.
+/// Reformats a JSON log line, which is meant for a collector, so that a person can read it.
 fn readable(line: &str) -> String {
     let Ok(mut fields) = serde_json::from_str::<Map<String, Value>>(line) else { return line.to_owned() };
     fields.remove("target");

@@ -1,5 +1,5 @@
-//! `plantao man --out DIR`: a man page for each command, `plantao.1`, `plantao-agenda-list.1`, with what its help page says,
-//! in the language of `--lang`.
+//! `plantao man --out DIR`: writes each command's help as a man page, such as `plantao-agenda-list.1`, in the language of
+//! `--lang`.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -21,14 +21,13 @@ pub(crate) struct ManArgs {
     force: bool,
 }
 
-/// Runs it.
 pub(crate) fn run(args: &ManArgs, session: &Session) -> Result<Exit, Failure> {
     let pages = all(session.out.lang).map_err(|error| Failure::Work { why: chain(&error) })?;
     session.out.report(&pages::write("man", &args.out, &pages, args.force)?)?;
     Ok(Exit::Done)
 }
 
-/// The pages of all commands, the first one's first.
+/// Returns the man pages of all commands, the root command's first.
 fn all(lang: Lang) -> io::Result<Vec<Page>> {
     let mut found = Vec::new();
     let root = help::pages(lang);
@@ -63,7 +62,7 @@ fn page(command: &Command, lang: Lang) -> io::Result<Page> {
     Ok(Page { file: man.get_filename(), title, text })
 }
 
-/// Examples and exit codes: a title with a colon, then indented lines that stay as they are.
+/// Formats examples and exit codes. Each section is a title with a colon, then indented lines that are kept verbatim.
 fn after(text: &str) -> String {
     let (mut page, mut fixed, mut gap) = (String::new(), false, false);
     for line in text.lines() {
@@ -89,7 +88,7 @@ fn after(text: &str) -> String {
     page
 }
 
-/// A line of text in which nothing is a command of the page's language.
+/// Escapes a line, so that roff takes nothing in it as a command.
 fn escaped(line: &str) -> String {
     let text = line.replace('\\', "\\e").replace('-', "\\-");
     if text.starts_with(['.', '\'']) { format!("\\&{text}") } else { text }
@@ -131,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn no_line_of_an_example_becomes_a_command_of_the_page() {
+    fn no_example_line_becomes_a_roff_command() {
         assert_eq!(escaped(".so /etc/passwd"), "\\&.so /etc/passwd");
         assert_eq!(escaped("'x' a-b \\n"), "\\&'x' a\\-b \\en");
         assert_eq!(after("A b:\n  one\n\nend"), ".SH \"A B\"\n.nf\none\n.fi\n.PP\nend\n");

@@ -1,5 +1,5 @@
-//! One file per noun: its arguments, what it asks the cluster, and the view of the answer. The views are pure functions
-//! of wire messages, so that golden files can hold them.
+//! One file per noun of the command line: its arguments, its requests to the cluster, and the view of the response. The views are
+//! pure functions of wire messages, so that golden files can cover them.
 
 pub(crate) mod agenda;
 pub(crate) mod archive;

@@ -1,4 +1,4 @@
-//! `plantao monthly`: runs the commands of the monthly routine, each as an operator would type it, and goes on after a failure.
+//! `plantao monthly`: runs the commands of the monthly routine, each as an operator would type it, and continues after a failure.
 
 use super::archive::{self, ArchiveCommand, Archives};
 use super::compliance::{self, ComplianceCommand};
@@ -45,7 +45,7 @@ enum Step {
 }
 
 struct Routine {
-    /// For a program it prints no results, so that the summary is the only document.
+    /// With JSON output this session prints no results, so that the summary is the only document.
     session: Session,
     /// Each command line, and how it ended.
     steps: Vec<(String, Exit)>,
@@ -64,7 +64,7 @@ pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Fa
             routine.take(&Vec::from_iter(verify)).await;
         }
     }
-    // The replay keeps the paper from the network, so it does not count as the half-yearly check.
+    // The replay never sends the recovery key to the cluster, so it does not count as the half-yearly check.
     if (args.ask_paper || args.recovery_file.is_some())
         && crate::leader_list::ask(session)
             .await
@@ -124,7 +124,7 @@ impl Routine {
     }
 }
 
-/// Nodes run these by themselves, so usually there is none. The backup has run the drill `ransomware`.
+/// Lists the overdue drills; usually none, because nodes run them automatically. The backup step has already run `ransomware`.
 async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
     let (node, _) = Archives::ask(session).await?.best_unit();
     let scenarios = node.list_drills(ListDrillsRequest {}).await?.scenarios.into_iter();

@@ -1,4 +1,4 @@
-//! `plantao notice set|show|test|retire-page`: e-mail about incidents, and which pages are watched.
+//! `plantao notice set|show|test|retire-page`: e-mail about incidents, and which web apps are monitored.
 
 use super::status;
 use crate::exit::Exit;
@@ -89,7 +89,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
     Ok(Exit::Done)
 }
 
-/// Any node may be the only one left to send the worst news.
+/// Sends a test e-mail from every node, because any node may be the last one that can report an outage.
 async fn test_all(network: &Cluster, session: &Session) -> Result<Exit, Failure> {
     let (asked, lang) = (status::ask(network).await, session.out.lang);
     let status = status::Status::merge(&asked).ok_or_else(|| status::nobody_answers(&asked, session))?;
@@ -101,7 +101,7 @@ async fn test_all(network: &Cluster, session: &Session) -> Result<Exit, Failure>
             (&member.name, Some(network.admin_nodes()[at].send_test(SendTestRequest { report: false }).await))
         });
     }
-    // Also with --quiet. A script finds the node in the claims of `status`.
+    // Printed even with `--quiet`. A script finds the node in the claims of `status`.
     let complain = |line: String| {
         if !session.out.format.is_json() {
             session.out.line(&line);
@@ -134,7 +134,7 @@ fn failure_at(node: &str, mut error: plantao_client::Error) -> Failure {
     Failure::of_lead(error)
 }
 
-/// The node of this name, or else the leader.
+/// Returns the node with this name, or else the leader.
 async fn choose(network: &Cluster, node: Option<String>) -> Result<(AdminNode, String), Failure> {
     let asked = status::ask(network).await;
     let answers =
@@ -146,7 +146,8 @@ async fn choose(network: &Cluster, node: Option<String>) -> Result<(AdminNode, S
 }
 
 fn request(args: SetArgs, session: &Session) -> Result<SetMailRequest, Failure> {
-    // A new server comes with its whole login. With a password alone, the node says that the user is missing.
+    // With `--smtp`, the login is part of the new mail server. A password alone is sent too, so that the node reports the missing
+    // user.
     let new_login = if args.user.is_some() { args.smtp.is_none() } else { args.password_file.is_some() };
     Ok(SetMailRequest {
         keep_server: !args.off && args.smtp.is_none(),

@@ -1,4 +1,4 @@
-//! `plantao outbox`: the provisional work that waits on each node, what became of it, and the import of a rescued outbox.
+//! `plantao outbox`: the provisional work that waits on each node, its results, and the import of a rescued outbox.
 
 mod import;
 mod results;
@@ -46,7 +46,6 @@ impl OutboxArgs {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Failure> {
     match args.command {
         Some(OutboxCommand::Result { requests }) => results::run(&requests, session).await,
@@ -62,15 +61,15 @@ pub(crate) async fn run(args: OutboxArgs, session: &Session) -> Result<Exit, Fai
     }
 }
 
-/// What the nodes said.
+/// The nodes' responses.
 pub(super) struct Asked {
-    /// By the nodes' numbers; never empty.
+    /// Sorted by node id, and never empty.
     pub(super) answers: Vec<(AdminNode, GetOutboxResponse)>,
     /// Each address without an answer, and why.
     silent: Vec<(String, String)>,
 }
 
-/// Asks all nodes at once. With `only`, it ends as soon as that node has answered.
+/// Asks all nodes concurrently. With `only`, returns as soon as that node has answered.
 pub(super) async fn ask(session: &Session, only: Option<&str>) -> Result<Asked, Failure> {
     let (cluster, _) = session.admin()?;
     let mut asking: FuturesUnordered<_> =

@@ -1,7 +1,7 @@
 //! `plantao patient list|get|find|register|amend|merge`.
 //!
-//! Names and numbers of people come from files or the standard input, or from flags where the operator accepts that
-//! they stand in the shell's history.
+//! People's names and numbers come from files or standard input. Flags also work, if the operator accepts that the values end up
+//! in the shell's history.
 
 use crate::cluster::{ClusterCalls, Find};
 use crate::exit::Exit;
@@ -174,12 +174,12 @@ impl Who {
             });
         };
         let bytes = input::file(path, FILE_BYTES_MAX)?;
-        // Bytes that are no text stay as they are, so that the parser refuses them.
+        // Bytes that are not text stay as they are, so that the parser refuses them.
         let text = plantao_client::text_file::decode(&bytes);
         let json = text.as_ref().map_or(bytes.as_slice(), |text| text.as_bytes());
         let file: WhoFile = serde_json::from_slice(json).map_err(|error| Failure::BadValue {
             field: "--from",
-            // The message of serde_json may quote a value; its place is enough.
+            // The message of `serde_json` may quote patient data, so only the line number is shown.
             why: text!("cli-not-json-object-of-name", line = error.line()).to_string(),
         })?;
         Ok(Demographics {
@@ -194,7 +194,7 @@ impl Who {
         })
     }
 
-    /// Without a name, the flags correct single fields and the others stay.
+    /// Merges the flags into `old`. Without a name, the flags correct single fields and the other fields stay.
     fn over(self, old: Demographics) -> Result<Demographics, Failure> {
         Ok(Demographics {
             cpf: self.cpf.unwrap_or(old.cpf),
@@ -213,7 +213,6 @@ impl Who {
     }
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         PatientCommand::List => {
@@ -250,7 +249,7 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
         (_, Some(phone), _) => Find::Phone(input::value(phone)?),
         (.., Some(name)) => Find::Name(input::value(name)?),
         _ => match input::value(args.text.unwrap_or_default())? {
-            // The search by name forgives no typo, which a script would not expect.
+            // A plain name uses the search that tolerates no typos, because a script would not expect fuzzy matches.
             text if text.contains(char::is_alphabetic) && !text.contains(|c: char| c.is_ascii_digit() || c == '@') => {
                 Find::Name(text)
             }
@@ -278,7 +277,7 @@ async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure
         unit_id: unit.to_wire(),
         demographics: Some(args.who.read()?),
     };
-    // Only advice, so a failed search does not stop the registration.
+    // The search for similar patients is only advice, so its failure does not stop the registration.
     let like = cluster.find_patients(Find::Like(request.demographics.clone().unwrap_or_default())).await;
     let mut like = like.map(|found| found.patients).unwrap_or_default();
     let written = cluster.register_patient(&header, request).await;
@@ -326,7 +325,7 @@ async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
     session.written_with(Map::from_iter(head), Change { action: "patient.merge", object: duplicate }, &header, written)
 }
 
-/// Warns of each coming booking that the merged patient holds at the time of another, and returns their ids.
+/// Warns of each future booking of the merged patient that overlaps another booking, and returns their ids.
 async fn overlapping(session: &Session, cluster: &ClusterCalls, patient: Id) -> Vec<String> {
     let (lang, now) = (session.out.lang, when::now_ms());
     let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + COMING_MS).await else {
@@ -352,7 +351,8 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let header = session.header(&args.write)?;
     let who = match (&args.who.name, &args.who.from) {
         (None, None) => {
-            // A provisional version names no row once it is delivered. The write is refused unless it is the current one.
+            // A provisional version has no row after its delivery, so read the current one. The write is refused if the two
+            // differ.
             let version = if is_provisional(args.seen_version) { 0 } else { args.seen_version };
             args.who.over(cluster.patient(patient, version).await?.1.demographics.unwrap_or_default())?
         }
@@ -374,7 +374,7 @@ fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> R
         .map(|one| json!({"id": ids::text(&one.id), "unit_id": ids::text(&one.unit_id), "version": one.version}));
     let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
     sorted.sort_by_cached_key(|one| fold(&names.of(&one.id)));
-    // A pipe gets no names: each is an audited read.
+    // A pipe gets no names, because each name is an audited read.
     let skipped = usize::from(!names.are_for_people());
     let rows = sorted.into_iter().map(|one| {
         let texts = [names.of(&one.id), ids::text(&one.id), names.of(&one.unit_id)];
@@ -418,7 +418,7 @@ fn value(patient: &Patient) -> Value {
     })
 }
 
-/// `529.982.247-25`, as it is written in Brazil; what has not 11 digits stays as it is.
+/// Formats a CPF in the Brazilian way, as `529.982.247-25`. Text without exactly 11 digits is unchanged.
 fn cpf(text: &str, lang: Lang) -> String {
     let eleven = text.len() == 11 && text.bytes().all(|byte| byte.is_ascii_digit());
     if eleven && lang == Lang::PtBr {

@@ -1,4 +1,4 @@
-//! `plantao pending [show|apply|discard]`: provisional work that the network could not apply, and that waits for a person.
+//! `plantao pending [show|apply|discard]`: provisional work that the cluster could not apply, and that waits for a person.
 //!
 //! Operators and auditors read no patient's data, so their list comes from the admin plane.
 
@@ -84,7 +84,6 @@ impl PendingArgs {
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(args: PendingArgs, session: &Session) -> Result<Exit, Failure> {
     match args.command {
         None => list(args.unit.as_deref(), session).await,
@@ -180,7 +179,7 @@ async fn discard(which: Which, yes: bool, session: &Session) -> Result<Exit, Fai
 }
 
 impl Which {
-    /// The item's id, and the count that the caller has seen.
+    /// Returns the item's id, and the count that the caller has seen, which defaults to the item's current count.
     async fn find(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
         let id = item_id(calls, &self.item).await?;
         match self.seen_count {
@@ -191,7 +190,7 @@ impl Which {
 }
 
 impl ApplyArgs {
-    /// The wanted slot with the parts that the flags replace; `None` without such flags.
+    /// Returns the item's wanted slot with the flags applied, or `None` if no flag changes the slot.
     async fn other_slot(&self, calls: &ClusterCalls, id: Id, session: &Session) -> Result<Option<Slot>, Failure> {
         if [&self.start, &self.end, &self.practitioner, &self.room].iter().all(|flag| flag.is_none()) {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! `plantao person`: the first manager, and what an operator does for the others. Managers use the page.
+//! `plantao person`: creates the first manager, and lets an operator administer other people. Managers use the web app.
 
 mod view;
 
@@ -139,7 +139,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
     session.list(&view::report(&shown, token, &calls, session).await)
 }
 
-/// The change has succeeded, and `plantao todo` counts these programs too, so a failure here is none of the command.
+/// Names the programs that need a new secret. Errors are ignored: the change has succeeded, and `plantao todo` counts them too.
 async fn name_exposed_programs(calls: &ClusterCalls, session: &Session) {
     let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read()) }).await;
     for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {

@@ -1,5 +1,5 @@
-//! `plantao pki`: the built-in authority, for networks without one. The root's key stays in the authority's directory,
-//! which belongs on no node; nodes are reached from where it is kept.
+//! `plantao pki`: the built-in CA, for clusters without a CA of their own. The root's key stays in the CA's directory, which must
+//! not be on a node. The CLI contacts the nodes from the computer that has that directory.
 
 mod issue;
 mod leases;
@@ -63,7 +63,6 @@ pub(crate) enum PkiCommand {
     },
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, Failure> {
     let now = SystemTime::now();
     match command {
@@ -115,7 +114,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                 let now = unix_seconds(now);
                 let newest: BTreeMap<String, String> =
                     issued.iter().map(|record| (record.identity.clone(), record.serial.clone())).collect();
-                // One for joining serves once.
+                // A certificate for joining is used only once, so it is never due for renewal.
                 issued.retain(|record| {
                     newest.get(&record.identity) == Some(&record.serial) && !record.identity.contains("/node/new/")
                 });

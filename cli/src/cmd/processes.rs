@@ -1,4 +1,4 @@
-//! What `logs`, `support` and `restart` share: the members with their admin ports, and the processes of each.
+//! Shared by `logs`, `support` and `restart`: the members with their admin ports, and the processes of each member.
 
 use super::status::{self, Status};
 use crate::failure::Failure;
@@ -9,7 +9,7 @@ use plantao_proto::admin::v1::{GetStatusResponse, ListProcessesRequest, Member, 
 use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
-/// The network at one moment.
+/// The cluster's servers at one moment.
 pub(super) struct Machines {
     pub(super) status: Status,
     pub(super) all: Vec<Machine>,
@@ -17,7 +17,7 @@ pub(super) struct Machines {
 
 pub(super) struct Machine {
     pub(super) member: Member,
-    /// `None` if it does not answer this tool.
+    /// `None` if the node does not answer the CLI.
     pub(super) answer: Option<(AdminNode, GetStatusResponse)>,
 }
 
@@ -34,7 +34,7 @@ impl Machines {
         Ok(Self { all: status.members().map(machine).collect(), status })
     }
 
-    /// By name or number.
+    /// Finds a server by its node's name or id.
     pub(super) fn find(&self, text: &str) -> Result<&Machine, Failure> {
         let found =
             self.status.find(text).and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
@@ -48,7 +48,7 @@ impl Machine {
         node.ok_or_else(|| Failure::Work { why: say!(lang, "process-silent", node = self.member.name) })
     }
 
-    /// The node and then its pages, with so many lines of each log.
+    /// Returns the node's process and then its web apps, each with the last `lines` lines of its log.
     pub(super) async fn processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
         let listed = self.node(lang)?.list_processes(ListProcessesRequest { lines }).await;
         Ok(listed.map_err(|error| failure(error, &self.member.name, lang))?.processes)
@@ -74,7 +74,7 @@ impl Machine {
     }
 }
 
-/// These calls have nothing to get wrong, so a node that does not understand one has not started the service yet.
+/// These requests have no field that can be invalid, so `Invalid` means that the node has not started the service yet.
 pub(super) fn failure(error: Error, node: &str, lang: Lang) -> Failure {
     if matches!(error, Error::Invalid(_)) {
         Failure::Work { why: say!(lang, "process-still-starting", node) }

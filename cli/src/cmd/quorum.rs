@@ -1,5 +1,5 @@
-//! `plantao quorum`: `recover` stands in a file of its own; `show` says who votes, who answers, and what would be lost if the others never came back. Asks every admin
-//! endpoint and needs no leader. What a survivor has to the entry is told by `plantaod quorum show` on the stopped node.
+//! `plantao quorum show`: who votes, who answers, and what would be lost if the others never came back. It asks every admin
+//! endpoint and needs no leader. `plantaod quorum show` reports a stopped survivor's exact log. `recover` has its own file.
 
 pub(crate) mod recover;
 
@@ -29,13 +29,13 @@ pub(crate) enum QuorumCommand {
 struct Voice {
     name: String,
     voter: bool,
-    /// Its last log index, if it answers.
+    /// The member's last log index, if it answers.
     last: Option<u64>,
-    /// How many entries that another node is known to have would be lost with this one alone.
+    /// How many entries that another node is known to have would be lost if only this member survived.
     lost: Option<u64>,
 }
 
-/// What all answers say together.
+/// The merged responses of all nodes.
 #[derive(Debug)]
 struct Picture {
     cluster: String,
@@ -50,7 +50,7 @@ impl Picture {
     /// `None` when nobody answered.
     fn of(asked: &[Asked]) -> Option<Self> {
         let answers: Vec<&GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
-        // Members of the past say what they like; the newest incarnation is the network.
+        // Only the newest incarnation is the cluster, so members of earlier incarnations are ignored.
         let incarnation = answers.iter().map(|one| one.incarnation).max()?;
         let answers: Vec<_> = answers.into_iter().filter(|one| one.incarnation == incarnation).collect();
         let leading = answers.iter().filter(|one| one.role() == NodeRole::Leader).max_by_key(|one| one.term);
@@ -85,7 +85,7 @@ impl Picture {
         self.answering() * 2 > self.voters()
     }
 
-    /// The answering node with the latest entry: what a recovery would begin with, if the others are gone for good.
+    /// Returns the reachable node with the latest entry, from which a quorum recovery would start.
     fn best(&self) -> Option<&Voice> {
         self.nodes.values().filter(|node| node.last.is_some()).max_by_key(|node| (node.last, node.voter))
     }
@@ -156,7 +156,7 @@ impl Picture {
     }
 }
 
-/// Runs it. Ends with 5 when no majority of the voters answers.
+/// Exits with 5 if no majority of the voters answers.
 pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exit, Failure> {
     if let QuorumCommand::Recover(args) = command {
         return recover::run(args, session).await;
@@ -174,7 +174,7 @@ pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exi
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples {
-    //! Two of three voters gone, and none.
+    //! Fixed responses: a cluster that has lost two of three voters, and a cluster that has lost none.
     use super::*;
     use plantao_proto::admin::v1::Member;
 
@@ -209,7 +209,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn a_majority_of_voters_counts_and_not_of_nodes() {
+    fn quorum_is_a_majority_of_voters_not_of_nodes() {
         let all =
             Picture::of(&[answer(1, 918_211, true), answer(2, 918_211, false), answer(3, 918_204, false)]).unwrap();
         assert!(all.has_quorum() && all.told() == text!("cli-quorum-there", answering = 3, voters = 3));
@@ -220,9 +220,9 @@ pub(crate) mod samples {
         assert!(Picture::of(&[silent()]).is_none());
     }
 
-    /// A member of the past may have the longer log and still says nothing about the network.
+    /// A member of an earlier incarnation is ignored even if it has the longer log.
     #[test]
-    fn the_newest_incarnation_is_the_network() {
+    fn only_the_newest_incarnation_counts() {
         let mut recovered = answer(3, 12, true);
         recovered.answer.as_mut().unwrap().incarnation = 2;
         let picture = Picture::of(&[answer(1, 918_211, true), recovered]).unwrap();

@@ -1,4 +1,4 @@
-//! `plantao record list|get|add|amend|withdraw`. What a record says goes out only when it is asked for, byte by byte.
+//! `plantao record list|get|add|amend|withdraw`. A record's content is printed only on request, and then byte for byte.
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -104,7 +104,6 @@ pub(crate) struct AmendArgs {
     write: Write,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         RecordCommand::List(args) => list(args, session).await,
@@ -158,7 +157,7 @@ async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let authored_ms = match &args.authored {
         Some(text) => session.zone.parse(text)?,
-        // "Now" would differ when the request is repeated, and a repetition must be the same to the bit.
+        // The current time would differ when the request is repeated, and a repeated request must be identical.
         None if args.write.request_id.is_some() => {
             return Err(Failure::BadValue {
                 field: "--authored",
@@ -233,7 +232,7 @@ fn value(head: &RecordHead) -> Value {
     value
 }
 
-/// An import gives the earliest time there is to records whose source has no date.
+/// An import gives the earliest possible time to records whose source has no date.
 fn authored(lang: Lang, zone: &Zone, ms: i64) -> String {
     if ms == TIME_MS_MIN { lang.word(Phrase("no-date")).to_owned() } else { zone.minute(ms, lang) }
 }

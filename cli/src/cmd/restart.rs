@@ -1,4 +1,4 @@
-//! `plantao restart`: restarts processes one at a time, and stops at the first that does not work again.
+//! `plantao restart`: restarts processes one at a time, and stops at the first process that does not recover.
 //!
 //! ```text
 //! nodes without a vote ─► the off-site node ─► units ─► the leader; each node's pages follow it
@@ -21,13 +21,13 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
 const LOOK_EVERY: Duration = Duration::from_millis(300);
-/// How long the others may take to find each other again after the previous step.
+/// How long the other nodes may take to reconnect after the previous step.
 const SETTLE_TIME_MAX: Duration = Duration::from_secs(20);
-/// A program that fails right after its start must not reach the next node.
+/// A node must stay up this long, so that a program that fails right after its start does not reach the next node.
 const NODE_STAYS_UP: Duration = Duration::from_secs(3);
-/// Its node takes a page for running until ten seconds after its last report.
+/// A node considers a web app running until ten seconds after its last report.
 const PAGE_STAYS_UP: Duration = Duration::from_secs(13);
-/// A page tells its node once a second whether a new program is installed. A script may have installed one just now.
+/// A web app reports to its node once a second whether a new program is installed. A script may have just installed one.
 const PAGES_REPORT_WITHIN: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
@@ -50,7 +50,7 @@ pub(crate) struct RestartArgs {
 
 struct Step<'a> {
     machine: &'a Machine,
-    /// As it was before the restart.
+    /// The process as it was before the restart.
     process: Process,
     had_worked: bool,
     outcome: Outcome,
@@ -58,9 +58,9 @@ struct Step<'a> {
 
 enum Outcome {
     Planned,
-    /// With this version.
+    /// The process is running again, with this version.
     Back(String),
-    /// It runs as before, for this reason.
+    /// The process was not restarted, for this reason.
     Refused(String),
     Missing,
     /// An earlier step failed.
@@ -70,7 +70,7 @@ enum Outcome {
 struct Run<'a> {
     args: &'a RestartArgs,
     cluster: &'a Cluster,
-    /// Of the sentences in the report.
+    /// The language of the sentences in the report.
     lang: Lang,
 }
 
@@ -134,7 +134,7 @@ impl Step<'_> {
 }
 
 impl Run<'_> {
-    /// Fails unless every chosen node can be asked, so that nothing is begun that cannot end.
+    /// Fails unless every chosen node is reachable, so that no restart begins that cannot finish.
     async fn plan<'a>(&self, machines: &'a Machines) -> Result<Vec<Step<'a>>, Failure> {
         let mut chosen = match &self.args.node {
             Some(name) => vec![machines.find(name)?],
@@ -158,9 +158,9 @@ impl Run<'_> {
                 why: say!(self.lang, "process-no-page", node = self.args.node.as_deref().unwrap_or("*")),
             });
         }
-        // Nobody knows what a silent page runs.
+        // An unresponsive web app is included, because its version is unknown.
         steps.retain(|step| !self.args.outdated || step.process.outdated || !step.process.answers);
-        // The new program may have ended that page, so it must stop the run before the next unit loses its page too.
+        // Unresponsive web apps go first: if the new program broke them, the run must stop before another unit loses its web app.
         if self.args.node.is_none() {
             steps.sort_by_key(|step| step.process.answers);
         }
@@ -181,7 +181,8 @@ impl Run<'_> {
                 match step.machine.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
                     Ok(answer) if answer.obstacle.is_empty() => return Ok(self.return_of(step, run).await),
                     Ok(answer) => return Ok(self.refusal(step, Text::Literal(answer.obstacle))),
-                    // The order or its answer was lost. Another voter may fail before the line returns.
+                    // The request or its response was lost. Safety is checked again, because another voter may fail before the
+                    // link returns.
                     Err(Error::Unavailable(_)) => self.wait_until_ready(step).await,
                     Err(error) => return Err(Failure::from(error)),
                 }
@@ -197,7 +198,7 @@ impl Run<'_> {
         }
     }
 
-    /// The run to end, or why this is not the moment.
+    /// Returns the id of the process run to end, or the reason why a restart is unsafe at the moment.
     async fn ready_run(&self, step: &Step<'_>) -> Result<u64, String> {
         let (lang, own) = (self.lang, &step.machine.member);
         if step.is_node() && !self.args.force {
@@ -242,7 +243,7 @@ impl Run<'_> {
         }
     }
 
-    /// A page works when it reports. Of a node that did not work before, an answer is all that a restart can promise.
+    /// A web app works if it reports. A node that did not work before the restart only has to answer.
     async fn works(&self, step: &Step<'_>) -> bool {
         !step.is_node()
             || !step.had_worked

@@ -1,5 +1,5 @@
 //! `plantao retention`: how long patients' data is kept, and the legal holds that keep it longer. Lifting a hold needs two
-//! people's sessions, so only the page does that.
+//! people's sessions, so only the web app does that.
 
 use super::archive::view::Reader;
 use super::erasure::view::{changed, yes_or_no};
@@ -45,7 +45,6 @@ pub(crate) enum RetentionCommand {
     },
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<Exit, Failure> {
     let (cluster, reader, lang) = (session.decided_cluster()?, Reader::of(session), session.out.lang);
     let report = match command {
@@ -179,7 +178,7 @@ fn holds(reader: &Reader<'_>, at: Option<&AsOf>, all: &[Hold]) -> Report {
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! A person of two registrations whose term is over, and whom a lawsuit holds.
+    //! Fixed responses: a patient with two registrations, whose retention period has ended, and who is on legal hold.
 
     use super::*;
     use crate::golden::{MOMENT, at, id, zone};

@@ -1,6 +1,6 @@
-//! `plantao runbook`: the pages that whoever is on duty holds in their hands, with the names of this network in them: who
-//! leads, who takes over, what to do, how to validate, how to go back, what to tell the staff. In Portuguese, whatever
-//! `--lang` says: they are for the people of a clinic in Brazil.
+//! `plantao runbook`: printable pages for the person on duty, filled in with this cluster's names: which node leads, which takes
+//! over, what to do, how to validate, how to go back, and what to tell the staff. The pages are always in Portuguese, whatever
+//! `--lang` says, because they are for the people of a clinic in Brazil.
 //!
 //! ```text
 //! GetStatus of every node ─► Network (who, where, what votes) ─► pages (pure) ─► files, or the standard output
@@ -29,7 +29,7 @@ use serde_json::{Map, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Contacts, and bytes of each: what fits on a page that somebody reads at night.
+/// Limits on the number and size of contacts, so that they fit on a page that somebody reads at night.
 const CONTACTS_MAX: usize = 12;
 const CONTACT_BYTES_MAX: usize = 120;
 
@@ -44,7 +44,6 @@ pub(crate) struct RunbookArgs {
     force: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Failure> {
     let contacts = args.contact.iter().map(|text| contact(text)).collect::<Result<Vec<_>, _>>()?;
     if contacts.len() > CONTACTS_MAX {
@@ -83,7 +82,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
         None => session.out.raw(joined(&pages).as_bytes())?,
     }
     if let Some((leader, _)) = listed.filter(|_| !network.inventory.is_empty()) {
-        // Only an operator's printing is recorded.
+        // Marks the to-do item as done. Only printing by an operator is recorded, so errors are ignored.
         let _ = leader
             .settle_todo(SettleTodoRequest { id: RUNBOOKS.to_owned(), decision: Some(Decision::Done(StepDone {})) })
             .await;
@@ -109,7 +108,7 @@ fn delete_stale_pages(directory: &Path, pages: &[Page], cluster: &str) -> std::i
     Ok(())
 }
 
-/// A contact that breaks no page: one line of bounded length.
+/// Validates a contact: one line of bounded length, so that it cannot break a page.
 fn contact(text: &str) -> Result<String, Failure> {
     let why = if text.trim().is_empty() {
         Phrase("cli-empty").local()
@@ -123,7 +122,7 @@ fn contact(text: &str) -> Result<String, Failure> {
     Err(Failure::BadValue { field: "--contact", why: why.to_owned() })
 }
 
-/// All pages, one below the other.
+/// Concatenates all pages.
 fn joined(pages: &[Page]) -> String {
     pages.iter().map(|page| page.text.as_str()).collect::<Vec<_>>().join("\n---\n\n")
 }
@@ -138,9 +137,9 @@ fn document(pages: &[Page]) -> Report {
     }
 }
 
-/// The network that the nodes describe; `None` when nobody answered, or nobody knows a member.
+/// Builds the cluster's description from the responses. `None` if no node answered, or none knows a member.
 fn network(answers: &[GetStatusResponse]) -> Option<Network> {
-    // A deposed leader may not know it yet: the higher term is the later one.
+    // A deposed leader may still claim leadership, so the higher term wins.
     let leading = answers.iter().filter(|one| one.role() == NodeRole::Leader).max_by_key(|one| one.term);
     let source = leading.or_else(|| answers.iter().max_by_key(|one| one.applied_index))?;
     let mut places: Vec<Place> = source.members.iter().map(place).collect();
@@ -173,7 +172,7 @@ fn place(member: &Member) -> Place {
     }
 }
 
-/// A word of a server's answer without anything that could be a command or a page's markup.
+/// Sanitises a word from a node's response, so that it cannot act as a command or as markup.
 fn plain(text: &str) -> String {
     text.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '.' | ':' | '[' | ']')).take(64).collect()
 }

@@ -42,18 +42,18 @@ use plantao_text::{Lang, say};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// A node that the leader has not heard for longer counts as lost: four election maxima of the slow timers.
+/// A node counts as lost if the leader has not heard from it for this long: four maximum election timeouts of the slow timers.
 const SILENT_MS: u64 = 5_000;
 /// An election that takes longer than this is stuck.
 const ELECTION_MS_MAX: u64 = 15_000;
 /// Entries that a healthy follower may lack at any moment.
 const BEHIND_ENTRIES: u64 = 200;
-/// Between two pictures of `-W`.
+/// The default refresh interval of `-W`.
 const WATCH_SECONDS: u64 = 2;
 const DAY_MS: i64 = 86_400_000;
-/// What a node alone would lose and that is worth a word, though it is only a few entries.
+/// A node whose data is this much older than the leader's gets a warning, even if it lacks only a few entries.
 const EXPOSED_MS: u64 = 30_000;
-/// A clock that is surely off by more than this makes trouble soon: five seconds are tolerated by default.
+/// A clock that is certainly off by more than this gets an early warning. The cluster tolerates five seconds by default.
 const CLOCK_MS: u64 = 1_000;
 
 /// How often.
@@ -67,7 +67,6 @@ pub(crate) struct StatusArgs {
     interval: Option<u64>,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let known = crate::context::resolve(&session.global)?.context.nodes;
@@ -76,7 +75,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
         let (asked, computers) = ask::with_computers(&cluster, session).await;
         let Some(mut status) = Status::merge(&asked) else {
             let failure = nobody_answers(&asked, session);
-            // A picture that repeats outlives a blackout; a single one does not.
+            // A repeating status keeps running through an outage. A single status fails.
             if pause.is_none() {
                 return Err(failure);
             }
@@ -94,7 +93,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
             report.table.footer.extend(plantao_text::hub::lost(session.out.lang, hub).lines().map(str::to_owned));
         }
         protect::view::add_to_status(&mut report, &Reader::of(session), &computers);
-        // Only a person who reads "good" needs the count. Everybody else must not wait for it.
+        // Only a person who sees a healthy status needs the count of to-do items. Other callers must not wait for it.
         let looks_good = status.exit() == Exit::Done && pause.is_none() && !session.out.format.is_json();
         let left = if looks_good { super::todo::summary(session).await } else { None };
         report.table.footer.push(left.unwrap_or_else(|| say!(session.out.lang, "todo-pointer")));
@@ -107,7 +106,7 @@ pub(crate) async fn run(args: StatusArgs, session: &Session) -> Result<Exit, Fai
     }
 }
 
-/// The failure when no node answers. If only a hub can be called, this first says what that means.
+/// Returns the failure for when no node answers. If only a relay can be called, first prints what that implies.
 pub(crate) fn nobody_answers(asked: &[Asked], session: &Session) -> Failure {
     if let Some(hub) = crate::context::resolve(&session.global).ok().and_then(|it| pairs::only_hub(&it.context.nodes)) {
         plantao_text::hub::lost(session.out.lang, hub).lines().for_each(|line| session.out.line(line));
@@ -120,62 +119,57 @@ fn has_stand_in(answer: &GetStatusResponse, member: &Member) -> bool {
     answer.members.iter().any(|seen| seen.node_id == member.node_id && seen.has_stand_in)
 }
 
-/// What all answers say together.
+/// The merged responses of all nodes.
 #[derive(Debug)]
 pub(crate) struct Status {
     cluster_id: String,
     cluster_name: String,
-    /// Number, name and term of the node that leads.
     pub(crate) leader: Option<Leader>,
-    /// Since any node last heard a leader, or started.
+    /// The time since any node last heard from a leader, or started.
     leaderless_ms: u64,
     last_log_index: u64,
     nodes: Vec<Node>,
     claims: Vec<Claim>,
-    /// By both ends' numbers.
+    /// Keyed by the node ids of both ends.
     links: BTreeMap<(u64, u64), Link>,
-    /// What the answers say of images, and of the copies on each node.
+    /// The reported state of the images, and of the copies on each node.
     images: Option<ImageCopies>,
     copies: BTreeMap<u64, NodeCopies>,
-    /// What automation does about the lead.
+    /// The policy for automatic changes of leadership.
     lead: LeadPolicy,
     pub(crate) door: Option<Door>,
-    /// Endpoints of nobody that the membership names, with why they are silent.
+    /// Unreachable endpoints that match no member, each with its error.
     strangers: Vec<(String, String)>,
     voters: usize,
     alive: usize,
-    /// Whose word on the membership this is, and how long ago it heard a leader.
+    /// The node whose view of the membership is shown.
     source: Source,
-    /// Whoever asks wants to know whose view it is.
+    /// The caller asked to see whose view this status is.
     pub(crate) stale: bool,
 }
 
-/// Whose view a status is.
+/// The node whose view a status shows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Source {
     id: u64,
     name: String,
-    /// Since it heard a leader; `None`: never since its start.
+    /// The time since the node last heard from a leader. `None` if it has not since its start.
     heard_ms: Option<u64>,
 }
 
-/// The node that leads.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Leader {
-    /// Its number.
     pub(crate) id: u64,
-    /// Its name.
     pub(crate) name: String,
-    /// Its term.
     pub(crate) term: u64,
 }
 
-/// One row.
+/// One member's row in the status.
 #[derive(Debug)]
 struct Node {
     member: Member,
     own: Option<GetStatusResponse>,
-    /// Why it does not answer, when it was asked.
+    /// Why the node did not answer, if it was asked.
     silence: Option<String>,
     lag: Option<u64>,
     alive: bool,
@@ -185,17 +179,17 @@ impl Status {
     /// `None` when nobody answered.
     pub(crate) fn merge(asked: &[Asked]) -> Option<Self> {
         let answers: Vec<_> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
-        // A deposed leader may not know it yet: the higher term is the later one.
+        // A deposed leader may still claim leadership, so the higher term wins.
         let leading = answers.iter().filter(|one| one.role() == NodeRole::Leader).max_by_key(|one| one.term);
         let own: BTreeMap<u64, &GetStatusResponse> = answers.iter().map(|one| (one.node_id, *one)).collect();
-        // The leader works, and this tool does not reach it.
+        // Covers a leader that works but that the CLI cannot reach.
         let following = answers.iter().find(|one| {
             leading.is_none()
                 && one.leader_id != 0
                 && one.leader_contact_ms <= FRESH_MS
                 && !own.contains_key(&one.leader_id)
         });
-        // Without a leader the one that has applied most knows the newest membership.
+        // Without a leader, the node with the highest applied index knows the newest membership.
         let source = leading.or(following).or_else(|| answers.iter().max_by_key(|one| one.applied_index))?;
         let last_log_index = leading.map_or(0, |leader| leader.last_log_index);
         let all_answer = answers.len() == asked.len();
@@ -232,7 +226,7 @@ impl Status {
                 }
             })
             .collect();
-        // A silent address belongs to the node whose peer port lies beside it, or to the only one that is left.
+        // An unreachable address belongs to the node whose peer port matches it, or else to the only unmatched node.
         let mut silent: Vec<(String, String)> =
             asked.iter().filter_map(|one| Some((one.address.clone(), one.answer.as_ref().err()?.clone()))).collect();
         let mut mute: Vec<&mut Node> = nodes.iter_mut().filter(|node| node.own.is_none()).collect();
@@ -283,16 +277,16 @@ impl Status {
             && self.leaderless_ms <= ELECTION_MS_MAX
     }
 
-    /// Whether a node answers this tool, but does not hear the leader that the network has.
+    /// Whether a node answers the CLI, but does not hear the cluster's leader.
     fn is_stranded(&self, node: &Node) -> bool {
         let unheard_ms = node.own.as_ref().map_or(0, |own| own.leader_contact_ms.min(own.uptime_ms));
         self.leader.is_some() && unheard_ms > SILENT_MS
     }
 
-    /// How many nodes more may be lost, whichever they are; `None`: there is no quorum.
+    /// Returns how many more nodes may fail in the worst case. `None` if there is no quorum.
     pub(crate) fn spare(&self) -> Option<usize> {
         self.topology().spare()?;
-        // Without a leader nobody stores anything, and the number says what an election would leave.
+        // Without a leader no node stores entries, so missing evidence is ignored: the number is the margin after an election.
         let is_unproved = |node: &&Node| {
             (node.member.lacks_evidence && self.leader.is_some()) || self.votes_late(node.member.node_id)
         };
@@ -312,44 +306,44 @@ impl Status {
         Some(if units().count() > 1 { spare.min(units().filter(serves).count().saturating_sub(1)) } else { spare })
     }
 
-    /// The units that answer and lack the root key.
+    /// Returns the units that answer but lack the root key.
     pub(crate) fn sealed_units(&self) -> Vec<String> {
         let is_sealed = |node: &&Node| node.member.keyed && node.own.as_ref().is_some_and(|own| !own.unsealed);
         self.nodes.iter().filter(is_sealed).map(Node::name).collect()
     }
 
-    /// How many more may be lost by the number of voters that store entries, whatever their links.
+    /// Returns how many more voters may fail, counting the voters that store entries and ignoring their links.
     pub(crate) fn spare_voters(&self) -> Option<usize> {
         let is_unproved = |node: &&Node| node.alive && node.member.lacks_evidence && votes(node.member.role());
         Some(self.alive.checked_sub(self.voters / 2 + 1)?.saturating_sub(self.nodes.iter().filter(is_unproved).count()))
     }
 
-    /// A node's name or number, as given to `--to`. A node and its replacement may have one name, which then means the voter, or
-    /// else the newer one.
+    /// Finds a member by name or id, as given to `--to`. If a node and its replacement have the same name, the voter wins, or
+    /// else the newer node.
     pub(crate) fn find(&self, text: &str) -> Option<&Member> {
         let number = text.parse::<u64>().ok();
         let found = self.members().filter(|member| member.name == text || Some(member.node_id) == number);
         found.max_by_key(|member| (votes(member.role()), member.node_id))
     }
 
-    /// Entries that a node lacks.
+    /// Returns how many entries a node lacks.
     pub(crate) fn lag(&self, node_id: u64) -> Option<u64> {
         self.nodes.iter().find(|node| node.member.node_id == node_id)?.lag
     }
 
-    /// Entries that each node lacks, by its name.
+    /// Returns each node's name, and how many entries it lacks.
     pub(crate) fn lags(&self) -> Vec<(String, Option<u64>)> {
         self.nodes.iter().map(|node| (node.name(), node.lag)).collect()
     }
 
-    /// Whose view this is, where that matters: nobody leads, or it was asked for.
+    /// Says whose view this is, if there is no leader or the caller asked.
     fn view_told(&self) -> Option<Text> {
         let told = self.leader.is_none() || self.stale;
         let Source { name, heard_ms, .. } = &self.source;
         told.then(|| text!("health-view-of", node = name, heard_ms = *heard_ms))
     }
 
-    /// The copies on each node, once there are images.
+    /// Describes the copies on each node, if there are any images.
     fn copies_told(&self) -> impl Iterator<Item = Text> + '_ {
         let some = self.copies.values().any(|copies| copies.expected_chunks > 0);
         self.copies.values().filter(move |_| some).map(|copies| {
@@ -368,13 +362,13 @@ impl Status {
         })
     }
 
-    /// What operators asked of the lead, as it is now.
+    /// Describes the operators' current leadership settings: pause, maintenance, schedule, drained and preferred nodes.
     fn lead_told(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let name = |id: u64| self.name(id);
         let mut told = Vec::new();
         told.extend(self.lead.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
         told.extend(self.lead.maintenance.iter().map(|pause| text!("lead-maintained", until = moment(pause.until_ms))));
-        // One whose node leads already when its time comes has nothing to do.
+        // A missed switchover is not shown if its target is already the leader.
         let leads = |id: u64| self.leader.as_ref().is_some_and(|leader| leader.id == id);
         let open = self.lead.schedule.iter().filter(|one| !(one.missed && leads(one.to_node_id)));
         told.extend(open.map(|schedule| {
@@ -390,15 +384,15 @@ impl Status {
         told
     }
 
-    /// In a pause with a majority that runs, the node that an operator can have elected: the one with the most entries, for which the
-    /// others vote. One that still believes it leads would not stand.
+    /// During a pause with a running majority, returns the node that an operator can get elected: the node with the longest log,
+    /// for which the others vote. A node that still believes that it is the leader would not campaign.
     fn candidate(&self) -> Option<String> {
         self.lead.pause.as_ref().and(self.spare())?;
         let able = self.nodes.iter().filter(|node| {
             node.alive && votes(node.member.role()) && !self.lead.drained_node_ids.contains(&node.member.node_id)
         });
         let own = able.filter_map(|node| Some((node, node.own.as_ref()?)));
-        // Only a node that leads, or believes it does, knows what others have.
+        // Only a leader, or a node that believes it is one, reports its peers' matched indexes.
         let follows = |own: &GetStatusResponse| {
             own.members.iter().all(|one| one.node_id == own.node_id || one.matched_index == 0)
         };
@@ -406,7 +400,7 @@ impl Status {
         best.map(|(node, _)| node.name())
     }
 
-    /// What needs attention, the worst first; `moment` writes an instant.
+    /// Returns the warnings, the worst first. `moment` formats an instant.
     fn warnings(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let (mut warnings, mut shared) = (Vec::new(), BTreeSet::new());
         if self.is_electing() {
@@ -420,7 +414,7 @@ impl Status {
             let name = node.name();
             let mut answers = self.nodes.iter().filter_map(|one| one.own.as_ref());
             match (node.alive, node.silence.clone()) {
-                // Its warning has the remedy.
+                // A temporary relay replaces this node, and the warning about that relay has the remedy.
                 _ if self.leader.is_some() && answers.any(|answer| has_stand_in(answer, &node.member)) => {}
                 (false, why) => warnings.push(text!("cli-node-silent", node = name, why = why.unwrap_or_default())),
                 (true, Some(why)) => warnings.push(text!("cli-node-unreached", node = name, why)),
@@ -454,11 +448,12 @@ impl Status {
             }
             for warning in own.warnings.iter().filter(|warning| match warning.code {
                 code if code == LINK_CUT.code => false,
-                // The last line says it, in the reader's language.
+                // Without a leader, the last line already reports the lost relay in the user's language.
                 code if code == HUB_LOST.code => self.leader.is_some(),
-                // The first line says it for all, and a node may have answered a moment before the election ended.
+                // The first line reports a missing leader for all nodes, and a node may have answered just before the election
+                // ended.
                 code if code == NO_LEADER.code => self.is_stranded(node),
-                // A new leader has not heard yet what the nodes have told this command.
+                // A new leader may not yet have heard from nodes that have already answered this command.
                 code if code == MEMBER_SILENT.code => self.nodes.iter().any(|one| {
                     one.own.as_ref().is_none_or(|own| own.leader_contact_ms.min(own.uptime_ms) > SILENT_MS)
                         || one.member.last_contact_ms > Some(SILENT_MS)
@@ -474,7 +469,7 @@ impl Status {
                         [&warning.message, &warning.help],
                     )
                 };
-                // Every node gives these about another machine.
+                // Every node reports these warnings, because they concern another server.
                 let is_shared = [
                     table::TWIN_REFUSED.code,
                     table::OLD_COPY_REFUSED.code,
@@ -497,7 +492,7 @@ impl Status {
         warnings
     }
 
-    /// One for each pair of nodes with a cut link between them.
+    /// Returns one warning for each pair of nodes with a cut link between them.
     fn cut_links(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let is_cut = |from: u64, to: u64| self.links.get(&(from, to)).is_some_and(|link| link.cut);
         let name = |id: u64| {
@@ -531,7 +526,7 @@ impl Status {
         self.nodes.iter().find(|node| node.member.node_id == id)
     }
 
-    /// What `--check` ends with.
+    /// Returns the exit code of `--check`.
     fn exit(&self) -> Exit {
         if self.leader.is_none() || self.spare().is_none() {
             Exit::NoLeader
@@ -546,7 +541,7 @@ impl Status {
     }
 }
 
-/// What all answers say about links. A node knows its own calls best; a cut needs both ends, and any answer may have them.
+/// Merges the links of all responses. A node knows its own calls best. A cut needs both ends, and any response may have them.
 fn links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
     let mut links: BTreeMap<(u64, u64), Link> = BTreeMap::new();
     let told = answers.iter().flat_map(|answer| answer.links.iter().map(|link| (answer.node_id, *link)));
@@ -556,13 +551,13 @@ fn links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
         if by == link.from_node_id {
             *known = link;
         }
-        // An answer of a moment before must not cut what its own node says works.
+        // A slightly older response must not mark a link as cut if the calling node says that it works.
         known.cut = cut && !known.reachable;
     }
     links
 }
 
-/// What all answers say about copies of images: a node knows its own best.
+/// Merges the image copies of all responses. A node's report about itself wins.
 fn copies(answers: &[&GetStatusResponse]) -> BTreeMap<u64, NodeCopies> {
     let mut copies = BTreeMap::new();
     for answer in answers {
@@ -602,7 +597,7 @@ impl Node {
     }
 }
 
-/// A warning or a claim with its remedy. `code` follows the sentence.
+/// Formats a warning or a claim with its remedy. `code` follows the sentence.
 fn warning_line(node: &str, code: &str, lines: impl Fn(Lang) -> (String, String)) -> Text {
     plantao_text::cases::in_both_languages(|lang| {
         let (what, remedy) = lines(lang);
@@ -610,7 +605,7 @@ fn warning_line(node: &str, code: &str, lines: impl Fn(Lang) -> (String, String)
     })
 }
 
-/// Bytes in the largest decimal unit that leaves a whole number above nine, or kilobytes.
+/// Formats bytes in the largest decimal unit that leaves a whole number above nine, or in kilobytes.
 fn amount(bytes: u64) -> String {
     match bytes {
         0..10_000_000 => format!("{} kB", bytes.div_ceil(1_000)),
@@ -619,7 +614,7 @@ fn amount(bytes: u64) -> String {
     }
 }
 
-/// The command that tries a listener from another computer. Somebody will paste it, so it takes nothing but an address.
+/// Returns a command that tests a listener from another computer. Somebody will paste it, so it accepts only a plain address.
 fn listener_test(address: &str) -> String {
     let plain = |host: &str| host.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':'));
     match address.rsplit_once(':').map(|(host, port)| (host.trim_matches(['[', ']']), port)) {

@@ -1,5 +1,5 @@
-//! `plantao support`: one JSON file with the status, the list of what is left to do, and each node's checks, events and logs.
-//! It asks only admin calls that open no content, and leaves out the reasons that operators have typed.
+//! `plantao support`: one JSON file with the status, the to-do list, and each node's checks, events and logs.
+//! It uses only admin calls that decrypt no content, and leaves out the reasons that operators have typed.
 
 use super::processes::{Machine, Machines};
 use super::status::View;

@@ -1,5 +1,5 @@
-//! `plantao switchover` and `plantao failback`: a planned change of the leader. The plan is shown first; whether it is safe
-//! is checked by the cluster, which hands over only to a voter that is caught up.
+//! `plantao switchover` and `plantao failback`: a planned change of leader. The CLI shows the plan first. The cluster checks that
+//! the change is safe, and hands over only to a voter that has caught up.
 
 use crate::cmd::history;
 use crate::cmd::lead::{self, Consent};
@@ -53,7 +53,6 @@ pub(crate) struct FailbackArgs {
     yes: bool,
 }
 
-/// Runs a switchover.
 pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(SwitchoverCommand::Cancel(consent)) = args.command.take() {
         return lead::cancel(consent, session).await;
@@ -65,7 +64,7 @@ pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<E
     hand_over(args, false, session).await
 }
 
-/// Runs a failback: a switchover to where the lead belongs, which the cluster knows.
+/// Runs a failback: a switchover to the node that the cluster prefers as its leader.
 pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Exit, Failure> {
     let FailbackArgs { expect_leader, reason, yes } = args;
     hand_over(SwitchoverArgs { command: None, to: None, expect_leader, at: None, reason, yes }, true, session).await
@@ -98,7 +97,7 @@ async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> R
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let request = TransferLeadershipRequest {
         to_node_id: to.map_or(0, |member| member.node_id),
-        // Whoever confirmed, confirmed this plan: with another leader it is another one.
+        // The user confirmed the plan for this leader, so the request must fail if the leader has changed.
         expect_leader_id: leader.id,
         reason,
         failback,
@@ -117,14 +116,14 @@ async fn hand_over(args: SwitchoverArgs, failback: bool, session: &Session) -> R
     if done.from_node_id != done.to_node_id {
         session.out.note(&text!("lead-undo"));
     }
-    // The switchover is done, even when the picture after it could not be had.
+    // The switchover is done even if the status after it is unavailable.
     if let Err(failure) = after {
         session.out.failure(&failure);
     }
     Ok(Exit::Done)
 }
 
-/// What it will take, as far as this network has measured it. Nothing depends on it, so a failure is no failure.
+/// Estimates the interruption from this cluster's earlier switchovers. Nothing depends on the estimate, so errors are ignored.
 async fn expected_gap(cluster: &Cluster) -> Text {
     let found = history::newest(cluster, GetHistoryRequest::default()).await.ok();
     match found.as_ref().and_then(|(found, _)| history::median(found)) {
@@ -133,7 +132,7 @@ async fn expected_gap(cluster: &Cluster) -> Text {
     }
 }
 
-/// Shows the network on the standard error, as the frame of what happens.
+/// Prints the cluster's status on standard error, before or after the switchover.
 async fn picture(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<Status, Failure> {
     let asked = status::ask(cluster).await;
     let status = Status::merge(&asked).ok_or_else(|| Failure::Connect {

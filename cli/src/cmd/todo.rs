@@ -108,7 +108,7 @@ impl Collector {
     }
 }
 
-/// The last line of `status`, if the list comes in time. A network that works may still lack its backup.
+/// Returns the last line of `status`, if the list arrives in time. A healthy cluster may still lack its backup.
 pub(super) async fn summary(session: &Session) -> Option<String> {
     let listing = async { Collector::find(session).await?.items(Lang::En).await };
     let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
@@ -121,7 +121,7 @@ pub(super) async fn summary(session: &Session) -> Option<String> {
     })
 }
 
-/// Says who will need a code once the upgrade is finalized. A list that does not come must not stop the upgrade.
+/// Says who will need a code once the upgrade is finalized. Errors are ignored, because they must not stop the upgrade.
 pub(super) async fn name_router_users(session: &Session) {
     session.advise(&say!(session.out.lang, "cli-router-becomes-outside"));
     let listing = async { Collector::find(session).await?.items(session.out.lang).await };
@@ -131,7 +131,7 @@ pub(super) async fn name_router_users(session: &Session) {
     items.first().inspect(|item| session.advise(&format!("→ {}", item.remedy)));
 }
 
-/// For a command that has taken this step itself.
+/// Marks a to-do item as done, for a command that has performed that step itself.
 pub(super) async fn tick_off(id: &str, session: &Session) -> Result<(), Failure> {
     let collector = Collector::find(session).await?;
     let request = SettleTodoRequest { id: id.to_owned(), decision: Some(Decision::Done(StepDone {})) };
@@ -147,7 +147,7 @@ fn request(command: TodoCommand, items: &[TodoItem], lang: Lang) -> Result<Settl
         }
         TodoCommand::Accept { id, reason } => (id, Decision::AcceptBecause(reason)),
         TodoCommand::Done { id } => (id, Decision::Done(StepDone {})),
-        // A ticked step is on no list, so only the node knows it.
+        // A finished step is not in the list, so only the node can validate its id.
         TodoCommand::Reopen { id } => return Ok(SettleTodoRequest { id: id.to_lowercase(), decision: None }),
     };
     let item = items.iter().find(|item| item.id.eq_ignore_ascii_case(&id));
@@ -164,7 +164,7 @@ const fn is_accepted(item: &TodoItem) -> bool {
     item.accepted_until_ms != 0
 }
 
-/// Its key in JSON, its mark, and its heading.
+/// Returns the JSON key, the mark and the heading of an item's urgency.
 fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
     match item.urgency() {
         _ if is_accepted(item) => ("accepted", '✓', say!(lang, "todo-accepted")),

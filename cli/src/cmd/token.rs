@@ -1,4 +1,4 @@
-//! `plantao token create`: a token with which one node joins, once. It is shown once, on the standard output alone.
+//! `plantao token create`: a single-use token with which a node joins. It is shown once, and only on standard output.
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -32,7 +32,6 @@ pub(crate) struct CreateArgs {
     yes: bool,
 }
 
-/// Runs it.
 pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit, Failure> {
     let TokenCommand::Create(args) = command;
     let (cluster, label) = session.admin()?;

@@ -1,11 +1,11 @@
-//! `plantao top`: the network on one screen, again every two seconds.
+//! `plantao top`: the cluster on one screen, refreshed every two seconds.
 //!
 //! ```text
 //! status + health of every node, one round at a time ─► Model::update (pure) ─┐
 //! keys ─────────────────────────────────────────────► Model::key (pure) ──────┴► screen::draw (pure) ─► terminal
 //! ```
-//! Nothing here changes the network, and nothing that waits for a node holds up a key or a picture: questions are asked
-//! in a task of their own. The terminal is given back as it was, also after a panic and after a signal.
+//! Nothing here changes the cluster. The nodes are polled in a separate task, so a slow node never delays a key or a redraw. The
+//! terminal is restored on exit, also after a panic or a signal.
 
 mod model;
 mod screen;
@@ -35,16 +35,15 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-/// Between two rounds of questions. A round lasts as long as its slowest node, which is five seconds at most.
+/// The pause between two polling rounds. A round lasts as long as its slowest node, which is five seconds at most.
 const PAUSE: Duration = Duration::from_secs(2);
-/// Between two looks whether anybody still wants keys.
+/// How often the keyboard thread checks whether its receiver still exists.
 const KEY_WAIT: Duration = Duration::from_millis(100);
-/// Keys that wait.
+/// The most key presses that are queued.
 const KEYS_MAX: usize = 32;
 
-/// Runs it.
 pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
-    // A terminal without frames is a dumb one: it would show the control characters.
+    // A terminal without frames is a dumb terminal, which would display the control characters.
     if session.out.format.is_json() || !session.out.style.framed || !io::stdin().is_terminal() {
         return Err(Failure::NeedsTerminal);
     }
@@ -53,7 +52,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     let (sender, mut keys) = mpsc::channel(KEYS_MAX);
     let mut ended = signal(SignalKind::terminate()).map_err(|error| Failure::Work { why: chain(&error) })?;
     let mut terminal = Screen::open().map_err(Failure::of_output)?;
-    // It ends soon after the last receiver: a read of the keyboard cannot be called off.
+    // A keyboard read cannot be cancelled, so this thread ends by itself soon after the receiver is dropped.
     std::thread::spawn(move || read_keys(&sender));
     let mut asking: Option<JoinHandle<Asked>> = None;
     let mut next = Instant::now();
@@ -70,7 +69,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
         };
         tokio::select! {
             key = keys.recv() => match key {
-                // Whoever reads the keyboard has gone: so has the terminal.
+                // If the keyboard thread has ended, the terminal is gone.
                 None | Some(Key::Interrupt) => return Err(Failure::Interrupted),
                 Some(key) if model.key(key) => {}
                 Some(_) => return Ok(Exit::Done),
@@ -91,7 +90,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     }
 }
 
-/// One round of questions.
+/// The responses of one polling round.
 struct Asked {
     statuses: Vec<status::Asked>,
     probes: Vec<health::Probe>,
@@ -148,23 +147,23 @@ fn read_keys(keys: &mpsc::Sender<Key>) {
     }
 }
 
-/// Whether the terminal is ours at the moment: it is given back once, by whoever is first.
+/// Whether `top` currently controls the terminal. The flag ensures that the terminal is restored only once.
 static OURS: AtomicBool = AtomicBool::new(false);
 
 fn give_back() {
     if OURS.swap(false, Ordering::SeqCst) {
-        // There is nobody to tell when the terminal has gone.
+        // If the terminal is gone, there is nowhere to report the error.
         let _ = execute!(io::stdout(), LeaveAlternateScreen, Show);
         let _ = disable_raw_mode();
     }
 }
 
-/// The terminal, given back as it was however this ends.
+/// A guard that restores the terminal, however `top` ends.
 struct Screen(Terminal<CrosstermBackend<Stdout>>);
 
 impl Screen {
     fn open() -> io::Result<Self> {
-        // What a panic says must not be written into a screen that goes away.
+        // Restores the terminal before a panic is printed, or the message would vanish with the alternate screen.
         let before = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             give_back();

@@ -1,5 +1,5 @@
-//! `plantao upgrade`: what each node runs and reads while versions are mixed, and the end of that. What it takes is decided by
-//! the cluster; here it is shown, asked about, and sent to the leader.
+//! `plantao upgrade`: shows each node's version and format level during a rolling upgrade, and finalizes the upgrade. The cluster
+//! checks the preconditions. This module shows them, asks for confirmation, and sends the request to the leader.
 
 use super::status;
 use crate::exit::Exit;
@@ -37,7 +37,6 @@ pub(crate) struct FinalizeArgs {
     confirm: Option<String>,
 }
 
-/// Runs it.
 pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         UpgradeCommand::Status => {
@@ -70,18 +69,18 @@ async fn picture(cluster: &Cluster, session: &Session) -> Result<(AdminNode, Get
             Err(error) => first = first.or(Some(error)),
         }
     }
-    // The one that knows the highest level knows most.
+    // The node that knows the highest format level is the most up to date.
     let newest = answers.into_iter().max_by_key(|(_, one)| (one.level, one.term));
     newest.ok_or_else(|| first.map_or(Failure::NoLeader, Failure::from))
 }
 
-/// The newest level that every node reads; `None` where one does not answer.
+/// Returns the newest format level that every node supports. `None` if a node does not answer.
 fn common(picture: &GetUpgradeResponse) -> Option<u32> {
     let reads = picture.nodes.iter().map(|node| node.answers.then_some(node.level_max));
     reads.collect::<Option<Vec<u32>>>()?.into_iter().min()
 }
 
-/// The level that an upgrade leads to: the newest that any node reads.
+/// Returns the format level that an upgrade leads to: the newest that any node supports.
 fn target(picture: &GetUpgradeResponse) -> u32 {
     picture.nodes.iter().map(|node| node.level_max).max().unwrap_or_default().max(picture.level)
 }
@@ -181,7 +180,7 @@ fn report(
 async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (node, seen) = picture(&cluster, session).await?;
-    // Where not every node reads it, the trial below says which.
+    // If some node does not support this level, the dry run below names that node.
     let to = args.to.unwrap_or_else(|| common(&seen).filter(|common| *common > seen.level).unwrap_or(target(&seen)));
     let note = |say| session.out.note(&say);
     let request =
@@ -229,7 +228,7 @@ fn done(lang: Lang, before: u32, level: u32, asked: Option<u32>, changed: bool) 
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples {
-    //! Two nodes of three on the new program; all of them; and an upgrade that was ended.
+    //! Fixed responses: two of three nodes upgraded, all nodes upgraded, and a finalized upgrade.
     use super::*;
     use crate::golden::{MOMENT, zone};
 
@@ -273,7 +272,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn one_node_that_is_silent_or_old_keeps_the_level_where_it_is() {
+    fn one_silent_or_outdated_node_blocks_the_next_format_level() {
         let mut all = picture(vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 3)]);
         assert_eq!((common(&all), target(&all)), (Some(2), 3));
         all.nodes.push(node(3, "cofre", "", 0));

@@ -7,7 +7,6 @@ use crate::session::Session;
 use plantao_message::Phrase;
 use serde_json::{Map, json};
 
-/// Prints it.
 pub(crate) fn run(session: &Session) -> Result<Exit, Failure> {
     let version = env!("CARGO_PKG_VERSION");
     session.out.report(&Report {

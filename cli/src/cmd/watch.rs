@@ -28,7 +28,6 @@ pub(crate) struct WatchArgs {
     count: Option<u64>,
 }
 
-/// Runs it.
 pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Failure> {
     let calls = session.decided_cluster()?;
     let unit = ids::unit_option(&calls, args.unit.as_deref()).await?;
@@ -65,7 +64,7 @@ fn failure(error: WatchError) -> Failure {
     }
 }
 
-/// A change as one line, whatever the format: a stream has no end to close a document with.
+/// Formats a change as one line in every format, because a stream has no end at which a JSON document could close.
 fn line(format: Format, lang: Lang, zone: &Zone, change: &Change) -> String {
     let patient = ids::text(&change.patient_id);
     if format.is_json() {

@@ -1,4 +1,4 @@
-//! Keeps the addresses of a context in step with the members of its network.
+//! Keeps the addresses of a context in sync with the members of its cluster.
 //!
 //! ```text
 //! one status ─► same members, addresses and NATs? ─► done
@@ -15,10 +15,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// A network that answers more slowly keeps the addresses that the file has.
+/// If the cluster answers more slowly than this, the context keeps its addresses.
 const LEARN_TIME_MAX: Duration = Duration::from_millis(700);
 
-/// Writes the members' addresses into a context that follows them. `None` if it stays as it is, for whatever reason.
+/// Writes the members' addresses into a context that follows them. Returns `None` if the context is unchanged, for any reason.
 pub(crate) async fn follow_members(global: &Global) -> Option<()> {
     let path = path(global).ok().filter(|_| global.admin_endpoint.is_empty())?;
     let (name, context) = Contexts::load(&path).ok()?.get(global.context.as_deref(), &path).ok()?;
@@ -54,14 +54,14 @@ async fn current_status(context: &Context) -> Option<GetStatusResponse> {
     let asked = cluster.admin_nodes().iter().map(|node| {
         Box::pin(async move {
             let status = node.get_status().await.map_err(drop)?;
-            // A node without a leader may be one that was replaced.
+            // A node without a leader may have been replaced, so its membership is not trusted.
             if status.leader_id == 0 || status.applied_index < status.committed_index { Err(()) } else { Ok(status) }
         })
     });
     Some(timeout(LEARN_TIME_MAX, select_ok(asked)).await.ok()?.ok()?.0)
 }
 
-/// The members at the addresses that the network has for them, units first.
+/// Returns the members with the addresses that the cluster has for them, units first.
 fn members(status: &GetStatusResponse, known: &[KnownNode]) -> Vec<KnownNode> {
     let mut members: Vec<&Member> = status.members.iter().collect();
     members.sort_by_key(|member| !member.keyed);
@@ -70,7 +70,7 @@ fn members(status: &GetStatusResponse, known: &[KnownNode]) -> Vec<KnownNode> {
         let detours = calls
             .filter(|link| link.reachable || link.cut)
             .map(|link| link.cut || link.reverse || link.relay_node_id != 0);
-        // Nothing shows how a node is reached while it is down.
+        // While a node is down, nothing shows whether it is behind NAT, so the previous value is kept.
         let before = || known.iter().any(|node| node.id == member.node_id && node.behind_nat);
         Some(KnownNode {
             id: member.node_id,
@@ -91,7 +91,7 @@ fn is_in_step(context: &Context, members: &[KnownNode]) -> bool {
     context.nodes.iter().map(facts).eq(members.iter().map(facts))
 }
 
-/// The node that answers a direct call, by public address, for the addresses of the context and of the members.
+/// Calls each address of the context and of the members directly, and maps each public address to the node that answers.
 async fn who_answers(context: &Context, members: &[KnownNode]) -> Option<BTreeMap<String, u64>> {
     let addresses = context.endpoints.iter().chain(members.iter().map(|node| &node.endpoint));
     let places = addresses.filter_map(|address| Ports::of_public(address));
@@ -103,11 +103,11 @@ async fn who_answers(context: &Context, members: &[KnownNode]) -> Option<BTreeMa
         Some((ports.public(), status.node_id))
     });
     let answers: BTreeMap<String, u64> = join_all(asked).await.into_iter().flatten().collect();
-    // The context worked a moment ago, and it must not be replaced by one that is not known to work.
+    // The context worked a moment ago, and must not be replaced by a context that is not known to work.
     Some(answers).filter(|answers| !answers.is_empty() || !context.nodes.is_empty())
 }
 
-/// Behind a router without NAT loopback, the network's address of a node does not work from inside its unit.
+/// Chooses a working address for each member. Without NAT loopback, a node's recorded address fails from inside its own unit.
 fn choose_endpoints(
     status: &GetStatusResponse,
     mut nodes: Vec<KnownNode>,

@@ -1,4 +1,5 @@
-//! Leads a context to a hub's new address, where only a stand-in answers yet. That has no ports for the tool, but it relays.
+//! Points a context to a relay's new address, where only a temporary relay runs so far. It has no ports for the CLI, but forwards
+//! calls.
 
 use super::known_nodes;
 use futures_util::future::join_all;
@@ -17,7 +18,7 @@ pub(crate) async fn follow_moved_hub(hub: &Ports, name: &str, path: &Path, optio
     context.admin_endpoints = context.nodes.iter().filter_map(|node| Some(node.ports()?.admin())).collect();
     let cluster = Cluster::open(&context, options).ok()?;
     let answers = join_all(cluster.admin_nodes().iter().map(|node| node.get_status())).await;
-    // One unit may be this very computer, which answers without any relay.
+    // Two answers are needed, because one unit may be this computer, which answers without any relay.
     if answers.iter().flatten().count() < 2 {
         return None;
     }

@@ -9,7 +9,7 @@ use crate::exit::Exit::{
 const IMAGE: &[Exit] = &[Done, Failed, Usage, Partial, NoLeader, NotFound, Denied, Integrity, Connect];
 const WRITE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Busy, Connect, Unknown];
 const RESTORE: &[Exit] = &[Done, Failed, Usage, Partial, NoLeader, Refused, NotFound, Denied, Connect, Interrupted];
-/// A write that can be provisional.
+/// The exit codes of a write that can be provisional.
 const CARE: &[Exit] = &[Done, Failed, Usage, NoLeader, Refused, NotFound, Denied, Busy, Connect, Provisional, Unknown];
 
 pub(super) static EXAMPLES: &[Examples] = &[

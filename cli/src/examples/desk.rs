@@ -1,4 +1,4 @@
-//! Examples of the commands for the data protection officer's desk.
+//! Examples of the data protection officer's commands.
 
 use super::privacy::CHANGE;
 use super::{Examples, READ, of};

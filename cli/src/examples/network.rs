@@ -1,4 +1,4 @@
-//! Examples of the commands for running the network.
+//! Examples of the commands for operating the cluster.
 
 use super::{Examples, MEMBERS, MEMBERS_CHANGE, POLICY, READ, of};
 use crate::exit::Exit::{

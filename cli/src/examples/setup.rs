@@ -1,4 +1,4 @@
-//! Examples of the commands for members, certificates and the tool itself.
+//! Examples of the commands for members, certificates and the CLI itself.
 
 use super::{Examples, MEMBERS, MEMBERS_CHANGE, POLICY, of};
 use crate::exit::Exit::{self, Connect, Denied, Done, Failed, Interrupted, NoLeader, Partial, Refused, Usage};

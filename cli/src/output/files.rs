@@ -8,7 +8,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// Writes a report, its signature and the network's key as `NAME.json`, `NAME.json.sig` and `NAME.json.pub`; gives the paths.
+/// Writes a report, its signature and the cluster's key as `NAME.json`, `NAME.json.sig` and `NAME.json.pub`. Returns the paths.
 pub(crate) fn write_signed(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3], Failure> {
     fs::create_dir_all(directory).map_err(unwritten(directory))?;
     let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("{name}.json{ending}")));
@@ -22,7 +22,7 @@ pub(crate) fn unwritten(path: &Path) -> impl FnOnce(io::Error) -> Failure {
     move |source| Failure::WriteFile { path: path.to_owned(), source }
 }
 
-/// The file of `--to`, which only its owner reads. It has a hidden name until [`Self::keep`], and dropping it removes that name.
+/// The file of `--to`, readable only by its owner. It has a hidden name until [`Self::keep`], and dropping it removes that name.
 #[derive(Debug)]
 pub(crate) struct NewFile {
     file: File,
@@ -57,7 +57,7 @@ impl NewFile {
     /// Gives the finished file its name, and returns that name.
     pub(crate) fn keep(self) -> Result<String, Failure> {
         self.file.sync_all().map_err(unwritten(&self.path))?;
-        // Unlike a rename, a link never replaces a file. The file systems of most USB sticks have no links.
+        // Unlike a rename, a hard link never replaces a file. The file systems of most USB drives have no hard links.
         match fs::hard_link(&self.hidden, &self.path) {
             Ok(()) => {}
             Err(_) if self.path.symlink_metadata().is_ok() => return Err(taken()),
@@ -85,7 +85,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
     #[test]
-    fn a_new_file_is_private_and_whole_and_replaces_nothing() {
+    fn new_file_is_private_appears_atomically_and_overwrites_nothing() {
         let directory = tempfile::tempdir().unwrap();
         let (path, count) = (directory.path().join("copia.zip"), || fs::read_dir(directory.path()).unwrap().count());
         let given_up = NewFile::create(&path).unwrap();

@@ -1,6 +1,6 @@
 //! Documents for programs: English snake_case keys, RFC 3339 times in UTC, the same in every language.
 //!
-//! `-o json` is one document; `-o jsonl` one line per thing, with the facts about the whole answer in each.
+//! `-o json` prints one document. `-o jsonl` prints one line per item, and repeats the report's head fields in each line.
 
 use super::{Items, Report, SCHEMA_VERSION};
 use crate::escape;
@@ -22,7 +22,7 @@ fn opening(report: &Report) -> Map<String, Value> {
     document
 }
 
-/// The whole report, indented, with a line break at the end.
+/// Renders the whole report, indented, with a line break at the end.
 pub(crate) fn document(report: &Report) -> String {
     let mut document = opening(report);
     match &report.items {
@@ -34,7 +34,7 @@ pub(crate) fn document(report: &Report) -> String {
     text.split('\n').map(|line| escape::json(line) + "\n").collect()
 }
 
-/// One line for each thing of the report.
+/// Renders one line for each item of the report.
 pub(crate) fn lines(report: &Report) -> String {
     let line = |key: &str, value: &Value| {
         let mut document = opening(report);
@@ -44,7 +44,7 @@ pub(crate) fn lines(report: &Report) -> String {
     match &report.items {
         Items::One(key, value) => line(key, value),
         Items::Many(key, values) => {
-            // `patients` holds many; a line holds a `patient`, and of `entries` an `entry`.
+            // A line holds one item, so its key is singular: `patient` for `patients`, `entry` for `entries`.
             let key = match key.strip_suffix("ies") {
                 Some(stem) => format!("{stem}y"),
                 None => key.strip_suffix('s').unwrap_or(key).to_owned(),
@@ -54,7 +54,7 @@ pub(crate) fn lines(report: &Report) -> String {
     }
 }
 
-/// A failure as one line; the last that a failing command writes to the standard error.
+/// Renders a failure as one line, which is the last line that a failing command writes to standard error.
 pub(crate) fn failure(failure: &Failure) -> String {
     let told = Told::of(failure, Lang::En, &Subject::default());
     let mut document = json!({
@@ -73,10 +73,10 @@ pub(crate) fn failure(failure: &Failure) -> String {
     escape::json(&document.to_string())
 }
 
-/// A command line that cannot be understood, in the same form.
+/// Renders a usage error in the same form as a failure.
 pub(crate) fn usage(error: &clap::Error) -> String {
     let text = error.render().to_string();
-    // What is missing stands below the sentence, and usage below an empty line.
+    // clap lists missing arguments below its first sentence, and the usage after an empty line.
     let what = text.lines().map(str::trim).take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
     let document = json!({
         "schema_version": SCHEMA_VERSION,
@@ -90,7 +90,7 @@ pub(crate) fn usage(error: &clap::Error) -> String {
     escape::json(&document.to_string())
 }
 
-/// What an answer reflects.
+/// Renders the log position that a response reflects.
 pub(crate) fn as_of(as_of: Option<&AsOf>) -> Value {
     as_of.map_or(Value::Null, |as_of| {
         let mut value = json!({

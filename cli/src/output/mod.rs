@@ -1,4 +1,4 @@
-//! Where every command's result goes: one [`Report`], printed as a table for people or as JSON or TSV for programs.
+//! The output of every command: one [`Report`], printed as a table for people, or as JSON or TSV for programs.
 //!
 //! Results go to the standard output, everything else to the standard error, so that a pipe never mixes them.
 
@@ -18,7 +18,7 @@ use serde_json::{Map, Value};
 use std::io::{self, IsTerminal, Write};
 pub(crate) use table::{Cell, Column, Table, Tone};
 
-/// `schema_version` of every JSON document; it moves when a key is removed or changes meaning, not when one is added.
+/// `schema_version` of every JSON document. It increases when a key is removed or changes meaning, not when a key is added.
 pub(crate) const SCHEMA_VERSION: u32 = 1;
 
 /// How results are printed.
@@ -41,7 +41,6 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    /// Whether a program reads it.
     pub(crate) const fn is_json(self) -> bool {
         matches!(self, Self::Json | Self::Jsonl)
     }
@@ -59,25 +58,22 @@ pub(crate) enum Colour {
     Never,
 }
 
-/// What a command has to say.
+/// The result of a command, in its JSON and table forms.
 #[derive(Debug)]
 pub(crate) struct Report {
     /// `kind` of the document, such as `patient_list`.
     pub(crate) kind: &'static str,
-    /// Facts about the whole answer, such as `as_of`.
+    /// Fields that describe the whole response, such as `as_of`.
     pub(crate) head: Map<String, Value>,
-    /// The things themselves.
     pub(crate) items: Items,
-    /// The same for people.
+    /// The same data as a table for people.
     pub(crate) table: Table,
 }
 
-/// The things of a report, under their key.
+/// The items of a report, with their JSON key.
 #[derive(Debug)]
 pub(crate) enum Items {
-    /// One thing.
     One(&'static str, Value),
-    /// Any number of them.
     Many(&'static str, Vec<Value>),
 }
 
@@ -91,7 +87,7 @@ pub(crate) struct Style {
 }
 
 impl Style {
-    /// As this process's standard output and environment want it.
+    /// Detects the style from this process's standard output and environment.
     pub(crate) fn detect(colour: Colour) -> Self {
         let set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
         let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
@@ -108,13 +104,12 @@ impl Style {
 /// Writes results and messages.
 #[derive(Debug)]
 pub(crate) struct Out {
-    /// How results are printed.
     pub(crate) format: Format,
-    /// For people.
+    /// The language of output for people.
     pub(crate) lang: Lang,
-    /// What the standard output takes.
+    /// The features that standard output supports.
     pub(crate) style: Style,
-    /// No messages but errors.
+    /// Suppresses all messages except errors.
     pub(crate) quiet: bool,
 }
 
@@ -124,7 +119,7 @@ impl Out {
         self.raw(self.render(report).as_bytes())
     }
 
-    /// A result as it would be printed.
+    /// Renders a result without printing it.
     pub(crate) fn render(&self, report: &Report) -> String {
         match self.format {
             Format::Json => json::document(report),
@@ -145,17 +140,17 @@ impl Out {
         })
     }
 
-    /// As [`Self::raw`], for work that has errors of its own; not flushed.
+    /// As [`Self::raw`], but returns the I/O error itself and does not flush.
     pub(crate) fn bytes(&self, bytes: &[u8]) -> io::Result<()> {
         io::stdout().lock().write_all(bytes)
     }
 
-    /// A sentence for people, on the standard error.
+    /// Prints a message for people on standard error.
     pub(crate) fn note(&self, say: &Text) {
         self.remark(&self.lang.say(say));
     }
 
-    /// As [`Self::note`], for a finished sentence.
+    /// As [`Self::note`], for a message that is already translated.
     pub(crate) fn remark(&self, text: &str) {
         if !self.quiet {
             self.line(text);
@@ -168,17 +163,17 @@ impl Out {
         bar.with_style(ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar()))
     }
 
-    /// A line on the standard error; one that cannot be written is lost, there is nobody to tell.
+    /// Prints a line on standard error. A write error is ignored, because there is nowhere to report it.
     pub(crate) fn line(&self, text: &str) {
         let _ = writeln!(io::stderr().lock(), "{}", escape::lines(text));
     }
 
-    /// A failure, on the standard error: as one line of JSON where a program listens.
+    /// Prints a failure on standard error, as one line of JSON if the output format is JSON.
     pub(crate) fn failure(&self, failure: &Failure) {
         self.failure_about(failure, &Subject::default());
     }
 
-    /// As [`Self::failure`], with the names of what it is about.
+    /// As [`Self::failure`], with the names of the failure's subject.
     pub(crate) fn failure_about(&self, failure: &Failure, subject: &Subject) {
         match failure {
             Failure::OutputClosed => {}
@@ -188,7 +183,7 @@ impl Out {
     }
 }
 
-/// `error PLT-1204: what`, then why and what now, each on its line.
+/// Formats a failure as `error PLT-1204: what`, then the cause and the advice, each on its own line.
 pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
     let Told { what, why, now } = Told::of(failure, lang, subject);
     let [error, because, then] =
@@ -201,7 +196,7 @@ pub(crate) fn told(failure: &Failure, lang: Lang, subject: &Subject) -> String {
     text
 }
 
-/// The context's label in a title, unless it only repeats the network's name.
+/// Returns the context's label for a title, unless it only repeats the cluster's name.
 pub(crate) fn label_beside(network: &str, label: &str) -> String {
     if label == network { String::new() } else { format!(" · {label}") }
 }

@@ -1,5 +1,4 @@
-//! Pages that a command writes into a directory: runbooks, man pages. Results go to the standard output elsewhere; nothing
-//! here prints.
+//! Writes runbooks and man pages into a directory. This module prints nothing.
 
 use super::{Column, Items, Report, Table};
 use crate::failure::Failure;
@@ -10,8 +9,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// Writes them all, each whole or not at all, and reports where. One that is there is replaced only with `force`; then
-/// nothing is written at all.
+/// Writes each page atomically, and reports the paths. If a file already exists and `force` is not set, nothing is written.
 ///
 /// # Errors
 /// The directory cannot be made, or a file cannot be written.
@@ -28,7 +26,7 @@ pub(crate) fn write(kind: &'static str, directory: &Path, pages: &[Page], force:
             .and_then(|mut file| file.write_all(page.text.as_bytes()).and_then(|()| file.sync_all()))
             .and_then(|()| fs::rename(&hidden, path));
         if let Err(source) = written {
-            // What cannot be removed either is left with its hidden name.
+            // If the removal fails too, the partial file keeps its hidden name.
             let _ = fs::remove_file(&hidden);
             return Err(Failure::WriteFile { path: path.clone(), source });
         }
@@ -72,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_that_cannot_be_made_is_named() {
+    fn error_names_the_directory_that_cannot_be_created() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("file");
         fs::write(&file, "").unwrap();

@@ -16,28 +16,23 @@ use plantao_message::Phrase;
 use plantao_proto::provisional::is_provisional;
 use plantao_text::Lang;
 
-/// How a cell is meant; colour only repeats it.
+/// The status that a cell expresses. Colour only repeats what the text says.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Tone {
-    /// Nothing special.
     #[default]
     Plain,
-    /// As it should be.
     Good,
     /// Needs attention.
     Warn,
-    /// Only one node has it. A table for people adds a word; TSV has the bare value.
+    /// The value exists on only one node. A table for people adds a word, and TSV has the bare value.
     Provisional,
-    /// Broken.
     Bad,
 }
 
-/// A value in a row.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Cell {
-    /// As it is to be read; escaped when it is printed.
+    /// The raw text, which is escaped when it is printed.
     pub(crate) text: String,
-    /// How it is meant.
     pub(crate) tone: Tone,
 }
 
@@ -63,56 +58,50 @@ impl<T: Into<String>> From<T> for Cell {
     }
 }
 
-/// A column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Column {
-    /// Its title.
     pub(crate) head: Phrase,
-    /// Shown only where there is room.
+    /// The column is shown only with `-o wide` and in TSV.
     pub(crate) wide: bool,
-    /// Numbers stand at the right.
+    /// The column is right-aligned, as for numbers.
     pub(crate) right: bool,
 }
 
 impl Column {
-    /// Always shown, at the left.
+    /// Creates a left-aligned column.
     pub(crate) const fn of(head: Phrase) -> Self {
         Self { head, wide: false, right: false }
     }
 
-    /// Always shown, at the right.
+    /// Creates a right-aligned column.
     pub(crate) const fn number(head: Phrase) -> Self {
         Self { head, wide: false, right: true }
     }
 
-    /// Shown where there is room.
+    /// Shows the column only with `-o wide` and in TSV.
     pub(crate) const fn wide(self) -> Self {
         Self { wide: true, ..self }
     }
 }
 
-/// Rows under titles.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Table {
-    /// In the frame's upper edge.
+    /// The title is shown in the frame's upper border.
     pub(crate) title: Option<String>,
-    /// In order.
     pub(crate) columns: Vec<Column>,
-    /// Each as long as `columns`.
+    /// Each row has one cell for each of `columns`.
     pub(crate) rows: Vec<Vec<Cell>>,
-    /// Lines below.
     pub(crate) footer: Vec<String>,
-    /// Of one thing: its fields below each other, without titles.
+    /// The table shows one object, with one field per row and no column titles.
     pub(crate) pairs: bool,
 }
 
 impl Table {
-    /// Rows under titles, nothing else.
     pub(crate) fn new(columns: Vec<Column>, rows: Vec<Vec<Cell>>) -> Self {
         Self { columns, rows, ..Self::default() }
     }
 
-    /// One thing, a field a line. `lang` names the fields.
+    /// Creates a table of one object, with one field per row. The field names are translated to `lang`.
     pub(crate) fn pairs(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
         let rows = fields.into_iter().map(|(word, cell)| vec![lang.word(word).into(), cell]).collect();
         Self {
@@ -123,14 +112,14 @@ impl Table {
         }
     }
 
-    /// Titles and rows, a tab between fields, every column.
+    /// Renders the titles and rows as TSV, with every column.
     pub(crate) fn tsv(&self, lang: Lang) -> String {
         let heads = self.columns.iter().map(|column| lang.word(column.head).to_owned()).collect::<Vec<_>>();
         let rows = self.rows.iter().map(|row| row.iter().map(|cell| escape::shown(&cell.text)).collect::<Vec<_>>());
         std::iter::once(heads).chain(rows).map(|row| row.join("\t") + "\n").collect()
     }
 
-    /// For eyes.
+    /// Renders the table for people.
     pub(crate) fn text(&self, lang: Lang, style: Style, wide: bool) -> String {
         let kept: Vec<usize> = (0..self.columns.len()).filter(|&i| wide || !self.columns[i].wide).collect();
         let mut grid = comfy_table::Table::new();

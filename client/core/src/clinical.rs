@@ -1,41 +1,41 @@
-//! The few facts in a FHIR document on which nodes and pages must agree: an allergy or its denial, and a death.
+//! Reads the facts in a FHIR document on which nodes and the web app must agree: an allergy or its denial, and a death.
 
 use serde_json::Value;
 
-/// The system of SNOMED CT.
+/// The URI of the SNOMED CT code system.
 pub const SNOMED: &str = "http://snomed.info/sct";
-/// Its code for "no known allergy".
+/// The SNOMED CT code for "no known allergy".
 pub const NO_KNOWN_ALLERGY: &str = "716186003";
-/// Stands for the day of a death that nobody knows.
+/// The placeholder for an unknown date of death.
 pub const UNKNOWN_DAY: &str = "unknown";
-/// Last words of a name that tell a person from a relative, without accents.
+/// Name suffixes that distinguish a person from a relative with the same name, without accents.
 pub const KIN: [&str; 8] = ["filho", "filha", "junior", "neto", "neta", "sobrinho", "sobrinha", "bisneto"];
 
-/// The system in which the International Patient Summary says that something is absent or unknown.
+/// The code system of the International Patient Summary for absent or unknown data.
 const IPS: &str = "http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips";
-/// No known allergy to drugs, food, the environment, latex (two codes), animals or insects; and "not asked".
+/// SNOMED codes for no known allergy to drugs, food, the environment, latex (two codes), animals or insects, and "not asked".
 const NARROW_NEGATIONS: [&str; 8] =
     ["409137002", "429625007", "428607008", "716184000", "1003774007", "716220001", "428197003", "1631000175102"];
-/// A text beside the code for no allergy has one of these words, unless somebody has typed an allergy over it.
+/// The text beside the code for no allergy has one of these words, unless a user has typed an allergy over that text.
 const NEGATIONS: [&str; 12] =
     ["ausencia", "desconhece", "nao", "nega", "negou", "nenhuma", "sem", "denies", "nka", "nkda", "no", "none"];
 const ENDED: [&str; 4] = ["inactive", "resolved", "refuted", "entered-in-error"];
 
-/// What a record of the kind `AllergyIntolerance` says.
+/// The meaning of an `AllergyIntolerance` record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Allergy {
-    /// Also every document that is not understood.
+    /// The patient has an allergy. Every document that is not understood counts as an allergy too.
     Present,
     /// An allergy or a denial that does not apply any more.
     Ended,
     /// The patient has no known allergy.
     Denied,
-    /// It names no allergy, and does not deny them all.
+    /// The record names no allergy, but does not deny all allergies either.
     Remark,
 }
 
 impl Allergy {
-    /// Only a code denies, because words such as "nega, exceto dipirona" cannot be trusted to a program.
+    /// Classifies a document. Only a code counts as a denial, because free text such as "nega, exceto dipirona" is not reliable.
     pub fn of(document: &[u8]) -> Self {
         let resource: Value = serde_json::from_slice(document).unwrap_or_default();
         let [clinical, verified] = ["clinicalStatus", "verificationStatus"].map(|field| {
@@ -51,7 +51,7 @@ impl Allergy {
         let denies = |code: &[&str; 2]| matches!(*code, [SNOMED, NO_KNOWN_ALLERGY] | [IPS, "no-known-allergies"]);
         let negates =
             |it: &[&str; 2]| denies(it) || it[0] == IPS || (it[0] == SNOMED && NARROW_NEGATIONS.contains(&it[1]));
-        // A code of another system may be the sender's own for the same thing.
+        // Codes of other systems are ignored, because they may be the sender's own codes for the same fact.
         let known = || codes.iter().filter(|[system, _]| [SNOMED, IPS].contains(system));
         let text = resource["code"]["text"].as_str().map(crate::words::fold);
         let is_overwritten =
@@ -72,7 +72,7 @@ impl Allergy {
     }
 }
 
-/// The day of death, as exact as it is known, or [`UNKNOWN_DAY`]. `recorded` is the field of the registration.
+/// Returns the date of death, as exact as it is known, or [`UNKNOWN_DAY`]. `recorded`, from the registration, comes first.
 pub fn death(recorded: Option<&str>, document: &[u8]) -> Option<String> {
     if let Some(day) = recorded.filter(|day| !day.is_empty()) {
         return Some(day.to_owned());
@@ -84,7 +84,7 @@ pub fn death(recorded: Option<&str>, document: &[u8]) -> Option<String> {
     }
 }
 
-/// The *Filho* or *Neto* that a patient's document puts behind this name. Names stored by version 0.3.0 lack it.
+/// Returns the suffix, such as *Filho*, that the document has and `name` lacks. Version 0.3.0 stored names without suffixes.
 pub fn lost_suffix(name: &str, document: &[u8]) -> Option<String> {
     let patient = parsed_if_it_has("\"suffix\"", document)?;
     let is_it = |one: &&Value| {
@@ -96,12 +96,12 @@ pub fn lost_suffix(name: &str, document: &[u8]) -> Option<String> {
     (!name.ends_with(suffix) && (word == "jr" || KIN.contains(&word.as_str()))).then(|| suffix.to_owned())
 }
 
-/// Few documents have these members, and an agenda opens hundreds.
+/// Parses the document only if its text contains `member`. Few documents do, and an agenda opens hundreds.
 fn parsed_if_it_has(member: &str, document: &[u8]) -> Option<Value> {
     serde_json::from_str(str::from_utf8(document).ok().filter(|text| text.contains(member))?).ok()
 }
 
-/// The file that a reference to a `DocumentReference` or a `Binary` names, with or without a base and a version.
+/// Returns the file id in a reference to a `DocumentReference` or a `Binary`, with or without a base URL and a version.
 pub fn file_named_by(reference: &serde_json::Value) -> Option<crate::id::Id> {
     let mut parts = reference.as_str()?.split('/').skip_while(|part| !matches!(*part, "DocumentReference" | "Binary"));
     parts.nth(1)?.parse().ok()
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_son_gets_his_suffix_back_once() {
+    fn missing_name_suffix_is_restored_only_once() {
         let document = br#"{"name":[{"given":["Nei"],"family":"Reis","suffix":["Filho"]}]}"#;
         assert_eq!(
             ["Nei Reis", "Nei Reis Filho"].map(|name| lost_suffix(name, document)),

@@ -25,13 +25,13 @@ use std::io::{self, Read, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-/// Largest contexts file: some thousand contexts fit.
+/// The size limit of the contexts file, which fits a few thousand contexts.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// Most endpoints of one plane in a context.
+/// The maximum number of public endpoints, and of admin endpoints, in a context.
 pub const ENDPOINTS_MAX: usize = 64;
 
-/// Where the contexts file is, unless `PLANTAO_CONFIG` says otherwise, below `$XDG_CONFIG_HOME` or `$HOME/.config`.
+/// The path of the contexts file below `$XDG_CONFIG_HOME` or `$HOME/.config`. `PLANTAO_CONFIG` overrides it.
 const BELOW_CONFIG_HOME: &str = "plantao/config.toml";
 
 /// Why contexts were not read or written.
@@ -40,7 +40,7 @@ pub enum Error {
     /// Neither `PLANTAO_CONFIG`, `XDG_CONFIG_HOME` nor `HOME` is set.
     #[error("{}", Phrase("client-config-no-place"))]
     NoPlace,
-    /// Missing or unreadable.
+    /// The contexts file is missing or unreadable.
     #[error("{}", text!("client-config-read", path))]
     Read {
         /// The path of the contexts file.
@@ -49,7 +49,7 @@ pub enum Error {
         #[source]
         source: io::Error,
     },
-    /// Not written; the old file is whole.
+    /// The contexts file could not be written. The old file is intact.
     #[error("{}", text!("client-config-write", path))]
     Write {
         /// The path of the contexts file.
@@ -58,36 +58,36 @@ pub enum Error {
         #[source]
         source: io::Error,
     },
-    /// More than 1 MiB.
+    /// The contexts file is larger than 1 MiB.
     #[error("{}", text!("client-config-too-large", path, file_bytes_max = FILE_BYTES_MAX))]
     TooLarge {
         /// The path of the contexts file.
         path: PathBuf,
     },
-    /// No TOML, an unknown key, a missing one, or a value of another type; the source says where.
+    /// The file is not TOML, or has an unknown key, a missing key or a value of the wrong type.
     #[error("{}", text!("client-config-syntax", path))]
     Syntax {
         /// The path of the contexts file.
         path: PathBuf,
-        /// What and where in it.
+        /// The parser's error, with its position in the file.
         #[source]
         source: Box<toml::de::Error>,
     },
-    /// Could not be put into TOML.
+    /// The contexts could not be encoded as TOML.
     #[error("{}", Phrase("client-config-encode"))]
     Encode(#[source] toml::ser::Error),
-    /// A context that could never be used.
+    /// A context is invalid.
     #[error("{}", text!("client-config-context", name = format!("{name:?}"), fault))]
     Context {
-        /// Its name.
+        /// The name of the invalid context.
         name: String,
-        /// What is wrong.
+        /// The reason why the context is invalid.
         fault: ContextFault,
     },
-    /// No such context.
+    /// The file has no context of the requested name.
     #[error("{}", text!("client-config-unknown-context", name = format!("{name:?}")))]
     UnknownContext {
-        /// As asked.
+        /// The requested name.
         name: String,
     },
     /// No context was chosen, and the file names none as current.
@@ -95,37 +95,37 @@ pub enum Error {
     NoCurrent,
 }
 
-/// What is wrong with a context.
+/// Why a context is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ContextFault {
-    /// The name is not `[a-z0-9-]`, 1 to 64.
+    /// The context's name is not 1 to 64 characters of `[a-z0-9-]`.
     #[error("{}", Phrase("client-context-name"))]
     Name,
-    /// No endpoint of the public plane.
+    /// The context has no public endpoint.
     #[error("{}", Phrase("client-context-no-endpoint"))]
     NoEndpoint,
-    /// More than [`ENDPOINTS_MAX`].
+    /// A plane has more than [`ENDPOINTS_MAX`] endpoints.
     #[error("{}", text!("client-context-too-many-endpoints", endpoints_max = ENDPOINTS_MAX))]
     TooManyEndpoints,
-    /// Not `host:port`.
+    /// An endpoint is not `host:port`.
     #[error("{}", Phrase("client-context-endpoint"))]
     Endpoint,
     /// The same address twice in one plane.
     #[error("{}", Phrase("client-context-endpoint-twice"))]
     EndpointTwice,
-    /// One of the pair `admin_cert`, `admin_key` without the other.
+    /// Only one of `admin_cert` and `admin_key` is set.
     #[error("{}", Phrase("client-context-half-admin-pair"))]
     HalfAdminPair,
-    /// The cluster's name is not `[a-z0-9-]`, 1 to 64.
+    /// The cluster's name is not 1 to 64 characters of `[a-z0-9-]`.
     #[error("{}", Phrase("client-context-cluster"))]
     Cluster,
 }
 
-/// One cluster as one identity sees it.
+/// The addresses and credentials with which one identity connects to one cluster.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 pub struct Context {
-    /// Short name of the cluster; the certificate must be of it.
+    /// The cluster's short name. The certificate must belong to this cluster.
     pub cluster: String,
     /// Free text for people.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -139,51 +139,51 @@ pub struct Context {
     pub ca: PathBuf,
     /// PEM file with the certificate.
     pub cert: PathBuf,
-    /// PEM file with its key, mode 0600.
+    /// PEM file with the certificate's private key, mode 0600.
     pub key: PathBuf,
-    /// Certificate for the admin plane; none: the same.
+    /// The certificate for the admin plane. `None` uses `cert`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admin_cert: Option<PathBuf>,
-    /// Key for the admin plane; none: the same.
+    /// The private key for the admin plane. `None` uses `key`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub admin_key: Option<PathBuf>,
-    /// Where the authority's medium is mounted; the default of `--dir`.
+    /// The directory where the CA drive is mounted, which is the default of `--dir`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authority: Option<PathBuf>,
-    /// The tool replaces both lists of endpoints with the [`Ports`] of the network's members.
+    /// If true, the CLI replaces both lists of endpoints with the [`Ports`] of the cluster's members.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follow_members: bool,
-    /// The member behind each endpoint. The tool writes this only where addresses alone do not reach all members.
+    /// The member behind each endpoint. The CLI writes this list only if some members are not reachable by address alone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<KnownNode>,
 }
 
-/// A member of the network, as far as an operator needs to know it for a tunnel.
+/// The facts about a cluster member that an operator's CLI needs to open a tunnel.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KnownNode {
-    /// Its number.
+    /// The node's Raft id.
     pub id: u64,
-    /// Its entry in `endpoints`. Where two units have the same private address, one entry is a name that ends in `.relay`.
+    /// The node's entry in `endpoints`. If two units have the same private address, one entry is a name that ends in `.relay`.
     pub endpoint: String,
-    /// The address of its peer port, as the network has it.
+    /// The address of the node's peer port, as the cluster records it.
     pub peer_address: String,
-    /// Some nodes cannot call it, so it is also reached through the others.
+    /// Some nodes cannot connect to this node, so clients also try to reach it through relays.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub behind_nat: bool,
 }
 
 impl KnownNode {
-    /// The end of a host that only names a member. No resolver is asked for it.
+    /// The suffix of a host name that only identifies a member, and is never looked up in DNS.
     pub const RELAY_SUFFIX: &str = ".relay";
 
-    /// The ports that its endpoints name.
+    /// Returns the ports that follow from the node's `endpoint`.
     #[must_use]
     pub fn ports(&self) -> Option<Ports> {
         Ports::of_public(&self.endpoint)
     }
 
-    /// The ports at which a direct call tries it.
+    /// Returns the host and ports for a direct connection. For a `.relay` name, these come from `peer_address`.
     #[must_use]
     pub fn dialled(&self) -> Option<Ports> {
         let named = self.ports().filter(|ports| !ports.host.ends_with(Self::RELAY_SUFFIX));
@@ -192,7 +192,7 @@ impl KnownNode {
 }
 
 impl Context {
-    /// Looks for what could never work; reads no file.
+    /// Validates the context without reading any file.
     pub fn check(&self) -> Result<(), ContextFault> {
         if !is_slug(&self.cluster) {
             return Err(ContextFault::Cluster);
@@ -222,7 +222,7 @@ impl Context {
         Ok(())
     }
 
-    /// The same with paths that are relative to `directory` made to begin there.
+    /// Returns a copy whose relative paths are resolved against `directory`.
     fn anchored(&self, directory: &Path) -> Self {
         let anchor = |path: &PathBuf| directory.join(path);
         Self {
@@ -250,44 +250,44 @@ impl Ports {
     /// The usual public port.
     pub const FIRST: u16 = 7400;
 
-    /// From a node's peer address.
+    /// Derives the ports from a node's peer address.
     #[must_use]
     pub fn of_peer(address: &str) -> Option<Self> {
         let (host, port) = address.rsplit_once(':')?;
         Some(Self { host: host.trim_matches(['[', ']']).to_owned(), first: port.parse::<u16>().ok()?.checked_sub(2)? })
     }
 
-    /// For programs.
+    /// Returns the address of the public port, which programs call.
     #[must_use]
     pub fn public(&self) -> String {
         self.nth(0)
     }
 
-    /// For operators.
+    /// Returns the address of the admin port, which operators call.
     #[must_use]
     pub fn admin(&self) -> String {
         self.nth(1)
     }
 
-    /// For other nodes.
+    /// Returns the address of the peer port, which other nodes call.
     #[must_use]
     pub fn peer(&self) -> String {
         self.nth(2)
     }
 
-    /// The page, by plain HTTP: it only says whether the unit can work.
+    /// Returns the web app's plain HTTP address, which only reports whether the unit can work.
     #[must_use]
     pub fn http(&self) -> String {
         self.nth(80)
     }
 
-    /// The page.
+    /// Returns the web app's HTTPS address.
     #[must_use]
     pub fn https(&self) -> String {
         self.nth(43)
     }
 
-    /// From a node's public address.
+    /// Derives the ports from a node's public address.
     #[must_use]
     pub fn of_public(address: &str) -> Option<Self> {
         Self::of_peer(address).map(|ports| Self { first: ports.first + 2, ..ports })
@@ -315,16 +315,16 @@ fn is_host_and_port(text: &str) -> bool {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Contexts {
-    /// Name of the one that is used when none is asked for.
+    /// The name of the default context.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current: Option<String>,
-    /// By name.
+    /// The contexts, by name.
     #[serde(default)]
     pub contexts: BTreeMap<String, Context>,
 }
 
 impl Contexts {
-    /// Where this person's contexts are: `PLANTAO_CONFIG`, else `$XDG_CONFIG_HOME/plantao/config.toml`, else
+    /// Returns the path of this user's contexts file: `PLANTAO_CONFIG`, else `$XDG_CONFIG_HOME/plantao/config.toml`, else
     /// `$HOME/.config/plantao/config.toml`. An empty variable counts as not set.
     pub fn default_path() -> Result<PathBuf, Error> {
         default_path_from(|name| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from))
@@ -346,7 +346,7 @@ impl Contexts {
         Ok(contexts)
     }
 
-    /// As [`Self::load`], where a missing file means no context yet.
+    /// Like [`Self::load`], but returns no contexts if the file is missing.
     pub fn load_or_empty(path: &Path) -> Result<Self, Error> {
         match Self::load(path) {
             Err(Error::Read { source, .. }) if source.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
@@ -365,15 +365,15 @@ impl Contexts {
         }
     }
 
-    /// Checks, then replaces `path` by these contexts: mode 0600, synced, never half-written. Directories that are
-    /// missing are made with mode 0700. Blocks.
+    /// Validates the contexts and atomically replaces the file at `path`, synced and with mode 0600. Creates missing directories
+    /// with mode 0700. Blocks.
     pub fn save(&self, path: &Path) -> Result<(), Error> {
         self.check()?;
         let text = toml::to_string_pretty(self).map_err(Error::Encode)?;
         write_durably(path, text.as_bytes()).map_err(|source| Error::Write { path: path.to_owned(), source })
     }
 
-    /// The context `name`, or the current one, with its paths relative to the directory of `path` resolved.
+    /// Returns the context `name`, or the current context. Relative paths are resolved against the directory of `path`.
     pub fn get(&self, name: Option<&str>, path: &Path) -> Result<(String, Context), Error> {
         let name = name.or(self.current.as_deref()).ok_or(Error::NoCurrent)?;
         let context = self.contexts.get(name).ok_or_else(|| Error::UnknownContext { name: name.to_owned() })?;
@@ -397,7 +397,7 @@ fn write_durably(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut temporary = path.as_os_str().to_owned();
     temporary.push(format!(".{}.tmp", std::process::id()));
     let temporary = PathBuf::from(temporary);
-    // Left over by a process that was killed: its mode is not known to be ours.
+    // A killed process may have left a temporary file, whose permissions cannot be trusted.
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -405,7 +405,7 @@ fn write_durably(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     let written = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| fs::rename(&temporary, path));
     if let Err(error) = written {
-        // The first error is the one to tell.
+        // Report the first error, not a failure of the cleanup.
         let _ = fs::remove_file(&temporary);
         return Err(error);
     }
@@ -438,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_saved_is_read_back_and_only_the_owner_can_read_it() {
+    fn saved_contexts_load_back_and_only_the_owner_can_read_the_file() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("deep").join("config.toml");
         assert_eq!(Contexts::load_or_empty(&path).unwrap(), Contexts::default());
@@ -477,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn a_context_that_could_never_work_is_refused_before_it_is_written() {
+    fn invalid_context_is_refused_before_it_is_written() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("config.toml");
         let mut none = context();
@@ -505,7 +505,7 @@ mod tests {
     }
 
     #[test]
-    fn the_place_follows_the_environment() {
+    fn default_path_follows_environment_variables() {
         let home = |name: &str| (name == "HOME").then(|| PathBuf::from("/h"));
         assert_eq!(default_path_from(home), Some("/h/.config/plantao/config.toml".into()));
         let xdg = |name: &str| (name != "PLANTAO_CONFIG").then(|| PathBuf::from("/x"));

@@ -1,7 +1,7 @@
 //! A client's view of a cluster. Every node accepts requests, and the client uses one of them until it fails.
 //!
-//! A [`Cluster`] is cheap to clone; clones share connections and the choice of the endpoint. The choice moves on when a
-//! call fails and does not move back by itself: going back would break the next call again while a node is half dead.
+//! A [`Cluster`] is cheap to clone; clones share connections and the current endpoint. After a failed call the client moves to
+//! the next endpoint and stays there, because going back to a degraded node would break the next call again.
 
 use crate::config::{Context, ContextFault};
 use crate::detour::Detours;
@@ -26,19 +26,19 @@ use std::time::SystemTime;
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::transport::Channel;
 
-/// Most connections to one endpoint.
+/// The maximum number of connections to one endpoint.
 pub const CONNECTIONS_MAX: usize = 64;
 
 /// How to talk to a cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConnectOptions {
-    /// Deadlines and pauses.
+    /// The timeouts and the backoff of calls.
     pub retry: RetryPolicy,
-    /// Of each connection.
+    /// The settings of each connection.
     pub channel: ChannelOptions,
-    /// TLS.
+    /// The allowed TLS versions.
     pub versions: TlsVersions,
-    /// To each endpoint of the public plane, from 1 to [`CONNECTIONS_MAX`]; made when first used.
+    /// The number of connections to each public endpoint, from 1 to [`CONNECTIONS_MAX`]. Each opens on first use.
     pub connections: usize,
     /// Addresses that hung a moment ago, each with the time until which calls skip it.
     pub shunned: Vec<(String, Instant)>,
@@ -60,30 +60,30 @@ impl Default for ConnectOptions {
 /// call.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// The context cannot be right.
+    /// The context is invalid.
     #[error("{}", text!("client-open-context", value = _0))]
     Context(ContextFault),
-    /// Certificate, key or roots.
+    /// The certificate, the key or the root certificates did not load.
     #[error("{}", text!("client-open-credentials", plane))]
     Credentials {
-        /// `public` or `admin`.
+        /// The plane whose credentials failed: `public` or `admin`.
         plane: &'static str,
         /// The reason why the credentials did not load.
         #[source]
         source: CredentialsError,
     },
-    /// The certificate is of another cluster than the context.
+    /// The certificate belongs to another cluster than the context names.
     #[error("{}", text!("client-open-other-cluster", found, expected = format!("{expected:?}")))]
     OtherCluster {
-        /// In the certificate.
+        /// The cluster name in the certificate.
         found: Slug,
-        /// In the context.
+        /// The cluster name in the context.
         expected: String,
     },
-    /// An address.
+    /// No channel could be created for an address.
     #[error("{}", text!("client-open-channel", address = format!("{address:?}")))]
     Channel {
-        /// As it was given.
+        /// The address as the caller gave it.
         address: String,
         /// The reason why no channel was made.
         #[source]
@@ -96,7 +96,7 @@ pub enum OpenError {
 pub(crate) struct Endpoint {
     address: String,
     channels: Vec<Channel>,
-    /// `None` for a socket of this computer.
+    /// `None` for a local Unix socket.
     tls: Option<ClientTls>,
     has_detours: bool,
 }
@@ -132,7 +132,7 @@ impl Endpoint {
     }
 }
 
-/// The admin plane of one node: what is asked here is answered by this node and no other.
+/// A client for one node's admin plane. Its calls never fail over to another node.
 #[derive(Clone)]
 pub struct AdminNode {
     endpoint: Endpoint,
@@ -140,8 +140,8 @@ pub struct AdminNode {
 }
 
 impl AdminNode {
-    /// The node of this computer, through its socket `archive.socket`, which serves only the calls that copy the archive.
-    /// Needs a Tokio runtime, and connects nothing yet.
+    /// Creates a client for the local node's `archive.socket`, which serves only the calls that copy the archive. Needs a Tokio
+    /// runtime, and does not connect yet.
     pub fn at_socket(path: &std::path::Path) -> Self {
         let (address, path) = (path.display().to_string(), path.to_owned());
         let connect = tower::service_fn(move |_: http::Uri| {
@@ -155,7 +155,7 @@ impl AdminNode {
         }
     }
 
-    /// `host:port`.
+    /// Returns the node's admin address as `host:port`.
     pub fn address(&self) -> &str {
         self.endpoint.address()
     }
@@ -183,18 +183,18 @@ struct Shared {
     clock: NetworkClock,
 }
 
-/// A cluster to call. Its methods are in [`crate::services`].
+/// A client for a cluster. Its rpc methods are in [`crate::services`].
 #[derive(Clone)]
 pub struct Cluster {
     shared: Arc<Shared>,
     current: Arc<AtomicUsize>,
     lane: usize,
-    /// Names the person of each call.
+    /// Request metadata that identifies the person for whom each call is made.
     person: Option<Arc<MetadataMap>>,
     accepts_provisional: bool,
-    /// The import that its writes belong to.
+    /// The import to which this client's writes belong.
     import: Option<Id>,
-    /// The highest log index at which one of its writes was decided.
+    /// The highest log index at which a write of this client was decided.
     written: Arc<AtomicU64>,
 }
 
@@ -211,8 +211,8 @@ impl Cluster {
         Self::open_beside(context, None, options)
     }
 
-    /// As [`Self::open`], for an operator who calls under another identity than that of the own context, `operator`. Relays serve
-    /// only operators, so the tunnels are opened with that context's certificate.
+    /// Like [`Self::open`], for an operator who calls under another identity, that of `context`. Relays serve only operators, so
+    /// tunnels use the certificate of the operator's own context, `operator`.
     pub fn open_beside(
         context: &Context,
         operator: Option<&Context>,
@@ -232,10 +232,10 @@ impl Cluster {
         Self::over(&detours, (&tls, &context.endpoints), (&admin_tls, &context.admin_endpoints), options)
     }
 
-    /// From credentials that the caller holds (and may replace while channels are in use).
+    /// Creates a client from credentials that the caller holds, and may replace while channels are in use.
     ///
     /// # Errors
-    /// [`OpenError::Context`] without an endpoint, [`OpenError::Channel`] for an address that is none.
+    /// [`OpenError::Context`] without an endpoint, [`OpenError::Channel`] for a malformed address.
     pub fn with_tls(
         tls: &ClientTls,
         endpoints: &[String],
@@ -293,12 +293,12 @@ impl Cluster {
         self.shared.endpoints.iter().map(Endpoint::address).collect()
     }
 
-    /// Whether some node may be reached through a tunnel, where the first answer takes three times as long.
+    /// Whether some node may be reached through a tunnel, where the first response takes three times as long.
     pub fn has_detours(&self) -> bool {
         self.shared.endpoints.iter().any(|endpoint| endpoint.has_detours)
     }
 
-    /// Whether certificates are why calls to this public or admin address fail.
+    /// Diagnoses whether calls to this public or admin address fail because of certificates.
     pub async fn distrust_at(&self, address: &str) -> Option<Distrust> {
         let mut all = self.shared.endpoints.iter().chain(self.shared.admin.iter().map(|node| &node.endpoint));
         let tls = all.find(|endpoint| endpoint.address == address)?.tls.as_ref()?;
@@ -310,7 +310,7 @@ impl Cluster {
         &self.shared.admin
     }
 
-    /// The same cluster through one endpoint only, without failover; `None` when `address` is not among the endpoints.
+    /// Returns a client that uses only this endpoint, without failover; `None` if `address` is not among the endpoints.
     pub fn only(&self, address: &str) -> Option<Self> {
         let endpoint = self.shared.endpoints.iter().find(|endpoint| endpoint.address == address)?;
         let shared = Shared {
@@ -322,20 +322,20 @@ impl Cluster {
         Some(Self { shared: Arc::new(shared), current: Arc::default(), ..self.clone() })
     }
 
-    /// The same connections for the `nth` of several callers: begins at another endpoint, takes another of its
-    /// connections, and fails over alone.
+    /// Returns a client for the `nth` of several callers, to spread their load over endpoints and connections. The new client
+    /// shares the connections, but fails over independently.
     pub fn spread(&self, nth: usize) -> Self {
         let count = self.shared.endpoints.len();
         Self { current: Arc::new(AtomicUsize::new(nth % count)), lane: nth / count, ..self.clone() }
     }
 
-    /// The same connections, for a task whose writes [`Self::after_writes`] is to follow.
+    /// Returns a clone that tracks its own writes for [`Self::after_writes`], starting with none.
     #[must_use]
     pub fn for_new_task(&self) -> Self {
         Self { written: Arc::default(), ..self.clone() }
     }
 
-    /// A read that sees the writes of this cluster and its clones without asking the leader. `None` before the first write.
+    /// Returns read options that see the writes of this client and its clones without asking the leader; `None` before a write.
     pub fn after_writes(&self) -> Option<v1::ReadOptions> {
         let index_min = self.written.load(Ordering::Relaxed);
         (index_min > 0).then_some(v1::ReadOptions { index_min, ..crate::services::LOCAL })
@@ -345,7 +345,7 @@ impl Cluster {
         self.written.fetch_max(outcome.map_or(0, |outcome| outcome.index), Ordering::Relaxed);
     }
 
-    /// The same connections with other deadlines.
+    /// Returns a clone with another retry policy.
     pub fn with_policy(&self, policy: RetryPolicy) -> Self {
         let shared = Shared {
             endpoints: self.shared.endpoints.clone(),
@@ -356,7 +356,7 @@ impl Cluster {
         Self { shared: Arc::new(shared), current: Arc::clone(&self.current), ..self.clone() }
     }
 
-    /// The admin endpoints with retries and failover, for calls that are harmless when repeated.
+    /// Returns a client for the admin endpoints with retries and failover. Use it only for idempotent calls.
     pub(crate) fn admin_plane(&self) -> Result<Self, crate::Error> {
         let endpoints: Vec<Endpoint> = self.shared.admin.iter().map(|node| node.endpoint.clone()).collect();
         if endpoints.is_empty() {
@@ -371,13 +371,13 @@ impl Cluster {
         Ok(Self::of(shared))
     }
 
-    /// The same connections, beginning where this one is, with a choice of its own: what holds on to one node for a
-    /// while must not be moved by others' failures.
+    /// Returns a clone that starts at the current endpoint and fails over independently. A task that must stay with one node uses
+    /// this, so that the failures of other calls do not move it.
     pub(crate) fn apart(&self) -> Self {
         Self { current: Arc::new(AtomicUsize::new(self.current())), ..self.clone() }
     }
 
-    /// The same connections, with each call made for a person.
+    /// Returns a clone that makes each call on behalf of `person`.
     pub fn acting_for(&self, person: &Acting<'_>) -> Result<Self, crate::Error> {
         Ok(Self {
             person: Some(Arc::new(person.metadata().ok_or(crate::Error::Protocol("the id is not valid"))?)),
@@ -385,26 +385,26 @@ impl Cluster {
         })
     }
 
-    /// The same connections, for calls of the program that holds this token. `None` if no header can carry it.
+    /// Returns a clone that sends a program's token with each call; `None` if the token is not a valid header value.
     pub fn with_token(&self, token: &str) -> Option<Self> {
         let mut metadata = tonic::metadata::MetadataMap::new();
         metadata.insert(plantao_proto::person::PROGRAM_KEY, token.parse().ok()?);
         Some(Self { person: Some(Arc::new(metadata)), ..self.clone() })
     }
 
-    /// The same connections, with each call opted in to provisional work. The caller must then look at
-    /// [`Written::is_provisional`](crate::Written::is_provisional) and at `Image::provisional`.
+    /// Returns a clone that opts in to provisional work on each call. The caller must then check
+    /// [`Written::is_provisional`](crate::Written::is_provisional) and `Image::provisional`.
     #[must_use]
     pub fn accepting_provisional(&self) -> Self {
         Self { accepts_provisional: true, ..self.clone() }
     }
 
-    /// Whether its calls opt in to provisional work.
+    /// Whether this client's calls opt in to provisional work.
     pub fn accepts_provisional(&self) -> bool {
         self.accepts_provisional
     }
 
-    /// The same connections, with each write marked as part of an import. Such writes are never provisional.
+    /// Returns a clone that marks each write as part of an import. Such writes are never provisional.
     #[must_use]
     pub fn importing(&self, import: Id) -> Self {
         Self { import: Some(import), accepts_provisional: false, ..self.clone() }
@@ -421,7 +421,7 @@ impl Cluster {
         tonic::Request::from_parts(metadata, tonic::Extensions::default(), message)
     }
 
-    /// Its deadlines.
+    /// Returns the client's retry policy.
     pub fn policy(&self) -> &RetryPolicy {
         &self.shared.policy
     }
@@ -434,7 +434,7 @@ impl Cluster {
         self.shared.endpoints.len()
     }
 
-    /// The endpoint in use.
+    /// Returns the index of the endpoint in use.
     pub(crate) fn current(&self) -> usize {
         self.current.load(Ordering::Relaxed) % self.shared.endpoints.len()
     }
@@ -447,13 +447,13 @@ impl Cluster {
         self.lane
     }
 
-    /// Moves on from `at`. Of many calls that failed there together only one moves.
+    /// Fails over from endpoint `at` to the next. If many calls fail at `at` together, only the first changes the endpoint.
     pub(crate) fn leave(&self, at: usize) {
         self.go(at, (at + 1) % self.shared.endpoints.len());
     }
 
     pub(crate) fn go(&self, at: usize, next: usize) {
-        // Another call was quicker: its choice is as good.
+        // If another call has already changed the endpoint, its choice stays.
         let _ = self.current.compare_exchange(at, next, Ordering::Relaxed, Ordering::Relaxed);
     }
 }

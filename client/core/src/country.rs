@@ -1,35 +1,35 @@
-//! The country that somebody declares for a node or a copy, and the legal basis that a foreign one needs (LGPD art. 33).
+//! The declared country of a node or a copy, and the legal basis that a foreign country needs (LGPD art. 33).
 
 use plantao_message::Phrase;
 use std::fmt;
 use std::str::FromStr;
 
-/// As much as a node takes.
+/// Nodes have the same limit.
 const BASIS_BYTES_MAX: usize = 200;
 
-/// Why a text is no country or no basis.
+/// Why a text is not a valid country or legal basis.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Error {
-    /// It is no code of ISO 3166-1 alpha-2 by its form.
+    /// The text does not have the form of an ISO 3166-1 alpha-2 code.
     #[error("{}", Phrase("client-country-country"))]
     Country,
-    /// It is empty or too long.
+    /// The legal basis is empty or too long.
     #[error("{}", Phrase("client-country-basis"))]
     Basis,
 }
 
-/// Two capital letters. The default is Brazil.
+/// A country code of two capital letters. The default is Brazil.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Country(String);
 
 impl Country {
-    /// Whether data there needs a [`Basis`].
+    /// Whether the country is not Brazil, so that storing data there needs a [`Basis`].
     #[must_use]
     pub fn is_abroad(&self) -> bool {
         *self != Self::default()
     }
 
-    /// Its code.
+    /// Returns the two-letter code.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -57,12 +57,12 @@ impl fmt::Display for Country {
     }
 }
 
-/// Why the clinic may keep data in a foreign country.
+/// The legal basis on which the clinic keeps data in a foreign country.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Basis(String);
 
 impl Basis {
-    /// Its text.
+    /// Returns the text of the legal basis.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0

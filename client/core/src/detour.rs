@@ -1,5 +1,5 @@
-//! How an operator's tool reaches a member whose ports it cannot call: through the peer port of that member, or of another
-//! member that relays.
+//! Lets an operator's CLI reach a member whose public and admin ports are unreachable. The CLI opens a tunnel through the peer
+//! port of that member, or of another member that relays.
 
 use crate::config::KnownNode;
 use crate::transport::{
@@ -11,13 +11,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long a member that can be called is tried alone at the port itself.
+/// A direct connection gets this head start before a tunnel is tried.
 const DIRECT_HEAD_START: Duration = Duration::from_millis(300);
-/// The same for one behind NAT. A direct call works only inside its unit, where it takes a few milliseconds.
+/// The head start for a member behind NAT. A direct connection works only inside its unit, and takes a few milliseconds there.
 const LOCAL_HEAD_START: Duration = Duration::from_millis(25);
-/// Relays that one connection tries.
+/// The maximum number of relays that one connection tries.
 const RELAYS_MAX: usize = 3;
-/// A relayed connection takes six round trips. Its time limit doubles whenever it ran out, up to this many times the usual one.
+/// A relayed connection takes six round trips. The connect timeout doubles each time it expires, up to this factor.
 const PATIENCE_MAX: u32 = 4;
 
 /// The members that a context knows, and the operator's identity that relays require.
@@ -26,7 +26,7 @@ pub(crate) struct Detours<'a> {
     pub(crate) operator: &'a ClientTls,
 }
 
-/// The ways to one port of one member.
+/// The direct address and the tunnels that lead to one port of one member.
 struct Route {
     tls: ClientTls,
     operator: ClientTls,
@@ -34,15 +34,15 @@ struct Route {
     direct: Target,
     node: u64,
     port: Port,
-    /// Peer ports that may open a tunnel to it.
+    /// The peer addresses that may open a tunnel to the member.
     relays: Vec<String>,
     head_start: Duration,
-    /// How many times the usual time limit a connection gets.
+    /// The current factor on the connect timeout.
     patience: AtomicU32,
 }
 
 impl Detours<'_> {
-    /// Makes the connections to `endpoint` under the identity `tls`. `None` if no known member has that endpoint.
+    /// Returns a dialer for `endpoint` that connects with the identity `tls`; `None` if no known member has that endpoint.
     pub(crate) fn dial(&self, endpoint: &str, tls: &ClientTls, options: &ChannelOptions) -> Option<Dial> {
         let (node, port) = self.nodes.iter().find_map(|node| {
             let ports = node.ports()?;
@@ -52,7 +52,7 @@ impl Detours<'_> {
         let dialled = node.dialled()?;
         let address = if port == Port::Public { dialled.public() } else { dialled.admin() };
         let (expected, relays, head_start) = if node.behind_nat {
-            // Another unit may have the same private address, so only the number tells that the right node answers.
+            // Another unit may have the same private address, so only the node id proves that the right node answers.
             (ExpectedServer::Node(node.id), self.relays(node), LOCAL_HEAD_START)
         } else {
             (ExpectedServer::AnyNode, vec![node], DIRECT_HEAD_START)
@@ -71,7 +71,7 @@ impl Detours<'_> {
         Some(Arc::new(move || Box::pin(Arc::clone(&route).connect())))
     }
 
-    /// The members that all nodes can call. If there are none, the off-site ones, which stand last, are the best guess.
+    /// Picks relays among the members that are not behind NAT. If there are none, the off-site members, listed last, are tried.
     fn relays(&self, to: &KnownNode) -> Vec<&KnownNode> {
         let has_callable = self.nodes.iter().any(|node| !node.behind_nat);
         let relays = self.nodes.iter().rev().filter(|node| node.id != to.id && !(has_callable && node.behind_nat));
@@ -108,7 +108,7 @@ mod tests {
     use crate::transport::tests::{authority, leaf, load};
 
     #[tokio::test]
-    async fn the_time_limit_grows_after_each_failure_up_to_a_bound() {
+    async fn connect_timeout_grows_after_each_failure_up_to_a_bound() {
         let directory = tempfile::tempdir().unwrap();
         let authority = authority(directory.path());
         let credentials = load(&authority.sign_unchecked(&leaf()).unwrap(), authority.roots_pem()).unwrap();

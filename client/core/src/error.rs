@@ -12,30 +12,30 @@ use tonic::{Code, Status};
 
 pub use plantao_proto::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
 
-/// The number of "the slot is taken".
+/// The error code for "the slot is taken".
 pub const CODE_SLOT_TAKEN: u32 = code::SLOT_TAKEN;
 
 /// The content of a gRPC error status.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Answer {
-    /// Its gRPC code.
+    /// The gRPC status code.
     pub grpc: Code,
-    /// What and why, in English.
+    /// A description of the failure and its cause, in English.
     pub message: String,
     /// The number in `PLT-nnnn`, when the node gave one.
     pub code: Option<u32>,
-    /// What to do, when the node said so.
+    /// The node's advice on what to do next, if it gave any.
     pub help: Option<String>,
-    /// Which endpoint said it, `host:port`.
+    /// The endpoint that returned the status, as `host:port`.
     pub endpoint: String,
-    /// `message` for a reader of any language.
+    /// The translatable form of `message`.
     pub text: Text,
-    /// `help` for a reader of any language.
+    /// The translatable form of `help`.
     pub help_text: Option<Text>,
 }
 
 impl Answer {
-    /// Whether the request was larger than the node takes.
+    /// Whether the request exceeded the node's size limit.
     pub fn is_too_large(&self) -> bool {
         let reasons = [
             Phrase("service-too-large"),
@@ -61,17 +61,17 @@ impl Answer {
     }
 }
 
-/// The status's own words, and what lies under them: a bare "transport error" helps nobody.
+/// Returns the status message with its underlying causes, because a bare "transport error" helps nobody.
 fn text_of(status: &Status) -> Text {
     let mut english = status.message().to_owned();
     let mut worded = text_in(status, TEXT_KEY).as_ref().map(Text::from);
-    // A chain of errors is short; the bound keeps a circular one from hanging.
+    // The bound keeps a circular chain of errors from looping for ever.
     for error in std::iter::successors(std::error::Error::source(status), |&error| error.source()).take(8) {
         let cause = ClockFault::of(error).map_or_else(|| plantao_message::cause(error), |fault| Text::of(&fault));
         if !english.contains(&cause.english()) {
             english = if english.is_empty() { cause.english() } else { format!("{english}: {}", cause.english()) };
         }
-        // The layers of the transport speak only English, and the last cause says more than they do.
+        // Prefer the last translatable cause: the transport layers' messages are only in English, and say less.
         worded = Some(cause).filter(|cause| !matches!(cause, Text::Literal(_))).or(worded);
     }
     match worded {
@@ -90,14 +90,14 @@ impl fmt::Display for Answer {
     }
 }
 
-/// Something that an appointment occupies.
+/// A resource that an appointment occupies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Held {
-    /// What kind of thing.
+    /// The kind of the occupied resource.
     pub kind: v1::ResourceKind,
     /// The id of the occupied resource.
     pub id: Id,
-    /// The booking that holds it.
+    /// The id of the booking that holds the resource.
     pub holder: Id,
 }
 
@@ -106,25 +106,25 @@ pub struct Held {
 pub struct Refusal {
     /// The number in `PLT-nnnn`.
     pub code: u32,
-    /// What and why.
+    /// A description of the refusal and its reason.
     pub message: String,
-    /// What to do.
+    /// Advice on what to do next.
     pub help: String,
-    /// For a slot that is taken.
+    /// The resource and its booking, if the request was refused because the slot is taken.
     pub held: Option<Held>,
-    /// For a stale version.
+    /// The object's current version, if the request was refused for a stale version.
     pub current_version: Option<u32>,
-    /// For a duplicate patient.
+    /// The existing patient's id, if the request was refused as a duplicate.
     pub existing_patient: Option<Id>,
-    /// Log index at which it was decided.
+    /// The log index at which the request was refused.
     pub index: u64,
-    /// Of the request.
+    /// The id of the refused request.
     pub request_id: Id,
-    /// The network's clock, milliseconds UTC, where the request was refused for its time limit and no copy of it was done.
+    /// The cluster time in milliseconds UTC. Set only if the request was refused for its deadline and no attempt was applied.
     pub clock_ms: Option<i64>,
-    /// The forecast of one node refused it, not the network.
+    /// True if one node refused the request by its provisional state, and the cluster has not decided.
     pub is_provisional: bool,
-    /// `message` for a reader of any language.
+    /// The translatable form of `message`.
     pub text: Text,
 }
 
@@ -156,34 +156,34 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// Why a call did not give what was asked.
+/// Why a call failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
-    /// Decided by the cluster: no. Nothing changed.
+    /// The cluster refused the request. Nothing changed.
     #[error("{}", text!("client-src-refused", value = _0))]
     Refused(Box<Refusal>),
-    /// The request is not one that could ever be done. Nothing changed.
+    /// The request is invalid, and can never succeed. Nothing changed.
     #[error("{}", text!("client-src-invalid", value = _0))]
     Invalid(Box<Answer>),
-    /// This identity may not do that. Nothing changed.
+    /// The caller's identity lacks the permission. Nothing changed.
     #[error("{}", text!("client-src-denied", value = _0))]
     Denied(Box<Answer>),
     /// No such object.
     #[error("{}", text!("client-src-not-found", value = _0))]
     NotFound(Box<Answer>),
-    /// A read had no answer in time, or a write was, for certain, never proposed.
+    /// A read got no response in time, or a write was certainly never proposed.
     #[error("{}", text!("client-src-unavailable", value = _0))]
     Unavailable(Box<Answer>),
-    /// A write may or may not have been done: nobody said. Ask for the object, or repeat it with the same request id
-    /// before its time limit.
+    /// A write may or may not have been applied. Read the object, or repeat the write with the same request id before its
+    /// deadline.
     #[error("{}", text!("client-src-unknown", request_id, last))]
     Unknown {
-        /// Of the request.
+        /// The id of the request whose outcome is unknown.
         request_id: Id,
-        /// What the last try brought.
+        /// The error of the last attempt.
         last: Box<Answer>,
     },
-    /// An answer that this version cannot read.
+    /// The node sent a response that this version cannot interpret.
     #[error("{}", text!("client-src-protocol", value = _0))]
     Protocol(&'static str),
     /// The operating system gave no randomness for a request id.
@@ -192,7 +192,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Whether another try cannot help a stream that ended so.
+    /// Whether a retry is useless after a stream ended with this status code.
     pub(crate) fn is_final(code: Code) -> bool {
         matches!(
             code,
@@ -205,7 +205,7 @@ impl Error {
         )
     }
 
-    /// What a stream ended with, after it had begun.
+    /// Converts the status that ended an already open stream.
     pub(crate) fn of_stream(status: &Status, endpoint: &str) -> Self {
         let answer = Box::new(Answer::from_status(status, endpoint));
         match status.code() {
@@ -216,7 +216,7 @@ impl Error {
         }
     }
 
-    /// The number in `PLT-nnnn`, where there is one.
+    /// Returns the number in `PLT-nnnn`, if the error has a code.
     pub fn code(&self) -> Option<u32> {
         match self {
             Self::Refused(refusal) => Some(refusal.code),
@@ -229,7 +229,7 @@ impl Error {
         }
     }
 
-    /// What to do.
+    /// Returns advice on what to do next.
     pub fn help(&self) -> &str {
         match self {
             Self::Refused(refusal) => &refusal.help,
@@ -237,7 +237,7 @@ impl Error {
         }
     }
 
-    /// As [`Self::help`], for a reader of any language.
+    /// Returns the translatable form of [`Self::help`].
     pub fn advice(&self) -> Text {
         match self {
             Self::Refused(refusal) => {
@@ -247,7 +247,7 @@ impl Error {
         }
     }
 
-    /// The answer whose advice applies. After an unknown outcome, a node's advice is about one try, not about the uncertainty.
+    /// Returns the status whose advice applies. An unknown outcome has none, because a node's advice covers only one attempt.
     fn answer(&self) -> Option<&Answer> {
         match self {
             Self::Invalid(answer) | Self::Denied(answer) | Self::NotFound(answer) | Self::Unavailable(answer) => {
@@ -270,7 +270,7 @@ impl Error {
         }
     }
 
-    /// The request of an unknown outcome.
+    /// Returns the request id if the outcome of the write is unknown.
     pub fn unknown_request(&self) -> Option<Id> {
         match self {
             Self::Unknown { request_id, .. } => Some(*request_id),

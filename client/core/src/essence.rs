@@ -1,12 +1,12 @@
-//! What a record without an id says, apart from what changes around it. Importers and nodes must compute the same.
+//! Fingerprints the content of a record that has no id, ignoring incidental parts. Importers and nodes must get the same result.
 
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-/// A row's other cells, such as an age, and the way in which the row names its patient.
+/// The ignored fields. They hold a source row's other cells, such as an age, and the row's reference to its patient.
 const INCIDENTAL: [&str; 3] = ["note", "subject", "patient"];
 
-/// The SHA-256 of a FHIR document without its incidental parts. Any other document counts as a whole.
+/// Returns the SHA-256 of a FHIR document without its incidental parts. Any other document is hashed whole.
 pub fn essence(document: &[u8]) -> [u8; 32] {
     let Ok(Value::Object(mut fields)) = serde_json::from_slice(document) else {
         return Sha256::digest(document).into();
@@ -22,7 +22,7 @@ mod tests {
     use super::essence;
 
     #[test]
-    fn another_age_is_the_same_note_and_another_dose_is_not() {
+    fn fingerprint_ignores_the_age_but_not_the_dose() {
         let note =
             |text, age| essence(format!(r#"{{"summary":"{text}","note":[{{"text":"Idade: {age}"}}]}}"#).as_bytes());
         assert_eq!(note("Prednisona 5 mg", 44), note("Prednisona 5 mg", 45));

@@ -1,4 +1,4 @@
-//! Files of the authority and of archives: written whole or not at all, and synced before the call returns.
+//! Writes the files of the CA and of archives atomically, and syncs them before the call returns.
 
 use crate::lock;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -24,16 +24,16 @@ impl Readers {
     }
 }
 
-/// Makes the directory and those above it, mode 0700; one that exists keeps its mode.
+/// Creates the directory and its parents with mode 0700. An existing directory keeps its mode.
 pub(crate) fn create_directory(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
-/// Temporary file beside the target, write, sync, rename, sync of the directory. After a crash there is the old file or
-/// the new one, and perhaps a temporary file that the next write removes.
+/// Writes and syncs a temporary file, renames it to `path`, and syncs the directory. A crash leaves the old file or the new file,
+/// and perhaps a temporary file that the next write removes.
 pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<()> {
     let path = &lock::place_of(path);
-    // A boxed key must stay as it is if its box cannot be written.
+    // Fail before changing a key in the key store if the key store cannot be saved.
     lock::save(path)?;
     let temporary = temporary(path);
     match fs::remove_file(&temporary) {
@@ -42,7 +42,7 @@ pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<(
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(readers.mode()).open(&temporary)?;
     if let Err(error) = file.write_all(bytes).and_then(|()| file.sync_all()) {
-        // The disk may be full, and the piece is of no use.
+        // The disk may be full, and the partial file is useless.
         let _ = fs::remove_file(&temporary);
         return Err(error);
     }
@@ -53,7 +53,7 @@ pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<(
     lock::save(path)
 }
 
-/// At most `bytes_max` bytes; a longer file is an error and not cut.
+/// Reads a file of at most `bytes_max` bytes. A longer file is an error, and is not truncated.
 pub(crate) fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     read_open(&File::open(path)?, bytes_max)
 }

@@ -13,13 +13,13 @@ use std::time::SystemTime;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Id([u8; 16]);
 
-/// Why a text or a byte string is no id.
+/// Why a text or a byte string is not a valid id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseIdError {
     /// Not a UUID: 32 hexadecimal digits, either bare or with hyphens after 8, 12, 16 and 20 of them.
     #[error("{}", Phrase("client-parse-id-text"))]
     Text,
-    /// Another length than 16 bytes.
+    /// The byte string does not have 16 bytes.
     #[error("{}", Phrase("client-parse-id-length"))]
     Length,
 }
@@ -30,7 +30,7 @@ impl Id {
         Self(bytes)
     }
 
-    /// From the bytes of a message.
+    /// Parses the id field of a Protobuf message.
     pub fn from_wire(bytes: &[u8]) -> Result<Self, ParseIdError> {
         bytes.try_into().map(Self).map_err(|_| ParseIdError::Length)
     }
@@ -38,16 +38,16 @@ impl Id {
     /// 16 random bytes from the operating system.
     ///
     /// # Errors
-    /// When the operating system has no randomness to give, which no program can mend.
+    /// The operating system's random number generator fails.
     pub fn random() -> Result<Self, getrandom::Error> {
         let mut bytes = [0; 16];
         getrandom::fill(&mut bytes)?;
         Ok(Self(bytes))
     }
 
-    /// A UUID of version 7 (RFC 9562): the milliseconds since 1970 by this computer's clock, then 74 random bits. Ids that
-    /// are made one after another lie side by side in every store, which spares it a page of its own for each of them;
-    /// nothing depends on their order. For requests and for things that are made at a great rate; it tells when it was made.
+    /// Returns a UUID of version 7 (RFC 9562): this computer's Unix time in milliseconds, then 74 random bits. Consecutive ids
+    /// are adjacent in a store, so they share pages; nothing depends on their order. Use it for requests and other objects that
+    /// are created at a high rate. The id reveals its creation time.
     ///
     /// # Errors
     /// As [`Self::random`].
@@ -65,7 +65,7 @@ impl Id {
         &self.0
     }
 
-    /// As messages carry it.
+    /// Returns the id as a field of a Protobuf message.
     pub fn to_wire(self) -> Bytes {
         Bytes::copy_from_slice(&self.0)
     }
@@ -126,28 +126,28 @@ impl serde::Serialize for Id {
 /// Kinds of things that a label can name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LabelKind {
-    /// `centro`
+    /// A unit, such as `centro`.
     Unit,
-    /// `centro-prof-1`
+    /// A professional, such as `centro-prof-1`.
     Practitioner,
-    /// `centro-sala-1`
+    /// A room, such as `centro-sala-1`.
     Room,
     /// A patient of a source without UUIDs.
     Patient,
-    /// A booking of such a source.
+    /// A booking from a source without UUIDs.
     Appointment,
-    /// A record of such a source.
+    /// A record from a source without UUIDs.
     Record,
-    /// A consent of such a source.
+    /// A consent from a source without UUIDs.
     Consent,
-    /// An image, by what is known of it in clear.
+    /// An image, labelled by its unencrypted metadata.
     Image,
-    /// A try to bring an image in.
+    /// One attempt to upload an image.
     Upload,
 }
 
 impl LabelKind {
-    /// The word that goes into the digest; never changes.
+    /// Returns the word that is hashed into ids. These words must never change.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Unit => "unit",
@@ -163,7 +163,7 @@ impl LabelKind {
     }
 }
 
-/// The id of what a source calls `text`: `BLAKE3("plantao label" 0x00 kind 0x00 text)`, its first 16 bytes. The zero
+/// Derives an id from a source's label `text`: the first 16 bytes of `BLAKE3("plantao label" 0x00 kind 0x00 text)`. The zero
 /// bytes keep kind and text apart.
 pub fn id_for_label(kind: LabelKind, text: &str) -> Id {
     let mut hasher = blake3::Hasher::new();
@@ -176,7 +176,7 @@ pub fn id_for_label(kind: LabelKind, text: &str) -> Id {
     Id(bytes)
 }
 
-/// `text` as a UUID where it is one, else as a label.
+/// Parses `text` as a UUID, or else derives an id from it as a label.
 pub fn id_of(kind: LabelKind, text: &str) -> Id {
     text.parse().unwrap_or_else(|_| id_for_label(kind, text))
 }
@@ -209,9 +209,9 @@ mod tests {
         }
     }
 
-    // What was made later sorts behind, whatever chance adds; and a reader of UUIDs finds the time in it.
+    // A later id sorts after an earlier id, whatever its random bits. Standard UUID parsers can read the time.
     #[test]
-    fn ids_in_order_sort_by_the_time_they_were_made_and_differ_within_it() {
+    fn ordered_ids_sort_by_creation_time_and_differ_within_a_millisecond() {
         let at = |ms| SystemTime::UNIX_EPOCH + std::time::Duration::from_millis(ms);
         let [first, same, later] =
             [1_700_000_000_000, 1_700_000_000_000, 1_700_000_000_001].map(|ms| Id::in_order(at(ms)).unwrap());
@@ -224,7 +224,7 @@ mod tests {
 
     // The ids of an import must be the same for ever, or a second import would double everything.
     #[test]
-    fn labels_give_the_same_id_for_ever_and_kinds_do_not_mix() {
+    fn label_ids_are_stable_and_differ_by_kind() {
         let id = id_for_label(LabelKind::Practitioner, "centro-prof-1");
         assert_eq!(id, id_of(LabelKind::Practitioner, "centro-prof-1"));
         assert_eq!(id.to_string(), "a5e7611e-03a7-39b2-ca8c-e2596e48fada");

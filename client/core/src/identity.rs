@@ -1,9 +1,9 @@
-//! Who a certificate speaks for: one SPIFFE URI, parsed once at the edge and trusted from there on.
+//! The identity in a certificate: one SPIFFE URI, parsed once at the edge and trusted from there on.
 //!
 //! ```text
 //! spiffe://<cluster>/node/<number>               a node, by its Raft number
 //! spiffe://<cluster>/node/new/<name>             a node that has no number yet: it may only ask to join
-//! spiffe://<cluster>/unit/<unit>/<kind>/<name>   a person or a program of a unit, or of the whole network (`rede`)
+//! spiffe://<cluster>/unit/<unit>/<kind>/<name>   a person or a program of a unit, or of the whole cluster (`rede`)
 //! ```
 //! Each part is a slug: `[a-z0-9-]`, 1 to 64 characters. The issuer of a certificate chooses the slugs and must put no
 //! personal data in them, because identities appear in logs, file names and the audit trail. This module does not
@@ -14,56 +14,56 @@ use plantao_message::{Phrase, text};
 use std::fmt;
 use std::str::FromStr;
 
-/// Longest part of an identity, in characters.
+/// The maximum length of one part of an identity, in characters.
 pub const SLUG_CHARS_MAX: usize = 64;
 
-/// Longest identity: the scheme, four slugs, the word `unit` and what separates them. A longer text is refused unread.
+/// The maximum length of an identity: the scheme, four slugs, the word `unit` and separators. Longer texts are not parsed.
 pub const URI_BYTES_MAX: usize = 320;
 
-/// The unit name that stands for the whole network; no unit can be called so.
+/// The reserved unit name that stands for all units of the cluster.
 pub const WHOLE_NETWORK: &str = "rede";
 
 const SCHEME: &str = "spiffe://";
 
-/// Why a text is no identity. The text itself is never repeated: it came from outside.
+/// Why a text is not a valid identity. The error never quotes the text, because it is untrusted input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseIdentityError {
-    /// More than [`URI_BYTES_MAX`].
+    /// The text is longer than [`URI_BYTES_MAX`].
     #[error("{}", text!("client-parse-identity-too-long", uri_bytes_max = URI_BYTES_MAX))]
     TooLong,
-    /// Another scheme, or none.
+    /// The scheme is not `spiffe://`.
     #[error("{}", Phrase("client-parse-identity-scheme"))]
     Scheme,
-    /// The first part is no slug.
+    /// The cluster name is not a valid slug.
     #[error("{}", text!("client-parse-identity-cluster", value = _0))]
     Cluster(ParseSlugError),
     /// The path is neither `node/…` nor `unit/…`, or has too few or too many parts.
     #[error("{}", Phrase("client-parse-identity-shape"))]
     Shape,
-    /// Not a decimal number from 1, without sign or leading zero.
+    /// The node id is not a decimal number from 1, without sign or leading zero.
     #[error("{}", Phrase("client-parse-identity-node-number"))]
     NodeNumber,
-    /// The unit is no slug.
+    /// The unit name is not a valid slug.
     #[error("{}", text!("client-parse-identity-unit", value = _0))]
     Unit(ParseSlugError),
-    /// Not one of [`Kind::ALL`].
+    /// The role is not one of [`Kind::ALL`].
     #[error("{}", Phrase("client-parse-identity-kind"))]
     Kind,
-    /// The last part is no slug.
+    /// The name at the end is not a valid slug.
     #[error("{}", text!("client-parse-identity-name", value = _0))]
     Name(ParseSlugError),
 }
 
-/// Why a text is no slug.
+/// Why a text is not a valid slug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseSlugError {
-    /// No character at all.
+    /// The text is empty.
     #[error("{}", Phrase("client-parse-slug-empty"))]
     Empty,
-    /// More than [`SLUG_CHARS_MAX`].
+    /// The text is longer than [`SLUG_CHARS_MAX`].
     #[error("{}", text!("client-parse-slug-too-long", slug_chars_max = SLUG_CHARS_MAX))]
     TooLong,
-    /// Something other than lowercase letters, digits and hyphens.
+    /// The text has a character other than lowercase letters, digits and hyphens.
     #[error("{}", Phrase("client-parse-slug-character"))]
     Character,
 }
@@ -73,7 +73,7 @@ pub enum ParseSlugError {
 pub struct Slug(String);
 
 impl Slug {
-    /// The text.
+    /// Returns the slug as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -111,23 +111,23 @@ impl fmt::Debug for Slug {
 /// The role of a person or a program, which determines its rights.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Kind {
-    /// Books and registers.
+    /// Reception staff, who book appointments and register patients.
     Reception,
-    /// Reads and writes records.
+    /// A clinician, who reads and writes records.
     Clinician,
-    /// Reads the agenda.
+    /// Finance staff, who read the agenda.
     Finance,
-    /// Runs a unit.
+    /// A manager, who runs a unit.
     Manager,
-    /// Runs the cluster.
+    /// An operator, who runs the cluster.
     Operator,
-    /// Reads the audit trail.
+    /// An auditor, who reads the audit trail.
     Auditor,
     /// The data protection officer.
     Dpo,
     /// Clinic software.
     Integration,
-    /// `plantao-web`: no rights but those of the person who signed in.
+    /// The web app, `plantao-web`, which has only the rights of the person who signed in.
     Web,
 }
 
@@ -145,7 +145,7 @@ impl Kind {
         Self::Web,
     ];
 
-    /// The word in the URI.
+    /// Returns the role's name as it appears in the URI.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Reception => "reception",
@@ -180,12 +180,12 @@ impl fmt::Display for Kind {
 pub enum Scope {
     /// Every unit: `rede` in the URI.
     Network,
-    /// One unit, by its short name; never `rede` when it was parsed.
+    /// One unit, by its short name. Parsing never gives the name `rede` here.
     Unit(Slug),
 }
 
 impl Scope {
-    /// The word in the URI.
+    /// Returns the scope's name as it appears in the URI.
     pub fn as_str(&self) -> &str {
         match self {
             Self::Network => WHOLE_NETWORK,
@@ -202,45 +202,45 @@ impl FromStr for Scope {
     }
 }
 
-/// Whom a certificate speaks for.
+/// The holder of a certificate: a node, a person or a program.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Identity {
     /// A node with its Raft number.
     Node {
         /// Short name of the cluster.
         cluster: Slug,
-        /// From 1; never used twice.
+        /// The Raft id, which starts at 1 and is never reused.
         id: u64,
     },
     /// A node that is not a member yet.
     NewNode {
         /// Short name of the cluster.
         cluster: Slug,
-        /// The name that its operator chose.
+        /// The name that the operator chose for the node.
         name: Slug,
     },
     /// A person or a program.
     Unit {
         /// Short name of the cluster.
         cluster: Slug,
-        /// One unit or the whole network.
+        /// One unit or the whole cluster.
         unit: Scope,
-        /// Its role.
+        /// The role of the person or program.
         kind: Kind,
-        /// A name that is no personal datum, e.g. `balcao-1`.
+        /// A name without personal data, such as `balcao-1`.
         name: Slug,
     },
 }
 
 impl Identity {
-    /// Short name of the cluster it belongs to.
+    /// Returns the short name of the identity's cluster.
     pub fn cluster(&self) -> &Slug {
         match self {
             Self::Node { cluster, .. } | Self::NewNode { cluster, .. } | Self::Unit { cluster, .. } => cluster,
         }
     }
 
-    /// The Raft number, when it has one.
+    /// Returns the Raft id if the identity is a member node.
     pub fn node_id(&self) -> Option<u64> {
         match self {
             Self::Node { id, .. } => Some(*id),
@@ -248,7 +248,7 @@ impl Identity {
         }
     }
 
-    /// Whether it is a node's, numbered or new.
+    /// Whether the identity is a node, with or without a Raft id.
     pub fn is_node(&self) -> bool {
         matches!(self, Self::Node { .. } | Self::NewNode { .. })
     }
@@ -261,7 +261,7 @@ impl Identity {
         }
     }
 
-    /// Who acted, in the log and in the audit trail: `BLAKE3("plantao actor" | uri)`, its first 16 bytes.
+    /// Returns the actor's id in the log and in the audit trail: the first 16 bytes of `BLAKE3("plantao actor" | uri)`.
     pub fn actor_id(&self) -> [u8; 16] {
         let mut hasher = blake3::Hasher::new();
         hasher.update(b"plantao actor");
@@ -333,7 +333,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_parses_back_to_itself() {
+    fn formatted_identity_parses_back_to_itself() {
         let mut texts = vec![
             "spiffe://clinica/node/1".to_owned(),
             "spiffe://clinica/node/18446744073709551615".to_owned(),
@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn every_other_spelling_is_refused_with_its_reason() {
+    fn malformed_identity_is_refused_with_its_reason() {
         use ParseIdentityError as E;
         let long = "a".repeat(SLUG_CHARS_MAX + 1);
         for (text, error) in [

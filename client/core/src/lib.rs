@@ -1,11 +1,12 @@
-//! How a program talks to the cluster: mutual TLS with an identity in the certificate, channels with failover, retries that keep
-//! one request id, typed calls, images in and out, the authority and the files of an archive.
+//! The client library: mutual TLS with an identity in the certificate, channels with failover, retries that keep one request id,
+//! typed calls, image upload and download, the certificate authority (CA), and archive files.
 //!
 //! ```text
 //! images ─► services (typed calls) ─► retry ─► connect (sticky, failover) ─► transport (mutual TLS)
 //! ```
 //! The node is built on this crate, so a change here rebuilds all of it. Code that only tools need belongs in `plantao-client`,
 //! which re-exports these modules. Nothing here decides a rule of the clinic, opens a data directory, or prints.
+#![warn(missing_docs)]
 
 pub mod archive;
 pub mod clinical;

@@ -1,10 +1,10 @@
-//! How the programs of a locked computer talk to `plantaod unlock`, the service that keeps its box (docs/decisions/security.md).
+//! The client of `plantaod unlock`, the service that manages the key store of a locked server (docs/decisions/security.md).
 //!
 //! ```text
-//! /etc/plantao/tls/node.key ─ link ─► /run/plantao-keys/USER/NAME     in memory; missing while the box is closed
+//! /etc/plantao/tls/node.key ─ link ─► /run/plantao-keys/USER/NAME     in memory; missing while the key store is locked
 //!                                     /run/plantao-keys/socket        one line of JSON each way
 //! ```
-//! Readers of a key need nothing of this. A writer uses [`place_of`], and then [`save`] where it would sync a directory.
+//! Readers of a key do not need this module. A writer uses [`place_of`], and then [`save`] instead of a directory sync.
 
 use plantao_message::Phrase;
 use serde::de::DeserializeOwned;
@@ -15,18 +15,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use zeroize::Zeroizing;
 
-/// How the name of the folder in memory begins.
+/// The name prefix of the in-memory key folder.
 pub const FOLDER: &str = "plantao-keys";
-/// The longest request or answer.
+/// The size limit of a request or a response.
 pub const MESSAGE_BYTES_MAX: u64 = 64 << 10;
-/// The service may have to stretch a card and sync a slow disk.
+/// The service may have to derive a key from an unlock code, and sync a slow disk.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// The folder into which a box opens. All calls block.
+/// The in-memory folder into which a key store is decrypted. All methods block.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct KeyFolder(pub PathBuf);
 
-/// What the service does.
+/// A request to the unlock service.
 #[derive(Serialize, Deserialize)]
 pub enum Request {
     /// See [`KeyFolder::closure`].
@@ -35,27 +35,27 @@ pub enum Request {
     Card(String),
     /// See [`save`].
     Save,
-    /// Only for the node. The text is the JSON of its keepers, if they have changed.
+    /// Only for the node. The text is the JSON list of its unlock servers, if they have changed.
     Keepers(Option<String>),
-    /// Only for a node that was removed: takes the keys out of memory.
+    /// Removes the keys from memory. Only for a node that was removed from the cluster.
     Close,
 }
 
-/// The answer to a card.
+/// The result of trying an unlock code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CardVerdict {
-    /// The box has opened.
+    /// The code has unlocked the key store.
     Opened,
-    /// The box was open, and this is its card. That counts as the half-yearly check.
+    /// The key store was already unlocked, and the code is correct. That counts as the half-yearly check.
     Right,
     /// The text fails its own checksum.
     Mistyped,
-    /// Another computer's card, a replaced one, or the paper passphrase.
+    /// The text is another server's unlock code, a replaced code, or the recovery key.
     Foreign,
 }
 
 impl KeyFolder {
-    /// The folder to which this key file links, if it is in a box.
+    /// Returns the folder to which this key file links, if the key is in a key store.
     pub fn of(key: &Path) -> Option<Self> {
         Self::holding(&key.read_link().ok()?)
     }
@@ -66,22 +66,22 @@ impl KeyFolder {
         (is_in_memory && folder.file_name()?.to_str()?.starts_with(FOLDER)).then(|| Self(folder.to_owned()))
     }
 
-    /// Where the service listens.
+    /// Returns the path of the unlock service's socket.
     pub fn socket(&self) -> PathBuf {
         self.0.join("socket")
     }
 
-    /// Why the box is closed, as a word of `plantao_text::lock::Closure`. `None` if it is open.
+    /// Returns why the key store is locked, as a word of `plantao_text::lock::Closure`; `None` if it is unlocked.
     pub fn closure(&self) -> io::Result<Option<String>> {
         self.call(&Request::Closure)
     }
 
-    /// Opens the box with a card as somebody has typed it, or checks the card of an open box.
+    /// Unlocks the key store with a typed unlock code, or only checks the code if the store is already unlocked.
     pub fn try_card(&self, typed: &str) -> io::Result<CardVerdict> {
         self.call(&Request::Card(typed.to_owned()))
     }
 
-    /// Fails if the service does not run, or reports a failure.
+    /// Sends one request to the unlock service. Fails if the service does not run, or reports a failure.
     pub fn call<T: DeserializeOwned>(&self, request: &Request) -> io::Result<T> {
         let mut stream = UnixStream::connect(self.socket()).map_err(|error| {
             io::Error::new(error.kind(), Phrase("server-service-plantao-unlock-not-running").local())
@@ -96,12 +96,12 @@ impl KeyFolder {
     }
 }
 
-/// Where a new version of this file belongs. Replacing the link of a boxed key would put the new key on the disk.
+/// Returns the path to write a new version of this file to. Replacing a key store's symlink would put the new key on the disk.
 pub fn place_of(path: &Path) -> PathBuf {
     path.read_link().ok().filter(|target| KeyFolder::holding(target).is_some()).unwrap_or_else(|| path.to_owned())
 }
 
-/// If `place` is in a box's folder, returns once the box on the disk has all changes of that folder.
+/// If `place` is in a key store's folder, saves all changes of that folder to the key store on disk.
 pub fn save(place: &Path) -> io::Result<()> {
     KeyFolder::holding(place).map_or(Ok(()), |folder| folder.call(&Request::Save))
 }

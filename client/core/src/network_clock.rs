@@ -1,6 +1,6 @@
-//! This computer's clock, corrected by the network's. The network judges the time limit of each write, so a client
-//! whose clock is ten minutes off could never write. The refusal carries the network's time, and the client retries
-//! with a corrected limit.
+//! This computer's clock, corrected by the cluster's clock. The cluster checks the deadline of each write, so a client whose
+//! clock is ten minutes off could never write. The refusal carries the cluster time, and the client retries with a corrected
+//! deadline.
 
 use crate::connect::Cluster;
 use crate::error::{Error, Refusal};
@@ -21,7 +21,7 @@ pub(crate) struct NetworkClock {
 }
 
 impl NetworkClock {
-    /// This computer's clock counts as at least `floor`.
+    /// Creates a clock that treats this computer's time as at least `floor`.
     pub(crate) fn above(floor: TimeFloor) -> Self {
         Self { floor, ..Self::default() }
     }
@@ -30,7 +30,7 @@ impl NetworkClock {
         unix_ms(self.floor.raise(SystemTime::now()))
     }
 
-    /// Milliseconds UTC now.
+    /// Returns the corrected time in milliseconds UTC.
     pub(crate) fn now_ms(&self) -> i64 {
         self.own_ms().saturating_add(self.behind_ms.load(Ordering::Relaxed))
     }
@@ -42,30 +42,30 @@ impl NetworkClock {
     }
 
     fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
-        // The node tells its clock only where no copy of the request was done.
+        // The node sends its clock only if no attempt of the request was applied.
         let network_ms = refusal.clock_ms?;
         let left_ms = header.not_after_ms.saturating_sub(self.now_ms());
         let max_ms = i64::try_from(WRITE_LIFETIME_MAX.as_millis()).unwrap_or(i64::MAX);
         if !(1..=max_ms).contains(&left_ms) {
-            // By this clock too, the limit is no good.
+            // The deadline is invalid by the local clock too, so clock skew is not the cause.
             return None;
         }
         self.learn(network_ms);
-        // A limit that was too far ahead becomes valid by itself later: the answer must be kept for as long as can be.
+        // A deadline too far ahead becomes valid later, so the cluster must keep the outcome for as long as possible.
         let left_ms = if refusal.code == code::LIFETIME_TOO_LONG { max_ms } else { left_ms };
         Some(RequestHeader { not_after_ms: network_ms.saturating_add(left_ms), ..header.clone() })
     }
 }
 
 impl Cluster {
-    /// The header for another try of a request that was refused for nothing but this computer's clock; from then on new requests
-    /// are dated by the network's. Only for a request that was made for this call: one that somebody repeats may have been done
-    /// before, and keeps its limit.
+    /// Returns the header for retrying a request that was refused only because this computer's clock is wrong. Later requests use
+    /// the cluster's clock too. Use this only for a new request: a repeated request may have been applied before, and must keep
+    /// its deadline.
     pub fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
         self.clock().redated(header, refusal)
     }
 
-    /// [`Self::redated`], if that is how the request ended.
+    /// Calls [`Self::redated`] if the write ended with a refusal.
     pub(crate) fn redated_after<T>(&self, header: &RequestHeader, written: &Result<T, Error>) -> Option<RequestHeader> {
         let Err(Error::Refused(refusal)) = written else { return None };
         self.redated(header, refusal)
@@ -98,25 +98,25 @@ mod tests {
         }
     }
 
-    /// What another try is dated, less this computer's time; and what it then takes for now.
+    /// Returns the retry's deadline and the corrected clock, both in minutes relative to this computer's time.
     fn tried_again(code: u32, behind_ms: i64, left_ms: i64) -> Option<(i64, i64)> {
         let (clock, now_ms) = (NetworkClock::default(), unix_ms(SystemTime::now()));
         let header = RequestHeader { request_id: vec![1; 16].into(), not_after_ms: now_ms + left_ms };
         let next = clock.redated(&header, &refusal(code, Some(now_ms + behind_ms)))?;
         assert_eq!(next.request_id, header.request_id);
-        // Whole minutes: the test takes a moment.
+        // Rounds to whole minutes, because time passes during the test.
         let minutes = |ms: i64| (ms - now_ms + MINUTE / 2).div_euclid(MINUTE);
         Some((minutes(next.not_after_ms), minutes(clock.now_ms())))
     }
 
     #[test]
-    fn a_request_is_dated_again_by_the_networks_clock() {
+    fn retry_gets_a_deadline_by_the_cluster_clock() {
         assert_eq!(tried_again(code::REQUEST_EXPIRED, 10 * MINUTE, MINUTE), Some((11, 10)), "ten minutes slow");
         assert_eq!(tried_again(code::LIFETIME_TOO_LONG, -11 * MINUTE, MINUTE), Some((-1, -11)), "eleven minutes fast");
     }
 
     #[test]
-    fn a_limit_that_is_no_good_by_this_clock_either_stays() {
+    fn deadline_that_is_also_invalid_by_the_local_clock_is_not_corrected() {
         assert_eq!(tried_again(code::REQUEST_EXPIRED, 10 * MINUTE, -1), None);
         assert_eq!(tried_again(code::LIFETIME_TOO_LONG, 0, 11 * MINUTE), None);
         let header = RequestHeader { request_id: vec![1; 16].into(), not_after_ms: i64::MAX };

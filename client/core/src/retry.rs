@@ -1,5 +1,5 @@
-//! When a call is tried again, where, and what is said when it never worked. A retry of a write carries the same
-//! request header, so that it can only ever be done once.
+//! Decides when and where a call is retried, and which error it returns in the end. A retry of a write carries the same request
+//! header, so that the write is applied at most once.
 //!
 //! ```text
 //! answer         ─► done
@@ -7,8 +7,8 @@
 //! silent node    ─► the other endpoints get the same request meanwhile, and the first answer counts
 //! other status   ─► next endpoint, pause with jitter, again ─► out of time: Unavailable or Unknown
 //! ```
-//! A write ends as `Unavailable` only when **every** try certainly did nothing: no connection was made, or the node
-//! said that it proposed nothing. One doubtful try is enough for `Unknown`.
+//! A write ends as `Unavailable` only if **every** attempt certainly had no effect: no connection was made, or the node reported
+//! that it proposed nothing. One doubtful attempt is enough for `Unknown`.
 
 use crate::connect::Cluster;
 use crate::error::{Answer, Error, NOT_DONE, OUTCOME_KEY};
@@ -24,24 +24,24 @@ use tonic::{Code, Response, Status};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
-/// How long and how often. All times are bounded; the number of tries follows from them.
+/// The timeouts and the backoff of calls. The number of attempts follows from these times.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RetryPolicy {
-    /// Life of a write whose header this library makes: `not_after` is the first send plus this, at most ten minutes.
-    /// Retries end with it.
+    /// How long a write is retried if this library creates its header. `not_after` is the time of the first send plus this
+    /// lifetime, which is capped at ten minutes.
     pub write_lifetime: Duration,
-    /// How long a read goes on.
+    /// How long a read is retried.
     pub read_deadline: Duration,
-    /// Deadline of one try; the node knows it. After a fifth of it without a sign of life, other nodes are tried too.
+    /// The timeout of one attempt, which is sent to the node. If the node is silent for a fifth of it, others are tried too.
     pub attempt_timeout: Duration,
-    /// First pause.
+    /// The initial backoff between retries.
     pub pause_min: Duration,
-    /// Pauses double up to this.
+    /// The backoff doubles up to this limit.
     pub pause_max: Duration,
 }
 
 impl Default for RetryPolicy {
-    /// A minute for a write outlives every failover by far; a pause of at most 250 ms adds little to one.
+    /// A write's minute far outlasts any failover, and a backoff of at most 250 ms adds little to a failover's delay.
     fn default() -> Self {
         Self {
             write_lifetime: Duration::from_secs(60),
@@ -53,27 +53,27 @@ impl Default for RetryPolicy {
     }
 }
 
-/// Longest life that the cluster grants a write.
+/// The longest lifetime that the cluster accepts for a write request.
 pub const WRITE_LIFETIME_MAX: Duration = Duration::from_secs(10 * 60);
 
-/// What a call does.
+/// Whether a call reads or writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Intent {
     Read,
     Write { request_id: Id },
 }
 
-/// An answer and how it was got.
+/// A response, with facts about the attempts that led to it.
 #[derive(Debug)]
 pub(crate) struct Answered<T> {
     pub(crate) message: T,
-    /// 1 for an answer to the first try.
+    /// The number of attempts; 1 if the first attempt got the response.
     pub(crate) attempts: u32,
-    /// Whether an earlier try may have been done.
+    /// Whether an earlier attempt may have been applied.
     pub(crate) doubtful: bool,
-    /// Whether such a try may wait in a node's outbox.
+    /// Whether an earlier attempt may be waiting in a node's outbox.
     pub(crate) may_wait: bool,
-    /// `host:port`.
+    /// The endpoint that responded, as `host:port`.
     pub(crate) endpoint: String,
 }
 
@@ -84,13 +84,13 @@ impl<T> Answered<T> {
     }
 }
 
-/// What a status means for going on.
+/// Whether and where to retry after an error status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Verdict {
     Invalid,
     Denied,
     NotFound,
-    /// Another node may do better, but the same one will say the same: once round is enough.
+    /// Another node may succeed, but this node would fail again, so each endpoint is tried only once.
     Elsewhere,
     Again,
 }
@@ -100,14 +100,14 @@ fn judge(code: Code, intent: Intent, not_done: bool) -> Verdict {
         (Code::InvalidArgument | Code::OutOfRange | Code::Unimplemented, _) => Verdict::Invalid,
         (Code::Unauthenticated | Code::PermissionDenied, _) => Verdict::Denied,
         (Code::NotFound, Intent::Read) => Verdict::NotFound,
-        // A sealed node, or damage on one: the others may answer.
+        // This node lacks the root key or has damaged data, and another node may be able to respond.
         (Code::FailedPrecondition | Code::DataLoss | Code::Internal, Intent::Read) => Verdict::Elsewhere,
         (Code::FailedPrecondition, Intent::Write { .. }) if not_done => Verdict::Elsewhere,
         _ => Verdict::Again,
     }
 }
 
-/// Whether the try certainly did nothing: the request never left, or the node says so.
+/// Whether the attempt certainly had no effect: the request was never sent, or the node reports that.
 pub(crate) fn certainly_not_done(status: &Status) -> bool {
     if status.metadata().get(OUTCOME_KEY).is_some_and(|value| value == NOT_DONE) {
         return true;
@@ -123,8 +123,8 @@ pub(crate) fn certainly_not_done(status: &Status) -> bool {
     false
 }
 
-/// Half to one and a half of `pause`. Without randomness (which would have failed the request id before) the pause
-/// itself: it only spreads load.
+/// Returns a random time between 0.5 and 1.5 times `pause`. If the system has no randomness, returns `pause` itself, because
+/// jitter only spreads load.
 pub(crate) fn jittered(pause: Duration) -> Duration {
     let mut bytes = [0; 2];
     match getrandom::fill(&mut bytes) {
@@ -133,9 +133,9 @@ pub(crate) fn jittered(pause: Duration) -> Duration {
     }
 }
 
-/// Calls until there is an answer, a final status, or `until`. `call` gets a channel and the time for this try.
+/// Retries `call` until a response, a final status, or the deadline `until`. `call` gets a channel and the attempt's timeout.
 ///
-/// Cancel safe in that a dropped call leaves nothing running here; a write may still be done.
+/// Dropping the future leaves nothing running in the client, but a write may still be applied.
 pub(crate) async fn call<T, F, Fut>(
     cluster: &Cluster,
     intent: Intent,
@@ -151,9 +151,9 @@ where
         let (channel, timeout) = tries.begin();
         let (at, is_open_elsewhere) = (tries.at, AtomicBool::new(false));
         let attempt = |channel| {
-            // On the heap, and at once: a call is some kilobytes, and would be copied with each future around it.
+            // Box the future at once: it has several kilobytes, and each enclosing future would copy it.
             let called = Box::pin(call(channel, timeout));
-            // The channel's own timer starts after connecting; this one bounds both.
+            // The channel's own timer starts after connecting. This timeout covers both connecting and the call.
             let bounded = tokio::time::timeout(timeout + Duration::from_millis(100), called);
             async {
                 bounded.await.unwrap_or_else(|_| {
@@ -192,8 +192,8 @@ where
     }
 }
 
-/// Waits until the node at `at` leaves a health check unanswered, and returns the other endpoints in turn. A node that only works
-/// long on a request answers these checks.
+/// Waits until the node at `at` misses a health check, and then returns the other endpoints in order. A node that is only slow
+/// with one request still answers health checks.
 async fn others_once_silent(cluster: &Cluster, at: usize) -> Vec<usize> {
     let (count, step) = (cluster.endpoint_count(), cluster.policy().attempt_timeout / 15);
     let check = async || {
@@ -205,19 +205,19 @@ async fn others_once_silent(cluster: &Cluster, at: usize) -> Vec<usize> {
     (1..count).map(|distance| (at + distance) % count).collect()
 }
 
-/// The tries of one call. It does not depend on the type of the message, so it is compiled once and not for each rpc.
+/// The retry state of one call. It is not generic over the message, so it is compiled once and not for each rpc.
 struct Tries<'a> {
     cluster: &'a Cluster,
     intent: Intent,
     until: Instant,
-    /// The endpoint of the current try.
+    /// The index of the current attempt's endpoint.
     at: usize,
     attempts: u32,
-    /// Whether an earlier try may have been done.
+    /// Whether an earlier attempt may have been applied.
     doubtful: bool,
-    /// Tries that ended with [`Verdict::Elsewhere`].
+    /// The number of attempts that ended with [`Verdict::Elsewhere`].
     elsewhere: u32,
-    /// Why a node that would otherwise serve cannot do so now. That tells more than a dead endpoint or a node without keys.
+    /// A live node's reason why it cannot serve yet. It makes a better final error than a dead endpoint or a node without keys.
     hindrance: Option<Box<Answer>>,
     pause: Duration,
 }
@@ -233,8 +233,7 @@ impl<'a> Tries<'a> {
         self.attempts = self.attempts.saturating_add(1);
         self.at = self.cluster.current();
         let left = self.until.saturating_duration_since(Instant::now());
-        // The first try is made in any case, and with time for an answer: whether it is too late is for the network to judge, by
-        // its clock.
+        // The first attempt is always made, with a full timeout. Only the cluster's clock decides if the request has expired.
         let is_late = self.attempts == 1 && left.is_zero();
         let timeout_max = self.cluster.policy().attempt_timeout;
         let timeout = if is_late { timeout_max } else { timeout_max.min(left) };
@@ -254,7 +253,7 @@ impl<'a> Tries<'a> {
         let last = Box::new(Answer::from_status(&status, cluster.endpoint(at).address()));
         let not_done = certainly_not_done(&status);
         let verdict = judge(status.code(), intent, not_done);
-        // A final status speaks of this try only: an earlier one may have been done.
+        // A final status covers only this attempt. An earlier attempt may still have been applied.
         let doubtful_before = self.doubtful && matches!(intent, Intent::Write { .. });
         if doubtful_before && matches!(verdict, Verdict::Invalid | Verdict::Denied) {
             return Err(self.give_up(last));
@@ -269,7 +268,7 @@ impl<'a> Tries<'a> {
             Verdict::Invalid => return Err(Error::Invalid(last)),
             Verdict::Denied => return Err(Error::Denied(last)),
             Verdict::NotFound => return Err(Error::NotFound(last)),
-            // Whether the earlier try was done can still be learnt.
+            // Keep retrying, because the outcome of the earlier attempt can still be learnt.
             Verdict::Elsewhere if doubtful_before => {}
             Verdict::Elsewhere => {
                 self.elsewhere += 1;
@@ -281,7 +280,7 @@ impl<'a> Tries<'a> {
         }
         cluster.leave(at);
         let wait = jittered(self.pause);
-        // The next endpoint at once; a pause only after each round over all of them.
+        // Try the next endpoint at once, and back off only after each round over all endpoints.
         let round_over = self.attempts.is_multiple_of(endpoints.max(1));
         let wait = if round_over { wait } else { Duration::from_millis(1) };
         if round_over {

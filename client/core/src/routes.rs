@@ -1,12 +1,12 @@
-//! This computer's place in its IP network, as Linux tells it.
+//! Reads this computer's default routes and own IP addresses from Linux.
 
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 
-/// Nothing answers there.
+/// The port of the discard protocol, on which nothing responds.
 pub const DISCARD_PORT: u16 = 9;
 
-/// The gateways of the default routes in `/proc/net/route`, where the lowest metric comes first. A tunnel's route has none.
+/// Yields the routers of the default routes in `/proc/net/route`, lowest metric first. A tunnel's route has no router.
 pub fn gateways(routes: &str) -> impl Iterator<Item = Ipv4Addr> {
     routes.lines().filter_map(|route| {
         let [_, "00000000", gateway, _, _, _, _, "00000000", ..] = route.split_whitespace().collect::<Vec<_>>()[..]

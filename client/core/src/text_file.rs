@@ -5,18 +5,18 @@ use zeroize::Zeroizing;
 /// The byte order mark, as a character.
 pub const MARK: char = '\u{feff}';
 
-/// The text of a small file in UTF-8 or UTF-16, without its byte order mark. It may be a secret, so no copy is left behind.
-/// `None`: the bytes are neither.
+/// Decodes a small file in UTF-8 or UTF-16, and drops its byte order mark. The text may be a secret, so no copy stays in memory.
+/// Returns `None` for any other encoding.
 #[must_use]
 pub fn decode(bytes: &[u8]) -> Option<Zeroizing<String>> {
-    // Without a mark, UTF-16 shows by the zero byte of its first letter.
+    // Without a byte order mark, the zero byte of the first character reveals UTF-16.
     let unit: fn([u8; 2]) -> u16 = match bytes {
         [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => u16::from_le_bytes,
         [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => u16::from_be_bytes,
         _ => return Some(Zeroizing::new(std::str::from_utf8(bytes).ok()?.trim_start_matches(MARK).to_owned())),
     };
     let (units, []) = bytes.as_chunks::<2>() else { return None };
-    // Two bytes become three at most, so the text never moves.
+    // Two bytes become at most three, so the string never reallocates and leaves no copy behind.
     let mut text = Zeroizing::new(String::with_capacity(units.len() * 3));
     for character in char::decode_utf16(units.iter().copied().map(unit)).skip_while(|first| *first == Ok(MARK)) {
         text.push(character.ok()?);
@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bytes_are_no_text() {
+    fn bytes_in_other_encodings_are_refused() {
         for bytes in [&b"\xff\xfea"[..], b"\xff\xfe\x00\xd8", b"a\xe7\xe3o"] {
             assert!(decode(bytes).is_none(), "{bytes:?}");
         }

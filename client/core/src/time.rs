@@ -53,13 +53,13 @@ fn read_zone(directory: &Path, name: &str) -> Option<TimeZone> {
     TimeZone::tzif(name, &bytes).ok()
 }
 
-/// Why a text is no time of ours.
+/// Why a text is not a valid time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ParseTimeError {
     /// Not RFC 3339, or without an offset from UTC.
     #[error("{}", Phrase("client-parse-time-format"))]
     Format,
-    /// Another year.
+    /// The year is outside 1900 to 9999.
     #[error("{}", Phrase("client-parse-time-out-of-range"))]
     OutOfRange,
 }
@@ -68,8 +68,7 @@ fn in_range(ms: i64) -> Result<i64, ParseTimeError> {
     if (TIME_MS_MIN..=TIME_MS_MAX).contains(&ms) { Ok(ms) } else { Err(ParseTimeError::OutOfRange) }
 }
 
-/// Reads RFC 3339 with an offset; parts of a millisecond are cut off towards the past. The last day of the year 9999 is
-/// not read.
+/// Parses RFC 3339 with an offset, and rounds down to whole milliseconds. The last day of the year 9999 is not supported.
 pub fn parse_rfc3339(text: &str) -> Result<i64, ParseTimeError> {
     // jiff also takes an annotation in brackets, which could contradict the offset.
     if text.len() > 64 || text.contains('[') {
@@ -90,8 +89,8 @@ pub fn parse_in_zone(text: &str, zone: &TimeZone) -> Option<i64> {
     let formats = ["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%d/%m/%Y %H:%M"].into_iter();
     let mut formats = formats.flat_map(|format| [format.to_owned(), format!("{format}:%S")]);
     let civil = formats.find_map(|format| jiff::civil::DateTime::strptime(format, text).ok())?;
-    // An hour that a change of clocks skips or repeats is no instant: the caller has to give an offset.
-    // `22/12/26` would be in the year 26.
+    // A local time that a daylight saving change skips or repeats is refused, and needs an offset. The range check refuses
+    // `22/12/26`, which would be in the year 26.
     in_range(zone.to_ambiguous_zoned_datetime(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
 }
 
@@ -119,7 +118,7 @@ pub fn parse_fhir(text: &str) -> Result<i64, ParseTimeError> {
 /// RFC 3339 in UTC, with milliseconds where there are any; `None` outside the years 1900 to 9999.
 pub fn format_rfc3339(ms: i64) -> Option<String> {
     in_range(ms).ok()?;
-    // By the calendar, because a timestamp of jiff ends a day before the year 9999 does.
+    // Uses civil date arithmetic, because jiff's timestamps end a day before the year 9999 does.
     let time = jiff::civil::date(1970, 1, 1).at(0, 0, 0, 0).checked_add(SignedDuration::from_millis(ms)).ok()?;
     Some(format!("{time}Z"))
 }
@@ -152,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_time_is_refused() {
+    fn invalid_times_are_refused() {
         for bad in
             ["", "hoje", "2026-11-24", "2026-11-24T14:45:00", "2026-02-30T00:00:00Z", "2026-11-24T14:45:00Z[UTC]"]
         {
@@ -165,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_comes_from_the_system_and_otherwise_from_the_program() {
+    fn time_zone_comes_from_the_system_or_else_from_bundled_data() {
         // A TZif file of version 1 without transitions: one hour behind UTC for ever.
         let counts = [0_u32, 0, 0, 0, 1, 4].map(u32::to_be_bytes).concat();
         let file = [b"TZif".as_slice(), &[0; 16], &counts, &(-3_600_i32).to_be_bytes(), &[0, 0], b"-01\0"].concat();

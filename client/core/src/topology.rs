@@ -1,12 +1,12 @@
-//! Which failures a network survives, given how its nodes reach each other. `status`, `doctor`, the page *Proteção* and
-//! e-mails all count with this, so that they agree.
+//! Computes which failures a cluster survives, given how its nodes reach each other. `status`, `doctor`, the web app's *Proteção*
+//! page and e-mails all use this module, so that they agree.
 //!
 //! A leader serves the nodes that it is linked to, and those that one relay connects to it.
 
 use plantao_proto::admin::v1::Link;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The site that has a majority of several voters, and its votes. The loss of that one building would stop the cluster.
+/// Returns the site that holds a majority of several voters, with its voter count. Losing that site would stop the cluster.
 pub fn crowded_site<'a>(sites_of_voters: impl Iterator<Item = &'a str>) -> Option<(&'a str, usize)> {
     let sites = Vec::from_iter(sites_of_voters);
     let mut votes = sites.iter().map(|site| (*site, sites.iter().filter(|other| *other == site).count()));
@@ -16,9 +16,9 @@ pub fn crowded_site<'a>(sites_of_voters: impl Iterator<Item = &'a str>) -> Optio
 /// A node whose failure would cut others off.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hub {
-    /// Its number.
+    /// The node's id.
     pub node: u64,
-    /// The nodes that would be cut off from a majority that goes on. `None`: no majority would be left.
+    /// The nodes that would be cut off from the remaining majority. `None` means that no majority would remain.
     pub strands: Option<Vec<u64>>,
 }
 
@@ -27,7 +27,7 @@ pub struct Hub {
 pub struct Topology {
     /// All voters, running or not.
     voters: BTreeSet<u64>,
-    /// For each running node, itself and the nodes that it is linked to.
+    /// For each running node, the nodes that it is directly linked to, including itself.
     linked: BTreeMap<u64, BTreeSet<u64>>,
     /// Running voters that cannot store entries. They still relay.
     unfit: BTreeSet<u64>,
@@ -36,7 +36,7 @@ pub struct Topology {
 }
 
 impl Topology {
-    /// From the links as a status lists them.
+    /// Builds the topology from the links in a status report.
     pub fn new<'a>(voters: BTreeSet<u64>, running: &BTreeSet<u64>, links: impl IntoIterator<Item = &'a Link>) -> Self {
         let mut linked: BTreeMap<u64, BTreeSet<u64>> = running.iter().map(|node| (*node, [*node].into())).collect();
         let (mut own, mut gaps) = (BTreeSet::new(), BTreeSet::new());
@@ -51,7 +51,7 @@ impl Topology {
             }
         }
         for (one, others) in &mut linked {
-            // Two learners do not greet each other. A voter greets all, so its silence about one is only a moment old.
+            // Learners do not probe each other. A voter probes all nodes, so its unreported links count as new and working.
             let is_presumed =
                 |other: u64| (voters.contains(one) || voters.contains(&other)) && !gaps.contains(&(*one, other));
             others.extend(running.iter().filter(|other| own.contains(&(*one, **other)) || is_presumed(**other)));
@@ -59,14 +59,14 @@ impl Topology {
         Self { voters, linked, unfit: BTreeSet::new(), has_gaps: !gaps.is_empty() }
     }
 
-    /// The same network, in which these nodes run and cannot store entries.
+    /// Marks these nodes as running but unable to store entries.
     #[must_use]
     pub fn with_unfit(mut self, unfit: impl IntoIterator<Item = u64>) -> Self {
         self.unfit.extend(unfit);
         self
     }
 
-    /// How many more nodes may fail, whichever they are, while a majority still works. `None`: too few voters run.
+    /// Returns how many more nodes may fail, in the worst case, while a majority still works; `None` if too few voters run.
     #[must_use]
     pub fn spare(&self) -> Option<usize> {
         let running = self.linked.keys().filter(|node| self.counts(node)).count();
@@ -99,7 +99,7 @@ impl Topology {
         self.survives_any(0, &mut vec![node])
     }
 
-    /// The same network after these members have been removed.
+    /// Returns the topology after these members have been removed.
     #[must_use]
     pub fn without(mut self, removed: &[u64]) -> Self {
         self.voters.retain(|node| !removed.contains(node));
@@ -151,7 +151,7 @@ impl Topology {
 mod tests {
     use super::*;
 
-    /// Nodes 1 to `count` run, and the first `voters` vote. Only those in `public` can be called; the first of them relays.
+    /// Nodes 1 to `count` run, and the first `voters` vote. Only the nodes in `public` accept connections, and the first relays.
     fn behind_nat(count: u64, voters: u64, public: &[u64]) -> Topology {
         let pairs = (1..=count).flat_map(|from| (1..=count).map(move |to| (from, to)));
         let link = |(from_node_id, to_node_id)| {
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_public_machine_may_not_fail_and_a_second_way_in_changes_that() {
+    fn only_public_node_is_a_single_point_of_failure_until_a_second_is_added() {
         let told = |topology: Topology| (topology.spare(), Vec::from_iter(topology.hubs().iter().map(|hub| hub.node)));
         assert_eq!(told(behind_nat(3, 3, &[1, 2, 3])), (Some(1), vec![]));
         assert_eq!(told(behind_nat(3, 3, &[3])), (Some(0), vec![3]));
@@ -178,13 +178,13 @@ mod tests {
     }
 
     #[test]
-    fn a_voter_that_stores_nothing_is_no_spare_and_still_relays() {
+    fn voter_that_cannot_store_entries_adds_no_fault_tolerance_but_relays() {
         let spare = |public: &[u64], unfit: &[u64]| behind_nat(3, 3, public).with_unfit(unfit.to_vec()).spare();
         assert_eq!([spare(&[1, 2, 3], &[1]), spare(&[1, 2, 3], &[1, 2]), spare(&[3], &[3])], [Some(0), None, Some(0)]);
     }
 
     #[test]
-    fn a_hub_of_one_unit_names_that_unit() {
+    fn relay_of_one_unit_reports_that_unit_as_stranded() {
         let relayed =
             |to_node_id| Link { from_node_id: 4, to_node_id, reachable: true, relay_node_id: 3, ..Link::default() };
         let topology = Topology::new([1, 2, 3].into(), &[1, 2, 3, 4].into(), &[relayed(1), relayed(2)]);
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_link_leaves_no_spare_among_three() {
+    fn three_voters_with_a_cut_link_tolerate_no_failure() {
         let cut = Link { from_node_id: 1, to_node_id: 2, cut: true, ..Link::default() };
         let among = |running: &[u64]| Topology::new([1, 2, 3].into(), &running.iter().copied().collect(), [&cut]);
         assert_eq!(

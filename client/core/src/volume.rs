@@ -1,4 +1,4 @@
-//! Which disk holds a path, as Linux tells it. A backup and the authority's stick both need one that is not the computer's own.
+//! Finds the disk that holds a path on Linux. Backups and the CA drive both need a disk other than the system disk.
 //!
 //! ```text
 //! path ─► mount (/proc/self/mountinfo) ─► block device ─► physical disks (/sys: partitions, LVM, RAID, encryption)
@@ -11,26 +11,26 @@ use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _, OpenOptionsExt as _}
 use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
-/// A disk that holds one of these belongs to the computer.
+/// A disk that holds one of these paths is a system disk.
 const OWN: [&str; 9] = ["/", "/home", "/usr", "/var", "/var/lib/plantao", "/tmp", "/var/tmp", "/run", "/dev/shm"];
 /// Types of file systems that lie on another computer, besides those of FUSE without a block device.
 const SHARES: [&str; 9] = ["nfs", "nfs4", "cifs", "smb3", "9p", "virtiofs", "vboxsf", "ceph", "afs"];
 
-/// What a file system is to this computer.
+/// The kind of storage behind a file system.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum VolumeKind {
-    /// It is on a disk of the system.
+    /// The file system is on a system disk.
     Own,
-    /// It is on another disk.
+    /// The file system is on a disk other than the system's.
     Disk,
-    /// It is on a file server.
+    /// The file system is on a file server.
     Share,
 }
 
 /// The file system that holds a path, or would hold it.
 #[derive(Clone, Debug)]
 pub struct Volume {
-    /// What it is.
+    /// The kind of storage behind the file system.
     pub kind: VolumeKind,
     /// The path, absolute and without links.
     pub path: PathBuf,
@@ -38,15 +38,15 @@ pub struct Volume {
     pub mount_point: PathBuf,
     /// The path from the top of the file system.
     pub folder: PathBuf,
-    /// `None` for memory and for shares.
+    /// The block device; `None` for in-memory file systems and network shares.
     pub device: Option<BlockDevice>,
-    /// Its files end with its mount.
+    /// True for an in-memory file system, whose files are lost when it is unmounted.
     pub is_memory: bool,
     disks: BTreeSet<String>,
 }
 
 impl Volume {
-    /// Creates nothing.
+    /// Finds the volume that holds `path`. The path need not exist, and is not created.
     pub fn of(path: &Path) -> Self {
         // An automounter mounts a folder only when somebody opens it.
         let _ = fs::read_dir(path);
@@ -58,12 +58,12 @@ impl Volume {
         volume
     }
 
-    /// Whether one disk holds a part of both.
+    /// Whether the two volumes have a physical disk in common.
     pub fn shares_a_disk_with(&self, other: &Self) -> bool {
         !self.disks.is_disjoint(&other.disks)
     }
 
-    /// Whether its files last on a disk that cannot be unplugged from this computer.
+    /// Whether the volume is on an internal disk, as opposed to a removable disk, a share or memory.
     pub fn is_built_in(&self) -> bool {
         !self.is_memory && (self.kind == VolumeKind::Own || self.disks.iter().any(|disk| is_built_in(disk.as_ref())))
     }
@@ -89,8 +89,8 @@ impl Volume {
     }
 }
 
-/// Where systems mount memory by themselves, such as `/media`, `/mnt` and `/run/user/0`. Memory at a disk's own mount point
-/// was put there on purpose, as in a trial.
+/// Whether systems mount a `tmpfs` here by themselves, as at `/media`, `/mnt` and `/run/user/0`. A `tmpfs` at a disk's own mount
+/// point was put there on purpose, as in a trial.
 fn is_system_folder(point: &Path) -> bool {
     point.parent() == Some(Path::new("/")) || ["/run", "/dev", "/mnt/wsl"].iter().any(|above| point.starts_with(above))
 }
@@ -108,7 +108,7 @@ pub fn configured_mount_points() -> Vec<PathBuf> {
 pub struct BlockDevice(PathBuf);
 
 impl BlockDevice {
-    /// All that hold a medium.
+    /// Lists all block devices that contain a medium.
     pub fn all() -> Vec<Self> {
         let entries = fs::read_dir("/sys/class/block").into_iter().flatten().flatten();
         let devices = entries.filter_map(|entry| entry.path().canonicalize().ok()).map(Self);
@@ -124,12 +124,12 @@ impl BlockDevice {
         found.file_type().is_block_device().then(|| Self::numbered(&device_number(found.rdev())))?
     }
 
-    /// Its file in `/dev`.
+    /// Returns the device's file in `/dev`.
     pub fn node(&self) -> PathBuf {
         Path::new("/dev").join(self.0.file_name().unwrap_or_default())
     }
 
-    /// A number that stays until the disk is unplugged or the computer restarts; 0 if Linux is older than 5.15.
+    /// Returns an id that stays until the disk is unplugged or the computer restarts; 0 if Linux is older than 5.15.
     pub fn connection(&self) -> u64 {
         let sequence = self.attribute("diskseq").or_else(|| self.attribute("../diskseq"));
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok();
@@ -138,8 +138,8 @@ impl BlockDevice {
         digest.as_bytes().first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
     }
 
-    /// Its size and the UUID of its content, by which [`Self::is_plugged_in`] knows it also after a restart. For an encrypted
-    /// volume, they are those of the partition below it.
+    /// Returns the device's size and content UUID, by which [`Self::is_plugged_in`] recognises it even after a restart. An
+    /// encrypted volume uses the values of its underlying partition.
     pub fn fingerprint(&self) -> String {
         if let Some(part) = parts(&self.0).pop() {
             return Self(part).fingerprint();
@@ -147,7 +147,7 @@ impl BlockDevice {
         format!("{}/{}", self.attribute("size").unwrap_or_default(), self.uuid().unwrap_or_default())
     }
 
-    /// Whether this computer has a device with this fingerprint. A UUID that cannot be read may be the same.
+    /// Whether this computer has a device with this fingerprint. An unreadable UUID counts as a match.
     pub fn is_plugged_in(fingerprint: &str) -> bool {
         let (size, uuid) = fingerprint.split_once('/').unwrap_or_default();
         let mut alike = Self::all().into_iter().filter(|device| device.attribute("size").as_deref() == Some(size));
@@ -158,14 +158,14 @@ impl BlockDevice {
         probed(&self.probe()?, "ID_FS_UUID=").map(str::to_owned)
     }
 
-    /// Whether it is mounted anywhere, also in another mount namespace. Only root gets a true answer.
+    /// Whether the device is mounted, even in another mount namespace. The result is reliable only for root.
     pub fn is_in_use(&self) -> bool {
         const O_EXCL: i32 = 0o200;
         let opened = fs::File::options().read(true).custom_flags(O_EXCL).open(self.node());
         opened.is_err_and(|error| error.kind() == std::io::ErrorKind::ResourceBusy)
     }
 
-    /// The UUID and the type of its file system. `None` also for an encrypted or logical volume, which plugging in does not open.
+    /// Returns the file system's UUID and type; `None` also for an encrypted or logical volume, which needs opening first.
     pub fn file_system(&self) -> Option<(String, String)> {
         if !parts(&self.0).is_empty() {
             return None;
@@ -174,16 +174,16 @@ impl BlockDevice {
         Some((probed(&text, "ID_FS_UUID=")?.to_owned(), probed(&text, "ID_FS_TYPE=")?.to_owned()))
     }
 
-    /// The label of its file system, as a file manager shows it.
+    /// Returns the label of the device's file system, as a file manager shows it.
     pub fn label(&self) -> Option<String> {
-        // udev writes a blank as an underscore there, and keeps it in the encoded form.
+        // udev replaces a space with an underscore in the plain label, and keeps the space in the encoded label.
         let text = self.probe()?;
         let spaced = probed(&text, "ID_FS_LABEL_ENC=").map(|label| label.replace("\\x20", " "));
         spaced.filter(|label| !label.contains('\\')).or_else(|| probed(&text, "ID_FS_LABEL=").map(str::to_owned))
     }
 
     fn probe(&self) -> Option<String> {
-        // Root asks the disk. Other users get what udev found.
+        // Only root can probe the disk. Other users get the values that udev has stored.
         let probed = Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.node()).output().ok();
         match probed.filter(|probed| probed.status.success()) {
             Some(probed) => String::from_utf8(probed.stdout).ok(),
@@ -200,7 +200,7 @@ fn probed<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.trim_start_matches("E:").strip_prefix(name))
 }
 
-/// The devices of which a logical one is made.
+/// Returns the devices that underlie a logical device.
 fn parts(device: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(device.join("slaves")).into_iter().flatten().flatten();
     entries.filter_map(|entry| entry.path().canonicalize().ok()).collect()
@@ -231,7 +231,7 @@ pub struct Mount {
     pub number: String,
     /// The folder of the file system that appears at `point`.
     pub root: PathBuf,
-    /// Where it is mounted.
+    /// The mount point.
     pub point: PathBuf,
     /// The type of the file system, such as `ext4`.
     pub kind: String,
@@ -251,7 +251,7 @@ impl Mount {
 
     fn among(mounts: &[Self], path: &Path) -> Option<Self> {
         let number = number_at(path);
-        // Of several mounts on one folder the last one is visible. Btrfs gives files another number than their mount.
+        // Among several mounts on one folder, the last is visible. On Btrfs, files have another device number than their mount.
         let above = mounts.iter().filter(|mount| path.starts_with(&mount.point));
         above.max_by_key(|mount| (Some(&mount.number) == number.as_ref(), mount.point.components().count())).cloned()
     }
@@ -281,7 +281,7 @@ fn unescape(field: &str) -> String {
     field.replace("\\040", " ").replace("\\011", "\t").replace("\\012", "\n").replace("\\134", "\\")
 }
 
-/// As `major:minor`, by the layout of `makedev(3)`.
+/// Formats a device number as `major:minor`, by the layout of `makedev(3)`.
 fn device_number(device: u64) -> String {
     let major = ((device >> 8) & 0xfff) | ((device >> 32) & 0xffff_f000);
     let minor = (device & 0xff) | ((device >> 12) & 0xffff_ff00);
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_in_the_memory_of_the_system_is_no_disk() {
+    fn folder_on_a_system_tmpfs_is_not_an_external_disk() {
         let table = "1 0 0:901 / /media rw - tmpfs none rw\n\
                      2 1 0:902 / /media/plugged rw - exfat none rw\n\
                      3 0 0:903 / /run/user/7 rw - ramfs none rw\n";

@@ -2,7 +2,7 @@
 
 use unicode_normalization::char as unicode;
 
-/// The blocks with accented Latin letters. Stored password hashes depend on these ranges, so they never change.
+/// Tests for the Unicode blocks with accented Latin letters. Stored password hashes depend on these ranges, so they never change.
 fn is_accented_latin(letter: char) -> bool {
     matches!(letter, '\u{c0}'..='\u{24f}' | '\u{1e00}'..='\u{1eff}')
 }
@@ -29,7 +29,7 @@ pub fn compose(text: &str) -> String {
 const SPELLINGS: [(char, &str); 9] =
     [('ø', "o"), ('ł', "l"), ('đ', "d"), ('ħ', "h"), ('ı', "i"), ('ß', "ss"), ('æ', "ae"), ('œ', "oe"), ('ð', "d")];
 
-/// The letter under all accents of a Latin one.
+/// Returns a Latin letter without its accents.
 fn base(letter: char) -> char {
     let mut first = None;
     if is_accented_latin(letter) {
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn exactly_the_pairs_of_released_password_hashes_are_joined() {
+    fn composed_pairs_match_those_of_released_password_hashes() {
         let pairs = ('A'..'\u{2000}').flat_map(|letter| ('\u{300}'..='\u{345}').map(move |mark| [letter, mark]));
         let joined = pairs.filter_map(|pair| compose(&String::from_iter(pair)).parse::<char>().ok());
         let (count, sum) = joined.fold((0, 0), |(count, sum), letter| (count + 1, sum + u32::from(letter)));

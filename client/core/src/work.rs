@@ -4,16 +4,16 @@ use futures_util::FutureExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::task::JoinHandle;
 
-/// For the whole process, and not an argument of some fifty calls: a program is a simulation as a whole or not at all.
+/// The flag is global, and not an argument of some fifty calls, because a process is either wholly a simulation or not at all.
 static INLINE: AtomicBool = AtomicBool::new(false);
 
-/// From now on everything here, and in a node, runs as tasks of the runtime that it is asked on. Before anything else, by a
-/// simulation: it has one thread and a clock of its own, and the same seed has to do the same again.
+/// Makes all blocking work, here and in the node, run as tasks of the calling runtime. A simulation calls this first, because it
+/// has one thread and its own clock, and the same seed must give the same run.
 pub fn run_inline() {
     INLINE.store(true, Ordering::Relaxed);
 }
 
-/// Whether [`run_inline`] was asked for.
+/// Whether [`run_inline`] was called.
 pub fn is_inline() -> bool {
     INLINE.load(Ordering::Relaxed)
 }

@@ -8,15 +8,15 @@
 
 use std::io::{self, Read};
 
-/// The tag of the declared syntax.
+/// The tag of the element that declares the file's transfer syntax.
 pub const TRANSFER_SYNTAX: u32 = 0x0002_0010;
-/// The syntax in which all after group 0002 is compressed.
+/// The transfer syntax in which everything after group 0002 is compressed.
 pub const DEFLATED: &str = "1.2.840.10008.1.2.1.99";
 /// The tags that end an item and a sequence.
 pub const DELIMITERS: [u32; 2] = [0xfffe_e00d, 0xfffe_e0dd];
-/// The length of what a delimiter ends.
+/// The length of an item or a sequence that ends with a delimiter.
 pub const UNDEFINED_LENGTH: u32 = u32::MAX;
-/// The representations whose length has four bytes.
+/// The value representations whose length field has four bytes.
 const LONG_VALUES: [&[u8; 2]; 13] =
     [b"OB", b"OD", b"OF", b"OL", b"OV", b"OW", b"SQ", b"SV", b"UC", b"UN", b"UR", b"UT", b"UV"];
 
@@ -28,7 +28,8 @@ pub struct Syntax {
 }
 
 impl Syntax {
-    /// The first element shows it more reliably than the declared transfer syntax does. Its group is a small number.
+    /// Detects the syntax from the first element, which is more reliable than the declared transfer syntax. That element's group
+    /// is a small number, which shows the byte order.
     pub fn of(start: &[u8; 8]) -> Self {
         Self { is_explicit: has_representation(start), is_big_endian: start[0] == 0 && start[1] != 0 }
     }
@@ -58,10 +59,10 @@ const fn has_representation(start: &[u8; 8]) -> bool {
     start[4].is_ascii_uppercase() && start[5].is_ascii_uppercase()
 }
 
-/// The next bytes.
+/// Reads the next `N` bytes.
 ///
 /// # Errors
-/// The file ends before so many bytes.
+/// The file ends before `N` bytes.
 pub fn read_array<const N: usize>(from: &mut dyn Read) -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
     from.read_exact(&mut bytes).map(|()| bytes)

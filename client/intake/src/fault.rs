@@ -1,9 +1,9 @@
-//! What can be wrong with a file, a row or a value. No text of the file is ever repeated, because it may name a person.
-//! Each fault has a number, under which `text/src/codes/import.txt` has its Portuguese.
+//! The faults of a file, a row or a value. A message never quotes the file, because its text may name a person.
+//! Each fault has a number, under which `text/src/codes/import.txt` has its Portuguese text.
 
 use plantao_message::{Phrase, code, text};
 
-/// Why something is not imported, or not all of it.
+/// Why something is not imported, or is imported only in part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[expect(missing_docs, reason = "each message says it")]
 // `docs/reference/errors.md` is made from these messages, which must stay on one line.
@@ -222,7 +222,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// Whether it is the patient who is in doubt, and not the line.
+    /// Whether the fault concerns the patient's identity rather than the line's content.
     pub const fn is_held_back(&self) -> bool {
         matches!(
             self,
@@ -234,7 +234,7 @@ impl Fault {
         )
     }
 
-    /// Whether the row may be right, and waits until somebody says what it means.
+    /// Whether the row may be correct, but is held until the user says what it means.
     pub const fn is_question(&self) -> bool {
         matches!(
             self,
@@ -361,21 +361,21 @@ impl Fault {
         }
     }
 
-    /// What to do about it.
+    /// Returns advice on how to fix the fault.
     pub fn help(&self) -> &'static str {
         self.advice().local()
     }
 
-    /// As [`Self::help`], for a reader of any language.
+    /// Like [`Self::help`], but as a phrase that can be shown in any language.
     pub const fn advice(&self) -> Phrase {
         code::fix(self.number())
     }
 }
 
-/// A fault, and in a table the column that has it.
+/// A fault, with its column if it is in a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Problem {
-    /// What is wrong.
+    /// The fault of the file, the row or the value.
     pub fault: Fault,
     /// The index in [`Layout::columns`](crate::Layout::columns).
     pub column: Option<u16>,

@@ -1,11 +1,11 @@
-//! What every reader produces. An item says what the source says, in the source's own ids and on its own clock. Its texts
-//! and values are already such that a node accepts them: a reader sets aside what it cannot mend.
+//! The items that every reader produces. An item has the source's data, with the source's own ids and times. Its texts and values
+//! are already valid for a node: a reader sets aside the values that it cannot repair.
 
 use crate::fault::{Fault, Problem};
 use bytes::Bytes;
 use jiff::civil::DateTime;
 
-/// What is imported, in this order.
+/// The phases of an import, in the order in which they run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
@@ -26,7 +26,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// All, in order.
+    /// All phases, in order.
     pub const ALL: [Self; 7] = [
         Self::Organizations,
         Self::Practitioners,
@@ -37,7 +37,7 @@ impl Phase {
         Self::Images,
     ];
 
-    /// Its file in the *standard layout*, which `plantaod extract` writes.
+    /// Returns the phase's file name in the *standard layout*, which `plantaod extract` writes.
     pub const fn file(self) -> &'static str {
         match self {
             Self::Organizations => "organizations.ndjson",
@@ -51,25 +51,25 @@ impl Phase {
     }
 }
 
-/// Where an entry stands.
+/// The position of an entry in the export.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Place {
-    /// The index of its [`Outline`](crate::Outline).
+    /// The index of the part's [`Outline`](crate::Outline).
     pub part: u32,
-    /// The line or row on which it begins, from 1; 0 for a whole file.
+    /// The line or row on which the entry begins, from 1, or 0 for a whole file.
     pub line: u32,
 }
 
 /// One row, resource, event or file.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Entry {
-    /// Where it stands.
+    /// The entry's position in the export.
     pub place: Place,
-    /// What it says, or why it cannot be imported.
+    /// The item, or why the entry cannot be imported.
     pub item: Result<Item, Problem>,
     /// Values that were left out of the item. They stay in its document.
     pub set_aside: Vec<Problem>,
-    /// Why the item must not go in as it is.
+    /// Why the item must not be imported as it is.
     pub doubt: Option<Doubt>,
     /// The patients whose charts may lack a FHIR resource that cannot be imported.
     pub unread_for: Vec<Who>,
@@ -81,19 +81,19 @@ impl Entry {
     }
 }
 
-/// What a reader could only guess.
+/// A reader's uncertainty about an item.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Doubt {
-    /// The item may mean something else. It waits until a correction says what it means.
+    /// The item is ambiguous. It is held until a correction says what it means.
     Meaning(Problem),
     /// The item is a record that the source may or may not mean. A clinician decides in the chart.
     Possible {
-        /// What is in doubt, and where.
+        /// The reason for the doubt, and its column.
         problem: Problem,
         /// A correction names its column, so the person who imports need not be asked again.
         is_answered: bool,
     },
-    /// A correction says that the source does not mean this record.
+    /// A correction says that the source does not mean this record, so it is dismissed.
     Dismissed,
 }
 
@@ -116,28 +116,28 @@ pub enum Item {
 pub enum Moment {
     /// Milliseconds since 1970 in UTC, within the years 1900 to 9999.
     Instant(i64),
-    /// What the unit's clocks showed. A date without a time is its midnight.
+    /// A wall-clock time in the unit's zone. A date without a time means its midnight.
     Local(DateTime),
 }
 
 /// How an item refers to a unit, a professional or a room.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Mention {
-    /// By the id of a resource, which the files or the network must have.
+    /// By the id of a resource, which must exist in the files or in the cluster.
     Id(String),
-    /// As a table or a calendar does. One of the two may be empty. The importer registers a professional or a room that is missing.
+    /// By code and name, as in a table or a calendar. One may be empty. The importer registers a missing professional or room.
     Named {
         /// The source's number.
         code: String,
-        /// Its name.
+        /// The name in the source.
         name: String,
     },
 }
 
-/// How an item refers to a patient. What the source does not say is empty.
+/// How an item refers to a patient. Values that the source lacks are empty.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Who {
-    /// As [`Patient::id`].
+    /// The patient's id in the source, as in [`Patient::id`].
     pub id: String,
     /// One of [`Patient::aliases`].
     pub alias: String,
@@ -147,20 +147,20 @@ pub struct Who {
     pub name: String,
     /// `YYYY-MM-DD`.
     pub birth_date: String,
-    /// For a patient whom only an agenda names.
+    /// The telephone number, for a patient who appears only in an agenda.
     pub phone: String,
-    /// Of a row without a name: the cells of unknown columns that could be one, each with the index of its column.
+    /// If the row has no name: the cells of unknown columns that could be a name, each with its column index.
     pub possible_names: Vec<(usize, String)>,
 }
 
 /// An `Organization`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Unit {
-    /// In the source.
+    /// The unit's id in the source.
     pub id: String,
-    /// Never empty.
+    /// The unit's name, never empty.
     pub name: String,
-    /// It stands in the standard layout, so it is one of the clinic's units. Elsewhere it may be any hospital or insurer.
+    /// The resource is in the standard layout, so it is one of the clinic's units. Elsewhere it may be any hospital or insurer.
     pub is_declared: bool,
     /// The source's own bytes.
     pub document: Bytes,
@@ -169,11 +169,11 @@ pub struct Unit {
 /// A professional.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Practitioner {
-    /// How bookings refer to them.
+    /// How bookings refer to the professional.
     pub id: Mention,
-    /// Never empty.
+    /// The professional's name, never empty.
     pub name: String,
-    /// From a `PractitionerRole` or a column.
+    /// The professional's unit, from a `PractitionerRole` or a column.
     pub unit: Option<Mention>,
     /// The source's own bytes.
     pub document: Bytes,
@@ -182,26 +182,26 @@ pub struct Practitioner {
 /// A `Location`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Room {
-    /// In the source.
+    /// The room's id in the source.
     pub id: String,
-    /// Never empty.
+    /// The room's name, never empty.
     pub name: String,
-    /// Whose it is.
+    /// The unit that the room belongs to.
     pub unit: Option<Mention>,
-    /// It stands in the standard layout. Another one may be a hospital's ward, and is registered only if a booking needs it.
+    /// The resource is in the standard layout. Any other room may be a hospital's ward, and is registered only for a booking.
     pub is_declared: bool,
     /// The source's own bytes.
     pub document: Bytes,
 }
 
-/// A patient. What the source does not say is empty.
+/// A patient. Values that the source lacks are empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Patient {
-    /// In the source: up to 64 bytes without control characters.
+    /// The patient's id in the source: up to 64 bytes without control characters.
     pub id: String,
-    /// Other things by which the source refers to them, such as `SYSTEM|VALUE` of an identifier. At most 8.
+    /// Other keys by which the source refers to the patient, such as `SYSTEM|VALUE` of an identifier. At most 8.
     pub aliases: Vec<String>,
-    /// Never empty.
+    /// The patient's name, never empty.
     pub name: String,
     /// *Nome social*.
     pub social_name: String,
@@ -209,48 +209,48 @@ pub struct Patient {
     pub cpf: String,
     /// `YYYY-MM-DD`.
     pub birth_date: String,
-    /// At most 8.
+    /// At most 8 telephone numbers.
     pub phones: Vec<String>,
     /// E-mail address.
     pub email: String,
-    /// Who registered them.
+    /// The unit that registered the patient.
     pub unit: Option<Mention>,
     /// A FHIR `Patient`.
     pub document: Bytes,
-    /// Without an id, a patient is known by the name and one more value. This is that value as released versions read it, if
-    /// they read another one.
+    /// A patient without an id is identified by the name and one more value. This is that value as released versions read it, if
+    /// it differs from what this version reads.
     pub released_key: Option<String>,
 }
 
 /// An entry of a chart.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Record {
-    /// In the source; empty if it has none. Then the document identifies it.
+    /// The record's id in the source. If it is empty, the document identifies the record.
     pub id: String,
-    /// Whose it is.
+    /// The record's patient.
     pub patient: Who,
-    /// Its FHIR resource type.
+    /// The FHIR resource type.
     pub kind: String,
-    /// When it was written, if the source says so.
+    /// When the record was written, if the source says so.
     pub authored: Option<Moment>,
-    /// The source says that it was never true.
+    /// The source marks the record as entered in error.
     pub is_entered_in_error: bool,
     /// A FHIR resource.
     pub document: Bytes,
-    /// Where it was written, if the source says so. Otherwise that is its patient's unit.
+    /// The unit in which the record was written, if the source says so. The default is the patient's unit.
     pub unit: Option<Mention>,
-    /// Set if its row is a booking or a visit, which registers a patient whom nobody knows.
+    /// Set if the record's row is a booking or a visit. Such a row registers an unknown patient.
     pub visit: Option<VisitAt>,
 }
 
 /// Where a visit takes place.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct VisitAt {
-    /// `None` if the row does not say.
+    /// The visit's unit, or `None` if the row names none.
     pub unit: Option<Mention>,
 }
 
-/// What a consent allows.
+/// The purpose that a consent permits.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[expect(missing_docs, reason = "as in consents.proto")]
 pub enum Purpose {
@@ -263,40 +263,40 @@ pub enum Purpose {
     Privacy,
 }
 
-/// What a patient said.
+/// The patient's answer in a consent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// A plain yes.
     Given,
-    /// It was given, and is not in force any more.
+    /// The consent was given, but is no longer in force.
     Withdrawn,
     /// Anything else: a refusal, a draft, a consent with limits, or one that is not understood.
     Doubtful(Fault),
 }
 
-/// A `Consent`. One whose patient can be read is always an item, so that a refusal is never missed.
+/// A `Consent`. A consent with a readable patient always becomes an item, so that a refusal is never missed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Consent {
-    /// In the source; empty if it has none.
+    /// The consent's id in the source, or empty.
     pub id: String,
-    /// Whose it is.
+    /// The consent's patient.
     pub patient: Who,
-    /// Only [`Answer::Given`] becomes a consent of the network.
+    /// Only [`Answer::Given`] becomes a consent in the cluster.
     pub answer: Answer,
-    /// Sorted, never empty.
+    /// The purposes, sorted and never empty.
     pub purposes: Vec<Purpose>,
-    /// Nothing in it speaks of treatment, although `purposes` has that.
+    /// `purposes` includes treatment only by assumption: the consent does not mention it.
     pub is_treatment_assumed: bool,
-    /// A consent that is given has one.
+    /// The start of validity. Always set for a consent that is given.
     pub valid_from: Option<Moment>,
-    /// The first instant after it.
+    /// The exclusive end of validity.
     pub valid_until: Option<Moment>,
     /// A FHIR `Consent`.
     pub document: Bytes,
 }
 
 impl Consent {
-    /// Its purposes without an assumed treatment; privacy if it names no other.
+    /// Returns the purposes without an assumed treatment, or privacy if no other purpose remains.
     pub fn named_purposes(&self) -> Vec<Purpose> {
         let mut named = self.purposes.clone();
         named.retain(|purpose| !self.is_treatment_assumed || *purpose != Purpose::Treatment);
@@ -304,7 +304,7 @@ impl Consent {
     }
 }
 
-/// Where a booking is in its life.
+/// The status of a booking.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "as in agenda.proto")]
@@ -318,26 +318,26 @@ pub enum Status {
     NoShow,
 }
 
-/// A booking, or without a patient a block.
+/// A booking, or a block if it has no patient.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Booking {
-    /// In the source; empty if it has none. Then patient, professional and start identify it.
+    /// The booking's id in the source. If it is empty, the patient, the professional and the start identify the booking.
     pub id: String,
-    /// `None` for a block.
+    /// The patient, or `None` for a block.
     pub patient: Option<Who>,
-    /// Who attends.
+    /// The attending professional.
     pub practitioner: Option<Mention>,
-    /// In which room.
+    /// The booked room.
     pub room: Option<Mention>,
-    /// In which unit.
+    /// The booking's unit.
     pub unit: Option<Mention>,
-    /// Its first instant.
+    /// The inclusive start.
     pub start: Moment,
-    /// The first instant after it.
+    /// The exclusive end.
     pub end: Moment,
-    /// What became of it.
+    /// The booking's status.
     pub status: Status,
-    /// Its row has no cell with a status, or an empty one.
+    /// The row's status cell is missing or empty.
     pub lacks_status: bool,
     /// The service, or the reason of a block: one line of at most 80 characters.
     pub service: String,
@@ -345,11 +345,11 @@ pub struct Booking {
     pub document: Bytes,
     /// The patient's number, if released versions took it for the id of the booking. Otherwise empty.
     pub released_id: String,
-    /// Of a calendar's event. Its patient is then only a guess.
+    /// Set for a calendar event, whose patient is only a guess.
     pub title: Option<Box<Title>>,
 }
 
-/// What somebody typed into a calendar.
+/// The free-text title of a calendar event.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Title {
     /// One line, for [`named_in`](crate::named_in). Empty if the event says elsewhere who the patient is.
@@ -360,43 +360,43 @@ pub struct Title {
     pub possible_allergy: Option<Bytes>,
 }
 
-/// An image or a document. [`Export::content`](crate::Export::content) gives its bytes, and says which of the two it is.
+/// An image or a document. [`Export::content`](crate::Export::content) returns its bytes, and says which of the two it is.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Attachment {
-    /// In the source; empty if it has none.
+    /// The attachment's id in the source, or empty.
     pub id: String,
-    /// Whose it is.
+    /// The patient or unit that owns the file.
     pub owner: Owner,
-    /// Where its bytes are.
+    /// Where the file's bytes are.
     pub location: Location,
     /// Letters and digits, such as `before` or `term`; empty if the source does not say.
     pub kind: String,
-    /// The date that a table gives it. It overrules the camera's.
+    /// The date from a table's row. It overrides the camera's date.
     pub date: Option<Moment>,
-    /// The size that a table gives it.
+    /// The size that a table's row states.
     pub bytes: Option<u64>,
-    /// The digest that a table gives it. Such a row vouches for its file, whatever patient a DICOM header names.
+    /// The digest that a table's row states. Such a row vouches for its file, whatever patient a DICOM header names.
     pub sha256: Option<[u8; 32]>,
-    /// The source keeps it as a document, even if it is a picture.
+    /// The source stores the file as a document, even if it is a picture.
     pub is_document: bool,
     /// The id of a booking in the source, or empty.
     pub visit: String,
     /// The id of a consent in the source, or empty.
     pub consent: String,
-    /// At most 300 characters.
+    /// The attachment's name, of at most 300 characters.
     pub name: String,
-    /// At most 2,000 characters.
+    /// Remarks, of at most 2,000 characters.
     pub remarks: String,
 }
 
-/// Whose file it is.
+/// The owner of an attachment.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Owner {
     /// A row or a resource names the patient.
     Patient(Who),
-    /// What its folders, its name or its DICOM header may mean. It is imported if they lead to exactly one patient.
+    /// The candidates from the file's folders, name or DICOM header. The file is imported if they match exactly one patient.
     OneOf(Vec<Who>),
-    /// It is the unit's own document.
+    /// The document belongs to a unit, not to a patient.
     Unit(Mention),
 }
 
@@ -405,33 +405,33 @@ pub enum Owner {
 pub enum Location {
     /// In the file with this [`Outline`](crate::Outline).
     Part(u32),
-    /// Here: they stood in a resource that is too large for a record.
+    /// In memory, extracted from a resource that is too large for a record.
     Inline(Bytes),
 }
 
-/// The opened bytes of an attachment, and what they say about themselves.
+/// The opened bytes of an attachment, and the metadata read from them.
 #[derive(Debug)]
 pub struct Content {
-    /// To send.
+    /// The bytes to upload.
     pub body: Body,
-    /// How many bytes it has.
+    /// The size of the body.
     pub bytes: u64,
-    /// Of all of them.
+    /// The digest of the whole body.
     pub sha256: [u8; 32],
-    /// An image in a format that a node takes. Anything else is a document.
+    /// The file is an image in a format that a node accepts. Anything else is a document.
     pub is_image: bool,
-    /// When the camera or the device made it.
+    /// When the camera or the device took the image.
     pub taken: Option<Moment>,
     /// When the file was last written.
     pub modified: Option<Moment>,
-    /// Whom a DICOM header names, unless it is anonymous.
+    /// The patient in the DICOM header, unless it is anonymised.
     pub patient: Option<Who>,
 }
 
 /// Bytes that can be read at any offset.
 #[derive(Debug)]
 pub enum Body {
-    /// The file itself, or a nameless copy of a large member of an archive.
+    /// The file itself, or an anonymous temporary copy of a large archive member.
     File(std::fs::File),
     /// In memory.
     Memory(Bytes),

@@ -1,4 +1,4 @@
-//! Reads what other software exported, and turns it into [`Item`]s. It knows nothing of the network, never prints, and blocks.
+//! Turns the exports of other software into [`Item`]s. This crate knows no cluster, never prints, and uses blocking I/O.
 //!
 //! ```text
 //! paths ─► inventory ─► recognise ─┬► fhir      NDJSON, arrays, Bundles ─┐
@@ -8,6 +8,7 @@
 //! ```
 //! [`Export::open`] reads every file once, to say what it is and to count its items. [`Export::read`] then reads the files of one
 //! [`Phase`] again, so no file has to fit into memory.
+#![warn(missing_docs)]
 
 mod calendar;
 mod export;
@@ -41,9 +42,9 @@ pub use table::{
 
 /// The longest line or single resource that is read, in bytes.
 pub const LINE_BYTES_MAX: usize = 1 << 20;
-/// The largest document of a patient, a record or a consent that a node takes.
+/// The largest document of a patient, a record or a consent that a node accepts.
 pub const DOCUMENT_BYTES_MAX: usize = 48 << 10;
-/// The largest document of a booking that a node takes.
+/// The largest document of a booking that a node accepts.
 pub const APPOINTMENT_DOCUMENT_BYTES_MAX: usize = 16 << 10;
 
 /// Takes the entries of a part, each with the phase in which it is imported.

@@ -1,4 +1,4 @@
-//! How much an export may hold. A file past a limit is refused as a whole, before any of it is imported.
+//! Size limits of an export. A file that exceeds a limit is refused as a whole, before any of it is imported.
 
 const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;
@@ -6,28 +6,28 @@ const GIB: u64 = 1 << 30;
 /// The bounds of one export.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// Files and folders in all, with the members of archives. Each takes about 1.5 KiB of memory.
+    /// The total number of files and folders, including archive members. Each takes about 1.5 KiB of memory.
     pub files_max: u32,
-    /// Folders inside each other, below the one that was named.
+    /// The nesting depth of folders below the given one.
     pub depth_max: usize,
-    /// Entries of one ZIP archive.
+    /// The number of entries in one ZIP archive.
     pub archive_entries_max: usize,
-    /// What one ZIP or gzip file may expand to, with the archives inside it.
+    /// The expanded size of one ZIP or gzip file, including nested archives.
     pub expanded_bytes_max: u64,
-    /// How many times its own size such a file may expand. Real exports reach 50, and a bomb about 1,000.
+    /// The expansion ratio of a ZIP or gzip file. Real exports reach 50, and a bomb about 1,000.
     pub expansion_max: u64,
-    /// What such a file may expand to, however small it is.
+    /// A ZIP or gzip file may expand to this size regardless of its ratio.
     pub expanded_bytes_free: u64,
-    /// The largest member of an archive that is unpacked into memory. A larger one goes into a nameless temporary file.
+    /// The largest archive member that is unpacked into memory. A larger one goes into an anonymous temporary file.
     pub memory_bytes_max: u64,
-    /// What one workbook may expand to.
+    /// The expanded size of one workbook.
     pub workbook_bytes_max: u64,
-    /// The texts and styles of one workbook, which are held in memory.
+    /// The size of one workbook's texts and styles, which are held in memory.
     pub workbook_strings_bytes_max: u64,
 }
 
 impl Limits {
-    /// For a file that a person uploads to the page. All that it may expand to fits into memory, so no byte reaches a disk.
+    /// Limits for a file uploaded through the web app. Its expanded content always fits into memory, so no byte reaches a disk.
     pub const UPLOAD: Self = Self {
         files_max: 5_000,
         depth_max: 16,
@@ -40,7 +40,7 @@ impl Limits {
         workbook_strings_bytes_max: 32 * MIB,
     };
 
-    /// What a compressed file of `packed_bytes` may expand to.
+    /// Returns the maximum expanded size of a compressed file of `packed_bytes`.
     pub(crate) fn allowance(&self, packed_bytes: u64) -> u64 {
         packed_bytes.saturating_mul(self.expansion_max).max(self.expanded_bytes_free).min(self.expanded_bytes_max)
     }

@@ -1,4 +1,4 @@
-//! What a first reading found out about a file. It holds no value of any row, except the words for statuses and a few samples.
+//! The result of the first pass over a file. It holds no row values, except status words and a few samples.
 
 use crate::fault::Problem;
 use crate::item::{Phase, Status};
@@ -8,17 +8,17 @@ use serde::Serialize;
 /// One *part* of an export: a file, a member of an archive, or a sheet of a workbook.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Outline {
-    /// Its path below the folder that was named: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
+    /// The part's path below the given folder: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
     pub name: String,
-    /// What its content shows it to be.
+    /// The format detected from the part's content.
     pub format: Format,
-    /// Whether it is read.
+    /// Whether the part is read.
     pub verdict: Verdict,
-    /// Its entries, by [`Phase`].
+    /// The number of entries in each [`Phase`].
     pub entries: [u32; Phase::ALL.len()],
-    /// FHIR resources that are about no patient, such as a `Provenance`. They are no entries.
+    /// The number of skipped FHIR resources that concern no patient, such as a `Provenance`. They do not count as entries.
     pub passed_over: u32,
-    /// Only of a table, also one that is not read.
+    /// The column layout if the part is a table, even if the table is not read.
     pub table: Option<Box<Layout>>,
 }
 
@@ -38,42 +38,42 @@ pub enum Format {
     Other,
 }
 
-/// What happens to a part.
+/// Whether a part is read, and if not, why.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Verdict {
-    /// Its entries are imported, or a row of a table attaches it.
+    /// The part's entries are imported, or a table's row attaches the part.
     Read,
-    /// It is not read, and holds nothing that is missed: a `README`, a `Thumbs.db`, a second view of the same data.
+    /// The part is skipped, and no data is lost: a `README`, a `Thumbs.db`, or a second view of the same data.
     Ignored(Problem),
-    /// It is not read, and may hold clinical data. The number is the line that shows the problem, or 0.
+    /// The part is not read, and may hold clinical data. The number is the line with the problem, or 0.
     Unread(Problem, u32),
 }
 
 /// How the columns of a table were matched.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Layout {
-    /// What its rows are; `None` if the columns do not show it.
+    /// The kind of the rows, or `None` if the columns do not show it.
     pub kind: Option<TableKind>,
     /// The line with the columns' titles.
     pub header_line: u32,
-    /// The last row, if no line end follows it. Some programs write so, and so does an export that was cut short.
+    /// The line of the last row, if no line end follows it. Some programs omit that line end, but so does a truncated export.
     #[serde(skip)]
     pub open_line: Option<u32>,
-    /// From left to right.
+    /// The columns, from left to right.
     pub columns: Vec<Column>,
-    /// What only a person can say about it.
+    /// The questions about the table that the user must answer.
     #[serde(skip)]
     pub questions: Questions,
 }
 
-/// What a table leaves open. [`Corrections`](crate::Corrections) answer it.
+/// The open questions about a table. [`Corrections`](crate::Corrections) answer them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Questions {
     /// The indexes of the columns whose meaning is in doubt.
     pub columns: std::collections::BTreeSet<usize>,
-    /// Those that may hold the patient's name, in rows without one. They need no answer until one names another patient.
+    /// The columns that may hold the patient's name in rows that lack one. They need no answer until one names another patient.
     pub possible_names: std::collections::BTreeSet<usize>,
-    /// The first [`STATUSES_MAX`] words of an agenda for a status, each with what it becomes.
+    /// The first [`STATUSES_MAX`] distinct status words of an agenda, each with the status that it maps to.
     pub statuses: Vec<StatusWord>,
     /// Some cells have notes.
     pub has_notes: bool,
@@ -83,7 +83,8 @@ pub struct Questions {
     pub is_kind_in_doubt: bool,
     /// The questions that belong to no single row.
     pub of_table: Vec<Problem>,
-    /// Those go to `todo`, and are no issues: see [`Corrections::defers_questions`](crate::Corrections::defers_questions).
+    /// The questions go to `todo`, and do not count as issues. See
+    /// [`Corrections::defers_questions`](crate::Corrections::defers_questions).
     pub are_deferred: bool,
     /// Up to three different values of each column. They are personal data.
     pub samples: Vec<Vec<String>>,
@@ -96,25 +97,25 @@ impl Questions {
     }
 }
 
-/// A program has about a dozen.
+/// Limit on the status words that are listed for a table. A typical program has about a dozen.
 pub const STATUSES_MAX: usize = 40;
 
-/// One status of a source.
+/// A status word that a source uses.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct StatusWord {
-    /// As the first such row writes it.
+    /// The word as spelled in the first row that has it.
     pub word: String,
-    /// `None` if it is not known.
+    /// The status that the word maps to, or `None` if the word is unknown.
     pub status: Option<Status>,
-    /// How many rows have it.
+    /// The number of rows with this word.
     pub rows: u64,
 }
 
 /// A column of a table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Column {
-    /// As the file writes it, without control characters, cut to 80 characters.
+    /// The title as in the file, without control characters, cut to 80 characters.
     pub title: String,
-    /// `None`: its values are only kept in each row's document.
+    /// The column's meaning. With `None`, its values are only kept in each row's document.
     pub meaning: Option<Meaning>,
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-/// The directory that `TMPDIR` names, or else `/tmp`, or `/var/tmp` if `/tmp` is in memory.
+/// Returns `TMPDIR` if it is set. Otherwise returns `/tmp`, or `/var/tmp` if `/tmp` is in memory.
 #[must_use]
 pub fn scratch_directory() -> PathBuf {
     // A `/tmp` on a disk is preferred, because the next boot deletes what a killed process left there.

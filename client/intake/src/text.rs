@@ -1,7 +1,7 @@
 //! Turns text in any usual encoding into UTF-8 without a byte order mark.
 //!
-//! A mark, or the zero bytes of UTF-16, show the encoding at once. Otherwise the bytes pass unchanged until the first one that is
-//! not ASCII, and the text from there on decides. A file that is mostly UTF-8 stays as it is, so that a reader can name its bad line.
+//! A byte order mark, or the zero bytes of UTF-16, show the encoding at once. Otherwise bytes pass unchanged up to the first
+//! non-ASCII byte, and the text from there on decides. Mostly valid UTF-8 stays as it is, so a reader can report its bad line.
 
 use encoding_rs::{Decoder, Encoding, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use std::io::{self, BufRead, Read};
@@ -62,7 +62,7 @@ impl<R: Read> Decoded<R> {
             Charset::Dos => from_dos(&raw).into_bytes(),
             Charset::Other(decoder) => {
                 let mut text = String::with_capacity(decoder.max_utf8_buffer_length(raw.len()).unwrap_or_default());
-                // The capacity holds all of it, and what is malformed becomes U+FFFD.
+                // The output has capacity for the whole chunk, and malformed bytes become U+FFFD.
                 let _ = decoder.decode_to_string(&raw, &mut text, self.is_at_end);
                 text.into_bytes()
             }
@@ -99,7 +99,7 @@ impl<R: Read> Read for Decoded<R> {
 }
 
 impl Charset {
-    /// With the length of its byte order mark.
+    /// Detects the charset from the first bytes, and returns it with the length of the byte order mark.
     fn of_start(start: &[u8]) -> (Self, usize) {
         match Encoding::for_bom(start) {
             Some((encoding, mark_bytes)) if encoding == UTF_8 => (Self::Utf8, mark_bytes),
@@ -138,7 +138,7 @@ impl Charset {
     }
 }
 
-/// Quotes, dashes and signs that are common in Windows-1252, and letters in the other code pages.
+/// Whether the byte is a common quote, dash or sign in Windows-1252. The other code pages have letters there.
 const fn is_windows_sign(byte: u8) -> bool {
     matches!(byte, 0x80 | 0x85 | 0x91..=0x97 | 0x99 | 0xa0 | 0xa3 | 0xb5..=0xb7)
 }
@@ -159,7 +159,7 @@ pub(crate) fn from_dos(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| if byte.is_ascii() { char::from(*byte) } else { upper_half(*byte) }).collect()
 }
 
-/// A few bytes in any of these encodings, such as the beginning of a file.
+/// Decodes a short sample, such as the beginning of a file, from any supported encoding.
 pub(crate) fn decode(bytes: &[u8]) -> String {
     let mut text = Vec::new();
     Decoded::new(bytes).read_to_end(&mut text).expect("reading from memory does not fail");
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn typographic_signs_alone_mean_windows() {
+    fn typographic_signs_alone_select_windows_1252() {
         assert_eq!(decode(b"D\x92Avila \x96 \x93ok\x94"), "D’Avila – “ok”");
     }
 

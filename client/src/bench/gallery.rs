@@ -1,4 +1,4 @@
-//! Images for a run: of a size that is asked for, each different in every chunk, so that no store finds one there.
+//! Generates the images of a benchmark run. Every chunk of every image is unique, so that no chunk store can deduplicate it.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -12,34 +12,33 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::SystemTime;
 
-/// Images that reads choose from, at most, and all of them together in bytes.
+/// Limits on the number and the total size of the images that reads choose from.
 const IMAGES: u64 = 32;
 const IMAGES_BYTES: u64 = 256 << 20;
-/// Where the number of a chunk stands in it: behind what says that this is DICOM.
+/// The offset of a chunk's unique number, just after the DICOM signature.
 const STAMP: usize = 132;
-/// Smallest image of a run: what a stamp needs.
+/// The smallest image of a run, which has just enough room for the stamp.
 pub(super) const BYTES_MIN: usize = STAMP + 8;
-/// Largest.
 pub(super) const BYTES_MAX: usize = IMAGE_BYTES_MAX as usize;
 
-/// Images that are made as they are stored, all of one patient.
+/// Generates and stores images, all for one patient.
 pub struct Gallery {
     unit: Id,
     patient: Id,
     consent: Id,
-    /// What every image begins from; bytes that do not compress.
+    /// The incompressible bytes from which every image is derived.
     base: Vec<u8>,
     next: AtomicU64,
     images: Vec<Id>,
 }
 
 impl Gallery {
-    /// With a new consent of `patient`. Each image has `bytes`, from 140 to 2 GiB, which are held in memory once.
+    /// Grants a new consent for `patient`. Each image has `bytes` bytes, from 140 to 2 GiB, and one copy is held in memory.
     pub fn prepare(cluster: &Cluster, unit: Id, patient: Id, bytes: usize) -> BoxFuture<'_, Result<Self, Error>> {
         Box::pin(async move { Self::with_images(cluster, unit, patient, bytes, false).await })
     }
 
-    /// As [`Self::prepare`], and with images to read where `reads` says so.
+    /// Like [`Self::prepare`], but also stores images to read if `reads` is set.
     pub(super) async fn with_images(
         cluster: &Cluster,
         unit: Id,
@@ -60,7 +59,7 @@ impl Gallery {
             document: Bytes::from_static(b"{}"),
         };
         cluster.grant_consent(request).await?;
-        // From a random start, so that no two runs make the same bytes.
+        // The seed is random, so that no two runs generate the same bytes.
         let start = u64::from_le_bytes(random()?.as_bytes()[..8].try_into().unwrap_or_default()) | 1;
         let mut base = Vec::with_capacity(bytes + 8);
         let mut state = start;
@@ -84,12 +83,12 @@ impl Gallery {
         Ok(gallery)
     }
 
-    /// The consent that covers them.
+    /// Returns the id of the consent that covers the images.
     pub fn consent(&self) -> Id {
         self.consent
     }
 
-    /// Stores one that nobody has, up to its acknowledgement; gives its id. Holds its bytes meanwhile.
+    /// Stores a new unique image, waits for the acknowledgement, and returns its id. The image is held in memory meanwhile.
     pub fn put<'a>(&'a self, cluster: &'a Cluster) -> BoxFuture<'a, Result<Id, Error>> {
         Box::pin(async move {
             let image_id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
@@ -109,7 +108,7 @@ impl Gallery {
             let mut bytes = self.base.clone();
             for chunk in bytes.chunks_mut(CHUNK_BYTES as usize) {
                 let stamp = self.next.fetch_add(1, Ordering::Relaxed).to_le_bytes();
-                // The last chunk may be shorter than where a stamp stands.
+                // The last chunk may be too short to hold a stamp at the usual offset.
                 match chunk.get_mut(STAMP..STAMP + 8) {
                     Some(place) => place.copy_from_slice(&stamp),
                     None => chunk.iter_mut().zip(stamp).for_each(|(byte, stamp)| *byte ^= stamp),
@@ -119,13 +118,13 @@ impl Gallery {
                 Ok(_) => Ok(image_id),
                 Err(PutError::Call(error)) => Err(error),
                 Err(PutError::Waiting { .. }) => Err(Error::Protocol("an image that waits for another site")),
-                // What is in memory can be read, and is what it was.
+                // Reading from memory cannot fail, and the bytes cannot change.
                 Err(_) => Err(Error::Protocol("an image of a run that cannot be put")),
             }
         })
     }
 
-    /// Reads the `nth` as the node has it, and compares its SHA-256.
+    /// Reads image `nth` with a local read, and verifies its SHA-256.
     pub(super) async fn get(&self, cluster: &Cluster, nth: u64) -> Result<(), Error> {
         let at = usize::try_from(nth % self.images.len().max(1) as u64).unwrap_or(0);
         let image_id = self.images.get(at).ok_or(Error::Protocol("a run without images"))?.to_wire();

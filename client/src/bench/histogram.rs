@@ -1,9 +1,9 @@
 //! Latencies in logarithmic buckets: fixed memory, an error below 1.6 %, merged without loss.
 
-/// Sub-buckets of each power of two, as a power of two: 64 give the error above.
+/// Log2 of the number of sub-buckets per power of two. 64 sub-buckets give the error of 1.6 %.
 const FINE_BITS: u32 = 6;
 const FINE: u64 = 1 << FINE_BITS;
-/// Up to 2^40 microseconds, twelve days.
+/// Enough buckets for 2^40 microseconds, which is twelve days.
 const BUCKETS: usize = ((40 - FINE_BITS as usize) + 1) << FINE_BITS;
 
 /// Counts of durations in microseconds.
@@ -24,7 +24,7 @@ fn bucket(us: u64) -> usize {
     (at as usize).min(BUCKETS - 1)
 }
 
-/// The largest value of a bucket: a quantile is never told too small.
+/// Returns the largest value of a bucket, so that a quantile is never under-reported.
 fn upper(bucket: usize) -> u64 {
     let bucket = bucket as u64;
     if bucket < FINE {
@@ -61,7 +61,7 @@ impl Histogram {
         self.max
     }
 
-    /// The least value that `thousandths` of all do not exceed; 0 without any.
+    /// Returns the smallest value that `thousandths` of all samples do not exceed, or 0 if there are no samples.
     pub(super) fn quantile(&self, thousandths: u64) -> u64 {
         let wanted = (u128::from(self.total) * u128::from(thousandths)).div_ceil(1_000).max(1);
         let mut seen = 0_u128;

@@ -1,8 +1,8 @@
-//! Load: how many operations a cluster does, and how long each takes, seen by programs that wait for each answer.
+//! A load generator, which measures a cluster's throughput and latency as clients see them.
 //!
-//! A closed loop: each of `clients` sends its next operation when the last one was answered. Clients share at most
-//! [`BenchOptions::connections_max`] connections, spread over all endpoints. What is written (a unit, professionals,
-//! rooms, patients, records, bookings a century away) stays in the cluster: a run is for one that holds no real data.
+//! The loop is closed: each of `clients` sends its next operation when the last one has been answered. Clients share at most
+//! [`BenchOptions::connections_max`] connections, spread over all endpoints. The written data (a unit, professionals, rooms,
+//! patients, records, bookings a century away) stays in the cluster, so run this only on a cluster without real data.
 
 mod gallery;
 mod histogram;
@@ -25,18 +25,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 use tokio::task::JoinSet;
 
-/// 2100-01-01T00:00:00Z: no real booking is there.
+/// 2100-01-01T00:00:00Z, far from any real booking.
 const AGENDA_START_MS: i64 = 4_102_444_800_000;
-/// Of a booking.
+/// The length of a booking.
 const SLOT_MS: i64 = 15 * 60 * 1_000;
-/// Professionals, rooms and patients of a run; also the records that reads choose from.
+/// Limit on the number of professionals, rooms and patients that a run registers.
 const COLUMNS_MAX: usize = 64;
-/// Records that reads choose from.
+/// The number of records that reads choose from.
 const RECORDS: usize = 1_024;
-/// Preparing is not measured, but must not take for ever.
+/// The number of concurrent calls during preparation, which is not measured but should be quick.
 const PREPARING: usize = 32;
 
-/// What is done over and over.
+/// The operation that a run repeats.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BenchKind {
@@ -46,44 +46,44 @@ pub enum BenchKind {
     Book,
     /// Reads a record of `value_bytes`, linearizable.
     Read,
-    /// Reads a record of `value_bytes` as the node has it.
+    /// Reads a record of `value_bytes` from the node's local state.
     ReadLocal,
-    /// Stores an image of `image_bytes`, up to its acknowledgement.
+    /// Stores an image of `image_bytes`, and waits for the acknowledgement.
     ImagePut,
-    /// Reads an image of `image_bytes` as the node has it, and compares its SHA-256.
+    /// Reads an image of `image_bytes` with a local read, and verifies its SHA-256.
     ImageGet,
 }
 
 impl BenchKind {
-    /// Whether `image_bytes` is what counts.
+    /// Whether the operation works on images, so that `image_bytes` applies.
     pub const fn is_of_images(self) -> bool {
         matches!(self, Self::ImagePut | Self::ImageGet)
     }
 }
 
-/// A run.
+/// The parameters of a benchmark run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BenchOptions {
-    /// What.
+    /// The operation to repeat.
     pub kind: BenchKind,
-    /// Programs at once, from 1 to 4,096.
+    /// The number of concurrent clients, from 1 to 4,096.
     pub clients: usize,
-    /// How long it is measured.
+    /// The length of the measurement.
     pub duration: Duration,
-    /// How long it runs before that.
+    /// The unmeasured time before the measurement.
     pub warmup: Duration,
-    /// Of a record's document, from 1 to 48 KiB.
+    /// The size of a record's document, from 1 byte to 48 KiB.
     pub value_bytes: usize,
-    /// Of an image, from 140 bytes to 2 GiB; each client holds one in memory.
+    /// The size of an image, from 140 bytes to 2 GiB. Each client holds one image in memory.
     pub image_bytes: usize,
-    /// Over all endpoints together; the cluster must have been opened with at least
+    /// The total number of connections over all endpoints. The cluster must have been opened with at least
     /// [`Self::connections_per_endpoint`].
     pub connections_max: usize,
 }
 
 impl BenchOptions {
-    /// A run of `kind` with 64 clients, ten seconds after one of warming up, 256 bytes, and 16 connections: as the
-    /// figures that it is compared with were made.
+    /// Returns the defaults for `kind`: 64 clients, 16 connections, 256 bytes, and ten seconds after one second of warm-up. The
+    /// figures that runs are compared with were measured that way.
     pub fn new(kind: BenchKind) -> Self {
         Self {
             kind,
@@ -96,68 +96,68 @@ impl BenchOptions {
         }
     }
 
-    /// For [`crate::ConnectOptions::connections`], with so many endpoints.
+    /// Returns the value for [`crate::ConnectOptions::connections`], given the number of endpoints.
     pub fn connections_per_endpoint(&self, endpoints: usize) -> usize {
         self.connections_max.min(self.clients).div_ceil(endpoints.max(1)).max(1)
     }
 }
 
-/// Why a run could not be made.
+/// Why a run could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum BenchError {
-    /// Outside its bounds.
+    /// An option is out of bounds.
     #[error("{what} lies outside its bounds: {bounds}")]
     Option {
-        /// Which.
+        /// The option's name.
         what: &'static str,
-        /// As text.
+        /// The allowed range, as text.
         bounds: &'static str,
     },
-    /// What a run needs could not be registered.
+    /// The data that the run needs could not be registered.
     #[error("the run could not be prepared")]
     Prepare(#[source] Error),
 }
 
-/// What a run gave. Times in milliseconds.
+/// The results of a run. Latencies are in milliseconds.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct BenchReport {
-    /// What.
+    /// The repeated operation.
     pub kind: BenchKind,
-    /// Programs at once.
+    /// The number of concurrent clients.
     pub clients: usize,
-    /// Of a record's document.
+    /// The size of a record's document.
     pub value_bytes: usize,
-    /// Of an image, for kinds of images.
+    /// The size of an image, for image operations.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image_bytes: Option<usize>,
-    /// Millions of bytes of images a second, for kinds of images.
+    /// The throughput in millions of bytes per second, for image operations.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mb_per_second: Option<f64>,
-    /// How long it was measured, exactly.
+    /// The exact length of the measurement.
     pub seconds: f64,
-    /// Operations that were done.
+    /// The number of completed operations.
     pub ops: u64,
-    /// Per second.
+    /// Completed operations per second.
     pub ops_per_second: f64,
-    /// Half took at most so long.
+    /// The median latency.
     pub p50: f64,
-    /// 99 of 100.
+    /// The 99th percentile of latency.
     pub p99: f64,
-    /// 999 of 1,000.
+    /// The 99.9th percentile of latency.
     pub p999: f64,
-    /// The longest.
+    /// The highest latency.
     pub max: f64,
     /// Operations that were refused or had no answer.
     pub errors: u64,
-    /// Writes whose outcome nobody said.
+    /// Writes whose outcome is unknown.
     pub unknown: u64,
-    /// Operations that were done at the second try or later.
+    /// Operations that succeeded after at least one retry.
     pub retried: u64,
     /// The first error, when there was one.
     pub first_error: Option<String>,
 }
 
-/// What one client counted.
+/// The statistics of one client.
 struct Counted {
     histogram: Histogram,
     errors: u64,
@@ -166,7 +166,7 @@ struct Counted {
     first_error: Option<String>,
 }
 
-/// What a run works on.
+/// The prepared data that a run works on.
 struct Stage {
     unit: Id,
     practitioners: Vec<Id>,
@@ -174,7 +174,7 @@ struct Stage {
     patients: Vec<Id>,
     records: Vec<Id>,
     document: Bytes,
-    /// For kinds of images.
+    /// Set only for image operations.
     gallery: Option<Gallery>,
     /// Numbers operations, so that each books another slot.
     next: AtomicU64,
@@ -195,7 +195,7 @@ pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a,
         }
         let mut all = Counted { histogram: Histogram::new(), errors: 0, unknown: 0, retried: 0, first_error: None };
         while let Some(counted) = clients.join_next().await {
-            // A client that panicked was a bug of this module; its operations are missing, which an error must show.
+            // A client panics only on a bug in this module. Its operations are lost, so the report must show an error.
             let Ok(counted) = counted else {
                 all.errors += 1;
                 continue;
@@ -260,7 +260,7 @@ async fn work(cluster: &Cluster, stage: &Stage, kind: BenchKind, nth: usize, beg
         }
         let done = stage.operation(cluster, kind, nth).await;
         let finished = Instant::now();
-        // Only what was answered within the measured time counts, begun before it or not: the rate is of answers.
+        // Only responses within the measured time count, whenever their request began: the rate is one of responses.
         if finished < begin || finished >= end {
             continue;
         }
@@ -274,7 +274,7 @@ async fn work(cluster: &Cluster, stage: &Stage, kind: BenchKind, nth: usize, beg
                 counted.errors += 1;
                 counted.unknown += u64::from(error.unknown_request().is_some());
                 counted.first_error.get_or_insert_with(|| error.to_string());
-                // A node that refuses at once would otherwise be asked as fast as the processor can.
+                // Without a pause, a node that refuses at once would be called in a busy loop.
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         }
@@ -360,7 +360,7 @@ impl Stage {
         }
     }
 
-    /// Does one; gives the number of tries.
+    /// Performs one operation, and returns the number of attempts.
     async fn operation(&self, cluster: &Cluster, kind: BenchKind, client: usize) -> Result<u32, Error> {
         let nth = self.next.fetch_add(1, Ordering::Relaxed);
         match kind {
@@ -399,7 +399,7 @@ impl Stage {
             }
             BenchKind::Read | BenchKind::ReadLocal => {
                 let read = if kind == BenchKind::Read { LINEARIZABLE } else { LOCAL };
-                // A stride that shares no factor with their number: neighbours in time are no neighbours in the store.
+                // The stride is coprime with the number of records, so consecutive reads are far apart in the store.
                 let at = (nth as usize).wrapping_mul(389) % self.records.len();
                 let record_id = self.records[at].to_wire();
                 cluster.get_record(v1::GetRecordRequest { read: Some(read), record_id, version: 0 }).await?;
@@ -409,7 +409,7 @@ impl Stage {
     }
 }
 
-/// Makes all calls, some at a time. By value and collected first: a stream over borrowed ids would not be `Send`.
+/// Makes all calls with bounded concurrency. Futures are collected first: a stream over borrowed ids would not be `Send`.
 async fn at_once<F, Fut>(ids: &[Id], call: F) -> Result<(), Error>
 where
     F: Fn(usize, Id) -> Fut,
@@ -424,7 +424,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_lies_outside_its_bounds_is_refused() {
+    fn options_out_of_bounds_are_refused() {
         let good = BenchOptions::new(BenchKind::Write);
         assert!(check(&good).is_ok());
         for bad in [
@@ -442,7 +442,7 @@ mod tests {
     }
 
     #[test]
-    fn connections_are_at_most_as_many_as_asked_for_and_at_least_one() {
+    fn connections_per_endpoint_is_at_least_one_and_within_the_limit() {
         let options = BenchOptions::new(BenchKind::Read);
         assert_eq!(options.connections_per_endpoint(3), 6);
         assert_eq!(BenchOptions { clients: 1, ..options.clone() }.connections_per_endpoint(3), 1);

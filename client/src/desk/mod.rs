@@ -1,5 +1,5 @@
-//! The files that the data protection officer hands out: a patient's copy, and tables for spreadsheets. The page and the
-//! command lines share them. The node decides who may read what goes into them.
+//! The files that the data protection officer hands out: a patient's copy, and tables for spreadsheets. The web app and the CLIs
+//! share this code. The node decides who may read the data that goes into the files.
 
 pub mod copy;
 pub mod sheets;
@@ -11,13 +11,13 @@ use bytes::Bytes;
 use plantao_message::Phrase;
 use plantao_proto::public::v1;
 
-/// Far more than any network fills. It stops a node whose tokens never end.
+/// Far more pages than any cluster fills. The limit stops the loop if a node's page tokens never end.
 const PAGES_MAX: usize = 1_000_000;
 
-/// All patients of an incident, by name. Each is an audited read.
+/// Returns all patients that an incident affects, sorted by name. Each patient counts as an audited read.
 ///
 /// # Errors
-/// As any read.
+/// The errors of any read.
 pub async fn all_affected(cluster: &Cluster, number: u32) -> Result<Vec<v1::AffectedPatient>, Error> {
     let (cluster, mut patients, mut page_token) = (cluster.patiently(), Vec::new(), Bytes::new());
     for _ in 0..PAGES_MAX {

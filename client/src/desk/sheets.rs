@@ -6,13 +6,13 @@ use crate::words::fold;
 use crate::{Id, readable};
 use plantao_proto::public::v1::{self, statistics_cell::What};
 
-/// One cell, on one line. No spreadsheet takes it for a formula.
+/// Quotes one cell on one line, so that no spreadsheet takes it for a formula.
 #[must_use]
 pub fn quoted(cell: &str) -> String {
     format!("\"{}\"", guard_cell(cell).replace('"', "\"\"").replace(['\n', '\r'], " "))
 }
 
-/// The counts of one year. It has no totals, because a total would reveal the cells that the node left out.
+/// Returns the counts of one year as CSV. There are no totals, because a total would reveal the cells that the node left out.
 #[must_use]
 pub fn statistics(year: u32, cells: &[v1::StatisticsCell]) -> String {
     let titles = ["Ano", "Mês", "Unidade", "Faixa etária", "Dado", "Situação ou tipo", "Quantidade", "Pacientes"];
@@ -31,7 +31,7 @@ pub fn statistics(year: u32, cells: &[v1::StatisticsCell]) -> String {
     table(titles, cells.iter().map(row))
 }
 
-/// Whom to tell about an incident, and how to reach them.
+/// Returns the patients to notify of an incident, with their contact details, as CSV.
 #[must_use]
 pub fn affected(patients: &[v1::AffectedPatient]) -> String {
     let row = |patient: &v1::AffectedPatient| {
@@ -43,7 +43,7 @@ pub fn affected(patients: &[v1::AffectedPatient]) -> String {
     table(["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"], patients.iter().map(row))
 }
 
-/// Without regard to case and accents; namesakes by id.
+/// Sorts by name, ignoring case and accents. Namesakes are sorted by id.
 pub fn sort_by_name(patients: &mut [v1::AffectedPatient]) {
     patients.sort_by_cached_key(|patient| (fold(&patient.name), patient.id.to_vec()));
 }
@@ -58,7 +58,7 @@ fn labelled(word: &str, name: &str) -> String {
     if name.contains(|c: char| c.is_ascii_digit()) { format!("{word} {name}") } else { name.to_owned() }
 }
 
-/// `0-17` would become a date.
+/// Spells out an age band, because a spreadsheet would turn `0-17` into a date.
 fn age_band(band: &str) -> String {
     match (band.split_once('-'), band.strip_suffix('+')) {
         (Some((from, to)), _) => format!("{from} a {to} anos"),
@@ -68,7 +68,7 @@ fn age_band(band: &str) -> String {
     }
 }
 
-/// Bare digits would lose their zeros, and `+55` would begin a formula.
+/// Formats a number as text. Bare digits would lose their leading zeros, and `+55` would begin a formula.
 fn phone(digits: &str) -> String {
     let written = readable::phone(digits);
     let national = written.trim_start_matches("+55 ");

@@ -1,4 +1,4 @@
-//! What an incident says after a theft: whether the computer was opened again, and who came through the door.
+//! The findings of a theft incident: whether the stolen server was unlocked again, and who came through the gateway.
 
 use crate::Cluster;
 use crate::retry::RetryPolicy;
@@ -6,23 +6,23 @@ use plantao_proto::public::v1::{self, LockEventKind, LockState, LockVerdict};
 use plantao_text::{Lang, say};
 use std::time::Duration;
 
-/// The node waits for silent keepers, and after an order for a majority.
+/// The timeout is long, because the node waits for unresponsive unlock servers, and after an order for a majority.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(15);
 
 /// One answer with its reasons.
 #[derive(Debug)]
 pub struct Finding {
-    /// Nothing in it points to a leak.
+    /// Nothing in the finding points to a leak.
     pub is_reassuring: bool,
-    /// One sentence.
+    /// The answer, in one sentence.
     pub answer: String,
-    /// What was recorded.
+    /// The recorded events.
     pub events: Vec<String>,
-    /// What the answer does not cover, and what to do.
+    /// The limits of the answer, and advice on what to do.
     pub remarks: Vec<String>,
 }
 
-/// For the calls of `LockService`.
+/// Returns a handle with the longer timeouts that the calls of `LockService` need.
 #[must_use]
 pub fn waiting_for_keepers(cluster: &Cluster) -> Cluster {
     cluster.with_policy(RetryPolicy {
@@ -32,7 +32,7 @@ pub fn waiting_for_keepers(cluster: &Cluster) -> Cluster {
     })
 }
 
-/// What the keepers say of the lost computers. `None` if that is unknown, which must not hide the rest of the file.
+/// Asks the unlock servers about the lost servers. Returns `None` if that fails, which must not hide the rest of the incident.
 pub async fn lost_computers(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<v1::ComputerLock>> {
     if theft.node_ids.is_empty() {
         return Some(Vec::new());
@@ -41,7 +41,7 @@ pub async fn lost_computers(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<
     theft.node_ids.iter().map(|id| all.computers.iter().find(|one| one.node_id == *id).cloned()).collect()
 }
 
-/// The name of a state, and what it means. A state of a later version promises nothing.
+/// Returns the name of a lock state, and its meaning. An unknown state from a later version is shown as not locked.
 #[must_use]
 pub fn state_words(lang: Lang, state: LockState) -> (String, String) {
     match state {
@@ -53,14 +53,14 @@ pub fn state_words(lang: Lang, state: LockState) -> (String, String) {
     }
 }
 
-/// The names of the keepers that do not answer, with commas between them.
+/// Returns the names of the unlock servers that do not respond, separated by commas.
 #[must_use]
 pub fn silent_keepers(computer: &v1::ComputerLock) -> String {
     Vec::from_iter(computer.keepers.iter().filter(|keeper| !keeper.answers).map(|keeper| keeper.name.as_str()))
         .join(", ")
 }
 
-/// One for each of [`lost_computers`], and one for the door. `time` writes a moment.
+/// Returns one finding for each of [`lost_computers`], and one for the gateway. `time` formats a timestamp.
 #[must_use]
 pub fn findings(
     lang: Lang,
@@ -105,7 +105,7 @@ fn of_computer(
         LockVerdict::NotOpened => (say!(lang, "lock-not-opened", name, since = time(theft.since_ms)), true),
         LockVerdict::Unknown | LockVerdict::Unspecified => (say!(lang, "lock-unknown", name), false),
     };
-    // The stated time may be that of the discovery, so an opening shortly before it may have been the thief's too.
+    // The stated time may be that of the discovery, so an unlock shortly before it may have been the thief's too.
     let recent = Vec::from_iter(computer.events.iter().rev().filter(|event| event.at_ms >= theft.visits_since_ms));
     let event = |event: &&v1::LockEvent| match event.kind() {
         LockEventKind::OpenedByKeeper => {
@@ -167,7 +167,7 @@ fn of_door(lang: Lang, theft: &v1::Theft, time: &dyn Fn(i64) -> String) -> Findi
     }
 }
 
-/// Whether a computer that was removed or blocked is known to be closed.
+/// Returns a sentence on whether a removed or blocked server is known to be locked.
 pub fn closing(lang: Lang, computer: &v1::ComputerLock) -> Option<String> {
     let name = format!("{} ({})", computer.name, computer.node_id);
     match computer {
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_blocked_computer_that_was_off_and_stayed_closed_reassures() {
+    fn only_a_blocked_server_that_was_off_and_stayed_locked_is_reassuring() {
         let theft = v1::Theft { since_ms: 100, visits_since_ms: 10, ..Default::default() };
         let reassures = |change: fn(&mut v1::ComputerLock)| {
             let mut computer = v1::ComputerLock { is_blocked: true, last_open_ms: 90, ..Default::default() };

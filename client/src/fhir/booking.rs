@@ -1,4 +1,4 @@
-//! Bookings as FHIR. The rows say who meets whom, where and when.
+//! Writes bookings as FHIR. The database rows decide who meets whom, where and when.
 
 use super::{redirected, reference, resource, stored, time};
 use crate::Id;
@@ -10,25 +10,25 @@ use serde_json::{Value, json};
 
 /// One version of a booking.
 pub struct Booking<'a> {
-    /// The registration that has it.
+    /// The patient registration that owns the booking.
     pub patient: Id,
     /// The id of a `Practitioner`.
     pub practitioner: &'a str,
     /// The id of a `Location`.
     pub room: &'a str,
-    /// The first instant.
+    /// The inclusive start.
     pub start_ms: i64,
-    /// The first instant after it.
+    /// The exclusive end.
     pub end_ms: i64,
     /// The state of this version.
     pub state: AppointmentState,
     /// The sender's own bytes.
     pub document: &'a [u8],
-    /// If it was corrected.
+    /// The service, if it was corrected.
     pub service: Option<&'a [u8]>,
 }
 
-/// A booking. A document that is no `Appointment` becomes its comment.
+/// Builds an `Appointment`. A stored document that is not an `Appointment` becomes its comment.
 pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
     let status = match booking.state {
         AppointmentState::Unspecified | AppointmentState::Booked => "booked",
@@ -60,7 +60,7 @@ pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
     resource("Appointment", id, booking.document, fields)
 }
 
-/// Each keeps its sender's members and place, unless staff have moved the booking to another.
+/// Builds the participants. Each keeps the members and the position that the sender gave it, unless staff have replaced it.
 fn participants(booking: &Booking<'_>, sent: &Value) -> Vec<Value> {
     let actors = [
         ("Patient", LabelKind::Patient, &*booking.patient.to_string()),

@@ -1,4 +1,4 @@
-//! Consents as FHIR. The rows say what is permitted, from when and until when.
+//! Writes consents as FHIR. The database rows decide what is permitted, from when and until when.
 
 use super::{over, redirected, reference, resource, stored, time};
 use crate::Id;
@@ -8,7 +8,7 @@ use crate::import::{PURPOSE_SYSTEM, Zone};
 use plantao_proto::public::v1::Purpose;
 use serde_json::{Value, json};
 
-/// A day without an offset was read in its unit's zone, which is not known here.
+/// Tolerance for comparing times. A day without an offset was read in its unit's zone, which is not known here.
 const ZONES_APART_MS_MAX: u64 = 12 * 60 * 60 * 1_000;
 
 fn concept(system: &str, code: &str) -> Value {
@@ -29,23 +29,23 @@ pub const fn purpose_code(purpose: &Purpose) -> &'static str {
     }
 }
 
-/// What the rows say about a consent.
+/// A consent, as the database rows have it.
 pub struct Consent<'a> {
-    /// The registration that gave it.
+    /// The patient registration that gave the consent.
     pub patient: Id,
-    /// What it permits.
+    /// The permitted purposes.
     pub purposes: &'a [Purpose],
-    /// When it begins.
+    /// The start of validity.
     pub from_ms: i64,
-    /// Its own end or its revocation, whichever is known and comes first.
+    /// The end of validity or the revocation, whichever is known and comes first.
     pub end_ms: Option<i64>,
-    /// The patient took it back.
+    /// The patient has revoked the consent.
     pub is_revoked: bool,
     /// The sender's own bytes.
     pub document: &'a [u8],
 }
 
-/// A document that is no plain permission stays out, because it would contradict the rows.
+/// Builds a `Consent`. A stored document that is not a plain permission is omitted, because it would contradict the rows.
 pub fn consent(id: &str, row: &Consent<'_>) -> Value {
     let agrees = |answer| answer == Answer::Given || (answer == Answer::Withdrawn && row.is_revoked);
     let (mut sent, from, until) = match (stored("Consent", row.document), read_alone(row.document)) {
@@ -83,14 +83,14 @@ pub fn consent(id: &str, row: &Consent<'_>) -> Value {
     let defaults = json!({
         "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
         "category": [concept("http://loinc.org", "59284-0")],
-        // The outermost provision has no type in R4: this rule says that it permits.
+        // In R4 the outermost provision has no type, so the policy rule says that it permits.
         "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
     });
     resource("Consent", id, &[], over(fields, &over(sent, &defaults)))
 }
 
-/// That an import met a consent of this patient that was not a plain yes. As a withdrawn consent, it keeps photographs without a
-/// consent out of the next network too, and takes no other consent back.
+/// Builds a withdrawn `Consent` for a patient's objection: an imported consent that was not a plain yes. It keeps photographs
+/// without a consent out of the next cluster too, and revokes no other consent.
 pub fn objection(patient: Id) -> Value {
     let fields = json!({
         "status": "inactive",

@@ -1,6 +1,6 @@
-//! Items as FHIR R4 resources that `plantao import` reads, for `plantaod extract`, the patient's copy and `/fhir`. Pure.
+//! Writes items as FHIR R4 resources that `plantao import` reads, for `plantaod extract`, the patient's copy and `/fhir`. No I/O.
 //!
-//! A stored document is what its sender wrote on the first day. So where it is a resource, the rows overrule its ids, names,
+//! A stored document is what its sender originally wrote. So if it is a resource, the database rows override its ids, names,
 //! times and states, and its other fields stay.
 
 mod booking;
@@ -46,12 +46,12 @@ fn stored(kind: &str, document: &[u8]) -> Option<Map<String, Value>> {
     (found.get("resourceType")? == kind).then_some(found)
 }
 
-/// The sender's reference with its other members, leading to where the rows say.
+/// Points the sender's reference at the given target, and keeps its other members.
 fn redirected(sent: &Value, kind: &str, id: impl std::fmt::Display) -> Value {
     over(reference(kind, id), sent)
 }
 
-/// The members of `upper`, and those of `lower` that it lacks.
+/// Merges two objects. The members of `upper` win.
 fn over(mut upper: Value, lower: &Value) -> Value {
     if !upper.is_object() {
         return lower.clone();
@@ -64,7 +64,7 @@ fn over(mut upper: Value, lower: &Value) -> Value {
     upper
 }
 
-/// `fields` over the stored resource. FHIR has no empty values, so one of them removes its field.
+/// Overlays `fields` on the stored resource. FHIR has no empty values, so an empty value removes its field.
 fn resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
     let mut resource = stored(kind, document).unwrap_or_default();
     resource.extend([("resourceType".to_owned(), kind.into()), ("id".to_owned(), id.into())]);
@@ -75,17 +75,17 @@ fn resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
     resource.into()
 }
 
-/// A unit.
+/// Builds the `Organization` of a unit.
 pub fn organization(id: &str, name: &str, document: &[u8]) -> Value {
     resource("Organization", id, document, json!({ "name": name }))
 }
 
-/// A professional.
+/// Builds the `Practitioner` of a professional.
 pub fn practitioner(id: &str, name: &str, document: &[u8]) -> Value {
     resource("Practitioner", id, document, json!({ "name": [{ "text": name }] }))
 }
 
-/// A room of the organization `unit`.
+/// Builds the `Location` of a room in the organization `unit`.
 pub fn location(id: &str, unit: &str, name: &str, document: &[u8]) -> Value {
     let fields = json!({ "name": name, "managingOrganization": reference("Organization", unit) });
     resource("Location", id, document, fields)
@@ -115,10 +115,10 @@ fn digits(text: &str) -> String {
     text.chars().filter(char::is_ascii_digit).collect()
 }
 
-/// `group` has all registrations of this person, the main one first.
+/// Builds a `Patient`. `group` has all registrations of this person, the main one first.
 pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value {
     let before = Value::from(stored("Patient", &person.document).unwrap_or_default());
-    // The rows know two names, the CPF, phones, one e-mail address and merges. What else these lists have stays.
+    // The rows hold two names, the CPF, phones, one e-mail address and merges. The other entries of these lists are kept.
     let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
         let entries = before[list].as_array().into_iter().flatten();
         entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
@@ -186,20 +186,20 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
     resource("Patient", &id.to_string(), &person.document, fields)
 }
 
-/// What the rows say about a record.
+/// A record's metadata, as the database rows have it.
 pub struct Record<'a> {
-    /// The registration that has it.
+    /// The patient registration that owns the record.
     pub patient: Id,
-    /// A type of FHIR, or the sender's own word.
+    /// A FHIR resource type, or the sender's own word.
     pub kind: &'a str,
-    /// [`TIME_MS_MIN`] if it has no date.
+    /// [`TIME_MS_MIN`] if the record has no date.
     pub authored_ms: i64,
 }
 
-/// One line. A resource keeps the text of its other fields: in FHIR, 1.50 says more than 1.5.
+/// Writes a record as one line. A resource's other fields keep their exact text: in FHIR, 1.50 is more precise than 1.5.
 pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
     let subject = reference("Patient", row.patient);
-    // A record must never come back as a consent or as another patient.
+    // A record must never be re-imported as a consent or as another patient.
     let is_clinical = !matches!(row.kind, "Consent" | "Patient" | "Appointment" | "Bundle");
     if let Some(found) = stored(row.kind, document).filter(|_| is_clinical)
         && let Ok(mut fields) = serde_json::from_slice::<BTreeMap<String, Box<RawValue>>>(document)
@@ -218,7 +218,7 @@ pub fn record(id: &str, row: &Record<'_>, document: &[u8]) -> String {
         } else {
             serde_json::to_string(&fields).unwrap_or_default()
         };
-        // Valid JSON has line breaks between its values only.
+        // Valid JSON has line breaks only between its values, so replacing them is safe.
         return text.replace(['\n', '\r'], " ");
     }
     record_as_attachment(id, row, document)
@@ -239,8 +239,7 @@ fn record_as_attachment(id: &str, row: &Record<'_>, document: &[u8]) -> String {
     resource("DocumentReference", id, &[], fields).to_string()
 }
 
-/// Adds to a line of [`record`] when, in which unit and by whom it was written. A line that says so already stays as it is, because
-/// it has the first author.
+/// Adds the time, the unit and the author to a line from [`record`]. A line that has them keeps its original author.
 pub fn written(line: String, authored_ms: i64, unit: &str, author: Option<&str>) -> String {
     let Ok(mut fields) = serde_json::from_str::<BTreeMap<String, Box<RawValue>>>(&line) else { return line };
     let others = fields.get("extension").map(|list| serde_json::from_str::<Vec<Box<RawValue>>>(list.get()));
@@ -271,13 +270,13 @@ pub fn confirmed(mut appointment: Value, is_confirmed: bool) -> Value {
     appointment
 }
 
-/// In which organization a professional works.
+/// Builds the `PractitionerRole` that links a professional to a unit.
 pub fn practitioner_role(practitioner: &str, unit: &str) -> Value {
     let fields = json!({ "practitioner": reference("Practitioner", practitioner), "organization": reference("Organization", unit) });
     resource("PractitionerRole", practitioner, &[], fields)
 }
 
-/// An image or a document whose bytes lie at `url`.
+/// Builds the `DocumentReference` of an image or a document whose bytes are at `url`.
 pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
     let sent = Value::from(stored("DocumentReference", &file.document).unwrap_or_default());
     let mut attachment = json!({ "contentType": served::content_type(file) });
@@ -299,7 +298,7 @@ pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
     resource("DocumentReference", id, &[], over(fields, &over(sent, &defaults)))
 }
 
-/// FHIR demands one for each attachment, and the rows have none.
+/// Guesses a media type. FHIR requires one for each attachment, and the rows have none.
 fn content_type(document: &[u8]) -> &'static str {
     match std::str::from_utf8(document) {
         _ if document.starts_with(b"%PDF-") => "application/pdf",
@@ -334,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_patient_keeps_other_identifiers_and_has_the_merges_of_the_rows() {
+    fn a_patient_keeps_other_identifiers_and_links_its_merged_registrations() {
         let [main, duplicate] = [1, 2].map(|byte| Id::from_bytes([byte; 16]));
         let document = json!({
             "resourceType": "Patient",

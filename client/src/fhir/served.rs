@@ -1,5 +1,5 @@
-//! What `/fhir` adds to the resources of this module: versions, BR Core's system for the CPF, and the sender's own text of every
-//! member that still agrees with the rows. A program that reads, changes and writes a resource thus loses nothing.
+//! Adapts resources for `/fhir`. It adds versions, BR Core's system for the CPF, and the sender's own text of every member that
+//! still agrees with the database rows. A program that reads, changes and writes a resource thus loses nothing.
 
 use super::{Booking, Consent, Record, digits, reference, resource, time};
 use crate::import::intake::Item;
@@ -15,7 +15,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
 const CPF_SYSTEM: &str = "https://saude.gov.br/fhir/sid/cpf";
-/// The rows have no media type for a document, so the ending of its name says it.
+/// Media types by file extension. The rows have no media type for a document, so its name decides.
 pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
     ("pdf", "application/pdf"),
     ("txt", "text/plain"),
@@ -32,38 +32,38 @@ pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
     ("docx", "application/vnd.openxmlformats-officedocument.wordprocessingml.document"),
 ];
 
-/// A resource whose members keep their text: in FHIR, 1.50 says more than 1.5.
+/// A resource whose members keep their exact text, because in FHIR 1.50 is more precise than 1.5.
 #[derive(Clone, Default)]
 pub struct Members(BTreeMap<String, Box<RawValue>>);
 
 impl Members {
-    /// Anything but a JSON object has none.
+    /// Parses a JSON object. Any other input gives no members.
     pub fn parse(json: &[u8]) -> Self {
         Self(serde_json::from_slice(json).unwrap_or_default())
     }
 
-    /// The text of one.
+    /// Returns a member's JSON text.
     pub fn raw(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(|raw| raw.get())
     }
 
-    /// Null if it is absent.
+    /// Returns a member's value, or null if it is absent.
     pub fn get(&self, name: &str) -> Value {
         self.raw(name).and_then(|raw| serde_json::from_str(raw).ok()).unwrap_or_default()
     }
 
-    /// Null removes it.
+    /// Sets a member. A null value removes it.
     pub fn set(&mut self, name: &str, value: &Value) {
         self.0.remove(name);
         self.0.extend(to_raw_value(value).ok().filter(|_| !value.is_null()).map(|raw| (name.to_owned(), raw)));
     }
 
-    /// In alphabetical order.
+    /// Returns the members' names in alphabetical order.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }
 
-    /// Replaces the server's part of `meta`. 0 leaves a value out.
+    /// Sets `versionId` and `lastUpdated` in `meta`. A value of 0 is omitted.
     pub fn stamp(&mut self, version: u32, changed_ms: i64) {
         let mut meta = if let Value::Object(meta) = self.get("meta") { meta } else { Map::new() };
         meta.retain(|name, _| !matches!(name.as_str(), "versionId" | "lastUpdated"));
@@ -72,7 +72,7 @@ impl Members {
         self.set("meta", &if meta.is_empty() { Value::Null } else { meta.into() });
     }
 
-    /// As one object.
+    /// Serialises the members as one JSON object.
     pub fn json(&self) -> String {
         serde_json::to_string(&self.0).unwrap_or_default()
     }
@@ -96,7 +96,7 @@ impl Members {
         if self.get("resourceType") == "Appointment" { &BOOKING_CHART_MEMBERS } else { &[] }
     }
 
-    /// The members of `resource`, in the text of these where both say the same.
+    /// Returns the members of `resource`, keeping the text of `self` wherever the values are equal.
     fn updated(mut self, resource: &Value) -> Self {
         self.0.retain(|name, _| resource.get(name).is_some());
         for (name, value) in resource.as_object().into_iter().flatten() {
@@ -108,7 +108,7 @@ impl Members {
     }
 }
 
-/// 0 for a block, which has none.
+/// Returns the object's version, or 0 for a block, which has none.
 pub fn version(content: &Content) -> u32 {
     match content {
         Content::Patient(patient) => patient.version,
@@ -120,7 +120,7 @@ pub fn version(content: &Content) -> u32 {
     }
 }
 
-/// An object as a resource of type `kind`, not yet stamped.
+/// Converts an object to a resource of type `kind`, without a version stamp.
 pub fn members(kind: &str, content: &Content) -> Members {
     let mut members = match content {
         Content::Patient(stored) => patient(stored),
@@ -189,7 +189,7 @@ fn patient(stored: &v1::Patient) -> Members {
     sent.updated(&patient)
 }
 
-/// Gives the contacts of the rows their sender's form, and adds those that staff never saw: former ones, and further addresses.
+/// Restores the sender's form of the rows' contacts, and adds those that staff never saw: former ones, and further addresses.
 fn complete_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str) {
     let text = |contact: &Value| contact["value"].as_str().unwrap_or_default().to_owned();
     let key = |contact: &Value| match contact["system"].as_str()? {
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_social_name_that_staff_have_removed_stays_away() {
+    fn a_social_name_that_staff_removed_does_not_reappear() {
         let document =
             r#"{"resourceType":"Patient","name":[{"use":"official","text":"Rita"},{"use":"usual","text":"Ricardo"}]}"#;
         let person = v1::Demographics { name: "Rita".into(), document: document.into(), ..Default::default() };

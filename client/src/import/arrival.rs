@@ -1,4 +1,4 @@
-//! One patient of a source on the way to a chart, or to the reason why nothing of theirs may follow.
+//! Matches one patient of a source to a chart, or finds the reason why none of their data may be imported.
 //!
 //! ```text
 //! id is free ─┬► CPF is free ──────────────────────────────────► register
@@ -10,9 +10,9 @@
 //! CPF and name are an erased patient's ─► skipped, and the label is noted as erased
 //! id is erased ─► skipped, unless the line is of somebody else who has a second id
 //! ```
-//! The *second id* derives from the first and from who the patient is, so a decision holds for later imports too. For "the same
-//! person" the second registration is merged into the network's, which overwrites nothing and can be undone.
-//! A chart that is not under the label's own id is noted in the network, because an erasure leaves nothing else to find it by.
+//! The *second id* derives from the first id and the patient's identity, so a decision also holds for later imports. For "the
+//! same person", the second registration is merged into the cluster's, which overwrites nothing and can be undone.
+//! If a chart is not under the label's own id, the cluster notes that, because an erasure leaves nothing else to find it by.
 
 use super::identity::{self, Agreement, Persona};
 use super::intake::values::key;
@@ -30,51 +30,51 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use std::sync::Arc;
 
-/// How the row of a patient ends.
+/// Whether the patient's row may be truncated.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ending {
     Whole,
-    /// It is the last one, and has no line end.
+    /// The row is the file's last, and has no line end.
     Open,
-    /// As `Open`, in a file that used to have one.
+    /// Like `Open`, but the source's earlier files had a final line end.
     Lost,
 }
 
-/// What an arrival has found out about the patient's id.
+/// The state of the source's id for this patient.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Number {
     Plain,
-    /// Its registration may be another person's.
+    /// The registration under this id may be another person's.
     Contested,
-    /// An earlier import had left this id in doubt, and a person has decided now.
+    /// An earlier import left this id in doubt, and the user has decided in this import.
     Decided(Id),
-    /// An earlier update has turned this registration into somebody who may be another person.
+    /// An earlier update has overwritten this registration with somebody who may be another person.
     Overwritten(Id),
 }
 
-/// A patient of the source on the way to a chart.
+/// A patient of the source who is being matched to a chart.
 pub(super) struct Arrival {
     pub(super) place: Place,
-    /// In the source, and as the network knows it.
+    /// The patient's label in the source, and the label as the cluster knows it.
     pub(super) label: String,
     pub(super) named: String,
     /// Whether the label is the source's own, and not derived from the row.
     pub(super) has_id: bool,
-    /// For [`HeldPatient::key`].
+    /// The value for [`HeldPatient::key`].
     pub(super) key: String,
     pub(super) decision: Option<Decision>,
     pub(super) unit: Id,
     pub(super) who: v1::Demographics,
     pub(super) is_cpf_set_aside: bool,
     pub(super) ending: Ending,
-    /// If the patient is a row of its own there.
+    /// Set if the patient has a row of their own in the export.
     pub(super) export: Option<Arc<Export>>,
     pub(super) number: Number,
-    /// A patient whom the export lacks, and who may be this one before a correction.
+    /// A stored patient who is missing from the export, and who may be this patient before a correction.
     pub(super) lookalike: Option<Box<v1::Patient>>,
-    /// The registration that their data goes to, once that is certain.
+    /// The registration that receives the patient's data, once that is certain.
     pub(super) chart: Option<Id>,
-    /// The registration under the source's UUID, if the chart is another one of the same person.
+    /// The registration under the source's UUID, if the chart is a different registration of the same person.
     pub(super) first: Option<Id>,
 }
 
@@ -111,7 +111,7 @@ impl Arrival {
         }
     }
 
-    /// The first query for a row, which also asks whether this person was erased under another label.
+    /// Builds the first query for a row, which also asks whether this person was erased under another label.
     pub(super) fn first_query(&self, id: Id, network: &Network) -> v1::ItemQuery {
         // The patients of an extract were registered after their erasure, or are known as erased by their ids.
         let name = if network.is_extract { String::new() } else { self.who.name.clone() };
@@ -158,7 +158,7 @@ impl Arrival {
             if self.decision.is_some() {
                 self.number = Number::Decided(id);
             } else if network.options.is_update && network.options.source.is_some() {
-                // The source may have mixed the two, so the first one's return does not end the doubt.
+                // The source may have mixed two people under this id, so the doubt remains even if the first person is back.
                 let stored = network.patient(id, 0).await?;
                 return Err(
                     self.held(&stored, identity::under_one_id(&Persona::of(&self.who), &Persona::of_stored(&stored)))?
@@ -166,7 +166,7 @@ impl Arrival {
             }
         }
         let has_noted_holder = finding.noted_patient_ids.contains(&finding.cpf_holder_id);
-        // Without a registration to compare with, only a second id shows that the line is of another person with this label.
+        // With no registration to compare with, only an existing second id shows that the line is another person with this label.
         if !finding.noted_patient_ids.is_empty() && (finding.is_erased || !(finding.exists || has_noted_holder)) {
             let second = Box::pin(self.second_registration(network)).await?;
             if second.exists {
@@ -188,14 +188,14 @@ impl Arrival {
                 Err(Trouble::Call(Error::Refused(refusal))) if let Some(holder) = refusal.existing_patient => {
                     return Box::pin(self.meet_cpf_holder(network, id, holder)).await;
                 }
-                // Another import was quicker.
+                // A concurrent import has registered the patient first.
                 Err(Trouble::Different(_)) => {}
                 Err(trouble) if trouble.refusal() == Some(code::ALREADY_EXISTS) => {}
                 outcome => return outcome,
             }
             finding = network.compare_one(self.query(id)).await?;
         }
-        // Two units may each have a patient 1 of one name, and know nothing else about them.
+        // Two units may each have a patient 1 with the same name and no other data.
         let is_told = is_uuid(&self.named) || !self.who.cpf.is_empty() || !self.who.birth_date.is_empty();
         if finding.is_same && (is_told || finding.unit_id == self.unit.to_wire()) {
             self.chart = Some(id);
@@ -220,7 +220,7 @@ impl Arrival {
         let (persona, known) = (Persona::of(&self.who), Persona::of(&theirs));
         let under_id = if is_uuid(&self.named) { identity::under_one_uuid } else { identity::under_one_id };
         let mut agreement = under_id(&persona, &known);
-        // Somebody may have corrected name and birth date since the chart was begun with this line.
+        // The line may match the first version, if somebody has since corrected the name and the birth date.
         if agreement != Agreement::Same && stored.version > 1 && !identity::contradict(&self.who.cpf, &theirs.cpf) {
             let first = network.patient(id, 1).await?.demographics.unwrap_or_default();
             if under_id(&persona, &Persona::of(&first)) == Agreement::Same {
@@ -246,7 +246,7 @@ impl Arrival {
         if is_same {
             self.correct(network, &finding, stored).await
         } else {
-            // A mistyped birth date only waits for an update.
+            // A mistyped birth date does not contest the id. It only waits for an update.
             if self.decision.is_none() && !(is_correction && is_known_source) {
                 self.number = Number::Contested;
             }
@@ -273,7 +273,7 @@ impl Arrival {
             &Persona::of(&stored.demographics.clone().unwrap_or_default()),
         ) {
             Agreement::Same if !second.exists => {
-                // Only what this source registered is the source's to correct.
+                // A source may correct only the patients that it registered.
                 finding.is_changed_by_staff |= !finding.is_of_source;
                 self.correct(network, &finding, stored).await
             }
@@ -299,7 +299,7 @@ impl Arrival {
         if second.is_erased { Err(Trouble::Erased) } else { Ok(second) }
     }
 
-    /// Goes on with a second registration that an earlier decision made.
+    /// Continues with a second registration that an earlier decision created.
     async fn follow(&mut self, network: &Network, second: v1::ItemFinding) -> Outcome {
         let id = id_from(&second.id)?;
         if second.is_same {
@@ -319,7 +319,7 @@ impl Arrival {
     ) -> Outcome {
         let theirs = stored.demographics.clone().unwrap_or_default();
         let Some(decision) = self.decision else { return Err(self.held(stored, agreement)?) };
-        // A merge refuses two CPFs.
+        // A merge of two registrations that both have a CPF is refused.
         if !second.cpf_holder_id.is_empty() || (decision == Decision::SamePerson && !theirs.cpf.is_empty()) {
             self.set_cpf_aside();
             self.is_cpf_set_aside &= decision == Decision::OtherPerson;
@@ -346,16 +346,16 @@ impl Arrival {
         Ok(Trouble::Unproven { agrees: agreement != Agreement::Other, fields: self.differences(stored), patient })
     }
 
-    /// `stored` is this person. An update gives them the source's data, but an empty value erases nothing: an export that lost
-    /// a column must not take every telephone number with it.
+    /// Handles a `stored` patient who is this person. An update applies the source's data, but an empty value erases nothing: an
+    /// export that lost a column must not delete every telephone number.
     async fn correct(&mut self, network: &Network, finding: &v1::ItemFinding, stored: v1::Patient) -> Outcome {
         self.chart = Some(id_from(&stored.id)?);
         let fields = self.differences(&stored);
         let stored_document = stored.demographics.as_ref().map_or(&[][..], |theirs| &theirs.document);
-        // A column that a person has explained is no longer only kept. That must not look like a change in the source.
+        // A column that a correction has explained leaves the kept columns. That must not look like a change in the source.
         let is_explained = !network.options.is_update && keeps_less(&self.who.document, stored_document);
         let is_own = || Line::of(&self.who.document, &stored.id).is_some_and(|line| line.shows_patient(&stored));
-        // A node that hides a column writes the rest in another order.
+        // A node that hides a column reorders the rest, so the documents are compared as JSON.
         let parsed = |document| serde_json::from_slice::<serde_json::Value>(document).ok();
         let is_as_shown = || {
             fields == ["other data"]
@@ -394,7 +394,7 @@ impl Arrival {
         let request = v1::AmendPatientRequest {
             header: None,
             patient_id: stored.id,
-            // That of the finding: staff may have changed the patient since it said that they had not.
+            // Uses the finding's version, because staff may have changed the patient since the comparison.
             seen_version: finding.version,
             demographics: Some(ours),
         };

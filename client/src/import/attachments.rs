@@ -1,4 +1,4 @@
-//! The last phase: images and documents. Patients and consents must be there.
+//! The last phase: images and documents. Patients and consents must already be imported.
 //!
 //! ```text
 //! whose? ─► open: size, SHA-256, camera's date ─► a DICOM header must name the same patient ─► there already?
@@ -24,24 +24,24 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-/// Files at a time: a few keep links and disks busy, and each holds a few MiB.
+/// The number of concurrent uploads. A few keep links and disks busy, and each holds a few MiB.
 const CONCURRENCY: usize = 4;
-/// Patients whose consents and images are remembered; the files of one usually stand together.
+/// Limit on the patients whose consents and images are cached. One patient's files are usually adjacent.
 const PATIENTS_MAX: usize = 1_000;
 
-/// What the phase remembers between its batches.
+/// The state that the phase keeps between its batches.
 #[derive(Default)]
 struct Gallery {
     patients: HashMap<Id, Arc<OfPatient>>,
-    /// How many rows were equal in all that an id is made of.
+    /// Counts the rows that agree in every value from which an image id is derived.
     equal: HashMap<Id, u32>,
     /// The line that first listed a file for a patient.
     listed: HashMap<(u32, Option<Id>), Place>,
 }
 
-/// What the network has of one patient.
+/// One patient's consents and images in the cluster.
 struct OfPatient {
-    /// Those to clinical images.
+    /// The consents to clinical images.
     consents: Vec<v1::Consent>,
     has_objection: bool,
     images: Vec<v1::Image>,
@@ -56,9 +56,9 @@ struct Upload {
     taken_ms: i64,
     visit: Option<Id>,
     consent: Option<Id>,
-    /// Of an image that a node without `CompareItems` has. That node compares it.
+    /// The upload id of an image that a node without `CompareItems` already has. That node does the comparison.
     earlier_upload: Option<Id>,
-    /// From an extract; may be empty.
+    /// The file's FHIR resource from an extract. It may be empty.
     resource: bytes::Bytes,
     file: Attachment,
     content: Content,
@@ -105,7 +105,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// `None`: the network has it. `kind` becomes what the file's content shows.
+    /// Prepares an upload, or returns `None` if the cluster has the file. Sets `kind` from the file's content.
     async fn prepare(
         &mut self,
         gallery: &mut Gallery,
@@ -198,7 +198,7 @@ impl Run<'_> {
             .consent
             .is_some_and(|id| self.objections.consents.contains(&id) && !self.objections.revoked.contains(&id))
         {
-            // The signed term of a refusal is kept, and names no consent.
+            // The signed form of a refusal is stored without a link to a consent.
             upload.consent = None;
         }
         // The same bytes may lie in a second folder.
@@ -210,7 +210,7 @@ impl Run<'_> {
         tokio::task::spawn_blocking(move || export.content(&file)).await.unwrap_or(Err(Fault::Damaged))
     }
 
-    /// `header` is whom the file itself names.
+    /// Finds the chart of a file. `header` is the patient that the file itself names.
     async fn owner(&mut self, place: Place, owner: &Owner, header: Option<&Who>) -> Result<Chart, Trouble> {
         let need = if matches!(owner, Owner::OneOf(_)) { Need::Folder } else { Need::Chart };
         let (mut found, mut doubt, mut faint): (Vec<(&Who, Chart)>, _, _) = (Vec::new(), None, None);
@@ -242,7 +242,7 @@ impl Run<'_> {
         if charts().any(|other| other.patient != chart.patient) {
             return Err(Unsure::new(Fault::AmbiguousPatient, charts()).into());
         }
-        // `Lara Helena Zago/Lara Aparecida.jpg`, where a Lara Aparecida Zago is a patient too.
+        // The file name may mean another patient: `Lara Helena Zago/Lara Aparecida.jpg`, if Lara Aparecida Zago exists too.
         for who in references(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
             let others = self.roster.beginning_with(&who.name);
             if !others.is_empty() && !others.contains(&chart) {
@@ -257,7 +257,7 @@ impl Run<'_> {
         }
     }
 
-    /// Gives the upload its id, and asks what the network has under it.
+    /// Assigns the upload's id, and asks what the cluster has under that id.
     async fn locate(
         &self,
         gallery: &mut Gallery,
@@ -270,7 +270,7 @@ impl Run<'_> {
         let first_owner = self.decisions.first_registration(owner);
         let label = |owner| super::label_by_content(&super::content_digest(owner, &content.sha256));
         let by_content = label(owner);
-        // The standard layout vouches for everything that its ids are made of.
+        // A row of the standard layout states every value from which an image id is derived.
         let is_described = file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == Kind::Image;
         let first = match (file.id.is_empty(), is_described) {
             _ if self.known_by_content.contains(&upload.id) => self.network.secret_id(label(first_owner)).await?,
@@ -289,13 +289,13 @@ impl Run<'_> {
             ..Default::default()
         };
         let mut finding = self.network.compare_one(query(first.to_wire())).await?;
-        // A file that another network has withdrawn has neither a version nor a patient.
+        // A file that another cluster has withdrawn has neither a version nor a patient.
         let is_owners = finding.patient_id == upload.patient.map(Id::to_wire).unwrap_or_default()
             || (finding.is_same && finding.patient_id == first_owner.to_wire());
         if finding.version != 0 && !is_owners {
             finding = self.network.compare_one(query(self.network.secret_id(by_content).await?.to_wire())).await?;
         }
-        // The chart may have it already from the page, from `image put`, or from a table.
+        // The chart may already have the file from the web app, from `image put`, or from a table.
         if let Some(of) = of.filter(|_| !finding.exists && file.id.is_empty() && !is_described) {
             let alike =
                 of.images.iter().filter(|image| image.bytes == content.bytes).map(|image| query(image.id.clone()));
@@ -335,7 +335,7 @@ impl Run<'_> {
         Ok(of_patient)
     }
 
-    /// Whether an import leaves this image out because of what its patient said.
+    /// Whether an import skips this image because its patient has objected.
     async fn is_refused(&mut self, gallery: &mut Gallery, upload: &mut Upload) -> bool {
         let Some(patient) = upload.patient else { return false };
         let Ok(of) = self.of_patient(gallery, Chart { patient, unit: upload.unit }).await else { return false };
@@ -351,7 +351,7 @@ impl Run<'_> {
         }
         let now_ms = unix_ms(SystemTime::now());
         let refused_ms = self.objections.of_patients.get(&patient).copied().flatten();
-        // A later refusal ends an earlier consent. One without a date says nothing about a consent that a row names.
+        // A later refusal ends an earlier consent. An undated refusal does not affect a consent that the row names.
         let refused_ms = refused_ms.filter(|refused_ms| *refused_ms < TIME_MS_MAX || upload.consent.is_none());
         let is_objected =
             |id: Id| self.objections.consents.iter().any(|objected| self.claims.current(*objected, patient) == id);
@@ -365,7 +365,7 @@ impl Run<'_> {
         };
         let covering =
             of.consents.iter().filter(covers).min_by_key(|consent| (consent.valid_from_ms, consent.id.clone()));
-        // A consent that has run out or is still to come is a limit too.
+        // A consent that has expired or has not yet begun is also a limit.
         let is_limited = of.has_objection || of.consents.iter().any(|consent| !consent.revoked);
         upload.consent = Some(match covering {
             Some(consent) => id_from(&consent.id)?,
@@ -437,7 +437,7 @@ pub(super) fn references(owner: &Owner) -> &[Who] {
     }
 }
 
-/// A dry run has not registered its patients.
+/// Turns "not found" into an empty list, because a dry run has not registered its patients.
 fn or_none<T>(listed: Result<Vec<T>, Trouble>) -> Result<Vec<T>, Trouble> {
     match listed {
         Err(Trouble::Call(Error::NotFound(_))) => Ok(Vec::new()),

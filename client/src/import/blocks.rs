@@ -1,7 +1,7 @@
-//! Time without a patient: lunch, a meeting, a holiday. Blocks go in after all bookings, and take none of them away.
+//! Blocks are time without a patient: lunch, a meeting, a holiday. They are imported after all bookings, and displace none.
 //!
-//! A node forgets blocks that are over, and keeps 400 for a professional. So the past is left out, and a calendar that repeats
-//! its lunch for years leaves room for the staff's own blocks.
+//! A node deletes past blocks, and keeps 400 per professional. So past blocks are skipped, and a calendar that repeats its lunch
+//! for years leaves room for the staff's own blocks.
 
 use super::intake::{Booking, Fault, Place, Status};
 use super::ledger::{Change, Kind, Outcome, Trouble};
@@ -14,9 +14,9 @@ use plantao_proto::public::v1;
 use std::collections::{HashMap, HashSet};
 use std::time::SystemTime;
 
-/// Of one professional, the nearest ones.
+/// Limit on the imported blocks per professional. The nearest ones are kept.
 const BLOCKS_MAX: usize = 300;
-/// Of all professionals, before they are sorted.
+/// Limit on the blocks that are collected for all professionals before sorting.
 const NOTED_MAX: usize = 100_000;
 
 pub(super) struct Block {
@@ -52,7 +52,7 @@ impl Run<'_> {
             return Ok(());
         }
         let practitioner = self.practitioner_of(unit, booking.practitioner.as_ref()).await?;
-        // A meeting stands in several calendars under one id.
+        // A meeting has the same id in several calendars, so the label includes the professional.
         let own = if booking.id.is_empty() { start_ms.to_string() } else { self.labels.named(&booking.id) };
         let id = id_for_label(LabelKind::Appointment, &format!("block {practitioner} {own}")).to_wire();
         let resource = Some(v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: practitioner.to_wire() });

@@ -1,5 +1,5 @@
-//! The phase of the agenda. A booking whose slot is free is written at once. One that meets another waits for the end of the
-//! phase, because a later line may move or cancel the other; [`super::overlaps`] then decides.
+//! The agenda phase. A booking whose slot is free is written at once. A booking that overlaps another waits for the end of the
+//! phase, because a later line may move or cancel the other. [`super::overlaps`] then decides.
 
 use super::ITEMS_AT_ONCE;
 use super::blocks::Block;
@@ -21,38 +21,38 @@ use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{self, AppointmentState};
 use std::collections::{HashMap, HashSet};
 
-/// Bookings that wait for the end of the phase. With more, they are decided earlier.
+/// Limit on the bookings that wait for the end of the phase. Above it, they are decided earlier.
 const WAITING_MAX: usize = 20_000;
-/// A longer id, such as a UUID or that of a calendar's event, is no number that two units both count up to.
+/// A longer id, such as a UUID or a calendar event's id, is not a counter that two units could both reach.
 const NUMBER_BYTES_MAX: usize = 16;
-/// The longest booking that a node takes.
+/// The longest booking that a node accepts.
 pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 
 /// A booking with its document.
 pub(super) type Wanted = Identified<Bytes>;
 
-/// What the phase remembers between its batches.
+/// The state that the phase keeps between its batches.
 #[derive(Default)]
 pub(super) struct Agenda {
-    /// Slots that this import has given out, and that the network's last answers do not show.
+    /// Slots that this import has assigned, and that the cluster's last responses do not show.
     pub(super) occupancy: Occupancy,
     pub(super) waiting: Vec<Wanted>,
     pub(super) blocks: Vec<Block>,
     /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
-    /// Of each row of the present batch.
+    /// The missing values of each row in the current batch.
     pub(super) blanks: HashMap<Place, Blanks>,
-    /// For the source's memory: whether every row that went on had the trait.
+    /// For the source's memory: whether every accepted row had each trait.
     pub(super) traits: HashMap<u32, bool>,
     /// The allergies that events mention, and their digests.
     possible: Vec<Doubted>,
     mentioned: HashSet<[u8; 12]>,
     searched: Searched,
-    /// How many rows without an id had the same patient, professional and start: one may be cancelled, and the next booked.
+    /// Counts the rows without an id that share patient, professional and start. One may be cancelled, and the next booked.
     alike: HashMap<[u8; 12], u16>,
 }
 
-/// What a row does not state.
+/// The values that a row lacks.
 #[derive(Clone, Copy)]
 pub(super) struct Blanks {
     pub(super) status: bool,
@@ -60,7 +60,7 @@ pub(super) struct Blanks {
 }
 
 impl Agenda {
-    /// A series mentions the same allergy on each of its days.
+    /// Notes an event's possible allergy once, because a series mentions the same allergy on each of its days.
     fn note_possible_allergy(&mut self, place: Place, booking: &intake::Booking) {
         let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
         let (Some(document), Some(patient)) = (document, booking.patient.clone()) else { return };
@@ -95,7 +95,7 @@ impl Wanted {
         !matches!(self.booking().state(), AppointmentState::Cancelled | AppointmentState::NoShow)
     }
 
-    /// Whether it comes to hold a slot that it does not have.
+    /// Whether the booking needs a slot that it does not hold yet.
     pub(super) fn needs_slot(&self) -> bool {
         self.holds_slot() && (self.finding.slot != Some(self.slot()) || !self.finding.holders.is_empty())
     }
@@ -128,7 +128,7 @@ impl Run<'_> {
         Box::pin(self.blocks(agenda.blocks)).await
     }
 
-    /// The bookings of a batch. Its blocks go to the agenda.
+    /// Returns the bookings of a batch, and adds its blocks to `agenda`.
     pub(super) async fn booking_candidates(
         &mut self,
         agenda: &mut Agenda,
@@ -189,7 +189,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Notes a row that stays out, so that its booking does not count as vanished.
+    /// Notes a row that is not imported, so that its booking does not count as vanished.
     pub(super) fn cover_held(&mut self, booking: &intake::Booking) {
         let id = (!booking.id.is_empty()).then(|| self.labels.own(LabelKind::Appointment, &booking.id));
         let unit = booking.unit.as_ref().and_then(|unit| self.directory.unit_meant(unit)).or(self.directory.default);
@@ -210,7 +210,7 @@ impl Run<'_> {
     ) -> Result<Candidate<Bytes>, Trouble> {
         let state = state(booking.status);
         let unit = self.unit_of_booking(place, booking)?;
-        // A row that cannot go in must not leave a patient behind, so the patient is only registered for a whole one.
+        // A refused row must not leave a patient behind, so the row is validated before its patient is registered.
         let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
         if !(1..=LENGTH_MS_MAX).contains(&(self.instant(clock, booking.end) - self.instant(clock, booking.start))) {
             return Err(Fault::BadLength.into());
@@ -270,7 +270,7 @@ impl Run<'_> {
         })
     }
 
-    /// The source gave a booking to another patient. A booking keeps its patient, so the old one is cancelled.
+    /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
     async fn cancel_displaced(&self, agenda: &mut Agenda, one: &mut Wanted) -> Result<(), Trouble> {
         let Some(old) = one.displaced.take() else { return Ok(()) };
         let booking = cancellation(self.network, &old).await?;
@@ -283,7 +283,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Writes the bookings that nothing stands in the way of, and lets the others wait.
+    /// Writes the bookings whose slots are free, and queues the others.
     pub(super) async fn place_free(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Result<(), Halt> {
         agenda.occupancy.refresh(self.network);
         let mut free = Vec::new();
@@ -357,13 +357,13 @@ pub(super) async fn put(
     Ok(if finding.exists && change == Change::New { Change::Updated } else { change })
 }
 
-/// A booking of the network, with its service and its document.
+/// Reads a booking from the cluster, with its service and its document.
 pub(super) async fn stored(network: &Network, id: &Bytes) -> Result<v1::Appointment, Trouble> {
     let request = v1::GetAppointmentRequest { read: Some(network.read), appointment_id: id.clone(), content: true };
     Ok(network.ask(network.cluster.get_appointment(request)).await?.appointment.unwrap_or_default())
 }
 
-/// A cancelled booking keeps its service.
+/// Builds the cancellation of a stored booking, which keeps its service.
 async fn cancellation(network: &Network, finding: &v1::ItemFinding) -> Result<v1::Booking, Trouble> {
     Ok(cancelled(finding, stored(network, &finding.id).await?.service))
 }
@@ -373,7 +373,7 @@ pub(super) async fn cancel(network: &Network, finding: &v1::ItemFinding) -> Outc
     put(network, finding, Some(cancellation(network, finding).await?), Bytes::new(), Overlap::Refuse).await
 }
 
-/// A booking of the network, cancelled where it is.
+/// Builds a cancelled booking with the stored patient and slot.
 pub(super) fn cancelled(finding: &v1::ItemFinding, service: String) -> v1::Booking {
     let (patient_id, slot) = (finding.patient_id.clone(), finding.slot.clone());
     v1::Booking { patient_id, slot, state: AppointmentState::Cancelled.into(), confirmed: false, service }

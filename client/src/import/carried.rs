@@ -1,8 +1,8 @@
-//! What a clinic takes from one network to the next besides its items (docs/decisions/application.md). `plantaod extract` writes these
-//! lines, and an import of its output reads them in stages.
+//! The state that a clinic carries from one cluster to the next besides its items (docs/decisions/application.md).
+//! `plantaod extract` writes these lines, and an import of its output reads them in stages.
 //!
 //! ```text
-//! the first line:        which network it is of
+//! the first line:        which cluster it is from
 //! before the patients:   zones, erased labels and tokens, what is remembered of each source
 //! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
@@ -28,31 +28,31 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
-/// The label whose secret id tells one network from all others, and is the same in all its histories.
+/// The label whose secret id identifies a cluster, and is the same in all its timelines.
 pub const NETWORK_LABEL: &str = "network#";
 
-/// One line. An id is a UUID, and a unit is named as in `organizations.ndjson`.
+/// One line of the carried file. An id is a UUID, and a unit is named as in `organizations.ndjson`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
 #[expect(missing_docs, reason = "docs/formats.md explains the fields")]
 pub enum Carried {
-    /// The id of [`NETWORK_LABEL`] in the network that was extracted.
+    /// The id of [`NETWORK_LABEL`] in the cluster that was extracted.
     Network { id: String },
     /// The time zone of a unit.
     Zone { unit: String, zone: String },
     /// No import may register the patient with this label.
     Erased { label: String },
-    /// A key of the tokens below, in hexadecimal digits.
+    /// A key for the erasure tokens, in hexadecimal digits.
     ErasureKey { key: String },
     /// No import or program may register the person with this token.
     ErasureToken { token: String },
-    /// The answers that people gave about a source.
+    /// The answers that users gave about a source.
     Source { name: String, notes: String, open_titles: Vec<String> },
-    /// An import knows this file by its bytes, from which each network derives another id.
+    /// A file that an import identifies by its bytes, from which each cluster derives a different id.
     FileByContent { id: String },
     /// The FHIR resource with which a program has sent this file.
     FileResource { id: String, document: String },
-    /// Which source an item is from, and the digests of what that source brought last.
+    /// An item's source, and the digests of the content that this source last imported.
     Origin {
         kind: String,
         id: String,
@@ -61,17 +61,17 @@ pub enum Carried {
         brought: Vec<String>,
         changed_by_staff: bool,
     },
-    /// Staff have withdrawn it, or an import has taken it back. An id `by_content` derives from the last digest.
+    /// An item that staff withdrew, or that an import retracted. With `by_content`, its id derives from the last digest.
     Gone { kind: String, id: String, source: String, brought: Vec<String>, by_content: bool, is_superseded: bool },
-    /// A record or a file that is out of its chart, whoever wrote it.
+    /// A record or a file that has been withdrawn from its chart, whoever wrote it.
     Withdrawn { kind: String, id: String },
     /// An import that was undone.
     Undone { id: String },
     /// The data of a label goes to this registration.
     Noted { label: String, patient: String },
-    /// Time without a patient.
+    /// A block: time without a patient.
     Block { id: String, unit: String, resource: String, is_room: bool, start_ms: i64, end_ms: i64, reason: String },
-    /// What waits for a person in a chart.
+    /// A held item, which waits in a chart for a decision.
     Held { id: String, patient: String, unit: String, reason: String, record: Option<CarriedRecord> },
 }
 
@@ -84,7 +84,7 @@ pub struct CarriedRecord {
     pub base64: String,
 }
 
-/// The labels under which a source may have brought this patient. A network keeps only their keyed digests, so `extract` tries each.
+/// Returns the labels that a source may have used for this patient. A cluster keeps only keyed digests, so `extract` tries each.
 pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
     let document: Value = serde_json::from_slice(&who.document).unwrap_or_default();
     let numbers = document["identifier"].as_array().into_iter().flatten().map(|identifier| &identifier["value"]);
@@ -100,17 +100,17 @@ pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
     labels
 }
 
-/// What tells apart files that their source gave no id.
+/// Returns the digest that identifies a file which has no id in its source.
 pub fn content_digest(owner: Id, sha256: &[u8]) -> [u8; 32] {
     digest(&[owner.as_bytes(), sha256])
 }
 
-/// The label of such a file.
+/// Returns the label of a file that is identified by its content digest.
 pub fn label_by_content(content_digest: &[u8]) -> String {
     of_digest("file", content_digest)
 }
 
-/// When the lines are read.
+/// The point in the import at which a line is read.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
     BeforePatients,
@@ -139,7 +139,7 @@ impl Carried {
     }
 }
 
-/// What goes to the network together.
+/// Lines that are sent to the cluster together.
 #[derive(Default)]
 struct Gathered {
     origins: v1::NoteOriginsRequest,
@@ -157,7 +157,7 @@ fn origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<
     Ok(v1::ItemOrigin { kind: kind.into(), id: id(item)?.to_wire(), source, brought, ..Default::default() })
 }
 
-/// Both stages need such a line.
+/// Returns the id if the line is a superseded consent. Both stages need such a line.
 fn superseded_consent(line: Option<&Carried>) -> Option<&str> {
     match line? {
         Carried::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
@@ -165,7 +165,7 @@ fn superseded_consent(line: Option<&Carried>) -> Option<&str> {
     }
 }
 
-/// Whether the export is an extract of this network. Without an answer it counts as one, because that replaces nothing.
+/// Whether the export is an extract of this cluster. If the cluster does not respond, the answer is yes, which replaces nothing.
 pub(super) async fn is_of(network: &Network, export: &Arc<Export>) -> bool {
     let export = Arc::clone(export);
     let first_line = tokio::task::spawn_blocking(move || {
@@ -185,7 +185,7 @@ fn from_hex(text: &str) -> Result<Bytes, Fault> {
 }
 
 impl Run<'_> {
-    /// Nothing happens unless the export is the output of `extract`.
+    /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
     pub(super) async fn carry(&mut self, stage: Stage) -> Result<(), Halt> {
         let Some(part) = self.export.carried() else { return Ok(()) };
         let ((sender, mut lines), export) = (mpsc::channel(COMPARED_MAX), Arc::clone(&self.export));
@@ -296,7 +296,7 @@ impl Run<'_> {
                 gathered.origins.origins.push(v1::ItemOrigin { is_withdrawn: !is_superseded, is_superseded, ..origin });
             }
             Carried::Noted { label, patient } => {
-                // The label may lead to a patient only through an origin that has not gone out yet.
+                // The label may lead to a patient only through an origin that has not been sent yet.
                 self.send_origins(place, gathered).await;
                 let finding = network.compare_one(patient_query(network.secret_id(label).await?)).await?;
                 network.note_label(&finding, id(&patient)?).await?;

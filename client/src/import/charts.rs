@@ -1,4 +1,4 @@
-//! Whose chart a line means. The patients of the files come first, then those of the network. [`super::identity`] judges.
+//! Finds a line's chart among the patients of the files first, then in the cluster. [`super::identity`] has the rules.
 //!
 //! | the line has | it means |
 //! |---|---|
@@ -6,7 +6,7 @@
 //! | a name and a birth date | the only patient with both |
 //! | only a name | the only patient with it, unless a telephone differs. For the chart, one of the files or of this source |
 //!
-//! A line in doubt asks [`super::decisions`] before it is held.
+//! A doubtful line is looked up in [`super::decisions`] before it is held.
 //!
 //! While a patient of the source awaits a decision, an abbreviated name matches no chart in the cluster, because it may mean that
 //! patient.
@@ -23,23 +23,23 @@ use std::collections::HashMap;
 
 pub(super) const UNKNOWN: Fault = Fault::UnknownReference { field: "patient" };
 
-/// Names whose telephones are remembered: more than the agenda of any clinic without a table of patients has.
+/// Limit on the names whose telephones are remembered. It exceeds the agenda of any clinic without a table of patients.
 const NAMES_MAX: usize = 200_000;
 
-/// What a patient is needed for.
+/// The purpose for which a patient is looked up.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Need {
     /// A record, a consent or a file.
     Chart,
     /// A file whose path is all that names its patient.
     Folder,
-    /// The record of a visit in this unit. A patient whom nobody knows is registered there by name.
+    /// The record of a visit in this unit. An unknown patient is registered there by name.
     Visit(Id),
-    /// A booking, in this unit if that is known. It registers too.
+    /// A booking, in this unit if that is known. An unknown patient is registered.
     Booking(Option<Id>),
 }
 
-/// The telephones that agendas give with a bare name. Two of them may be two namesakes.
+/// The telephone numbers that agendas give with a bare name. Two numbers may mean two namesakes.
 #[derive(Default)]
 pub(super) struct SeenPhones(HashMap<[u8; 8], Phones>);
 
@@ -56,7 +56,7 @@ impl SeenPhones {
 }
 
 impl Run<'_> {
-    /// Reads the agendas once ahead, if they may know a patient by name and telephone only.
+    /// Reads the agendas ahead of the import, if they may identify a patient only by name and telephone.
     pub(super) async fn survey_phones(&mut self) -> Result<(), Halt> {
         let has = |outline: &Outline, meaning| {
             outline.table.iter().flat_map(|it| &it.columns).any(|it| it.meaning == Some(meaning))
@@ -82,7 +82,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// A label must have passed [`Self::learn_labels`].
+    /// Finds the chart that `who` refers to. Its label must have been passed to [`Self::learn_labels`].
     pub(super) async fn chart_of(&mut self, place: Place, who: &Who, need: Need) -> Result<Chart, Trouble> {
         if let Some(own) = self.roster.of_row(place).filter(|_| self.ledger.is_row(place)) {
             return own;
@@ -103,7 +103,7 @@ impl Run<'_> {
         }
     }
 
-    /// A number that is nobody's may be mistyped, if the rest of the reference fits somebody.
+    /// Handles an unknown patient number, which may be mistyped if the rest of the reference fits somebody.
     async fn under_unknown_number(&mut self, place: Place, who: &Who) -> Result<Chart, Trouble> {
         let rest = Who { id: String::new(), alias: String::new(), ..who.clone() };
         let suspects =
@@ -115,7 +115,7 @@ impl Run<'_> {
         })
     }
 
-    /// As [`Self::chart_of`], without what a person has decided.
+    /// Like [`Self::chart_of`], but ignores the user's decisions.
     pub(super) async fn look_up(&mut self, place: Place, who: &Who, need: Need) -> Result<Chart, Trouble> {
         let listed = match need {
             Need::Folder if !who.id.is_empty() => self.roster.find_by_any_number(who),
@@ -131,7 +131,7 @@ impl Run<'_> {
         Ok(chart)
     }
 
-    /// The charts that a reference may mean. It registers nobody, and asks nobody.
+    /// Returns the charts that a reference may mean. Registers no patient, and raises no question.
     pub(super) async fn suspects(&mut self, place: Place, who: &Who) -> Vec<Chart> {
         match self.look_up(place, who, Need::Chart).await {
             Ok(chart) => vec![chart],

@@ -1,4 +1,4 @@
-//! Bookings that must all be refused: a check that the cluster books nobody twice.
+//! Submits bookings that must all be refused, to check that the cluster never double-books.
 
 use super::bookings::Agenda;
 use super::intake::Phase;
@@ -17,29 +17,29 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-/// What became of bookings that must be refused.
+/// The outcome of submitting bookings that must be refused.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct ConflictReport {
     /// Bookings in the file.
     pub submitted: u64,
-    /// Refused as they must be: the slot is taken, with the resource and the booking that holds it named.
+    /// Refused as expected: the slot is taken, and the refusal names the resource and the booking that holds it.
     pub refused: u64,
-    /// Of those, because of the professional.
+    /// Expected refusals because the professional is taken.
     pub practitioner: u64,
-    /// Of those, because of the room.
+    /// Expected refusals because the room is taken.
     pub room: u64,
-    /// Of those, because of the patient.
+    /// Expected refusals because the patient is taken.
     pub patient: u64,
     /// Accepted: somebody is booked twice.
     pub accepted: u64,
-    /// Refused for another reason, not readable, or without a certain answer.
+    /// Refused for another reason, unreadable, or with an unknown outcome.
     pub otherwise: u64,
-    /// The first [`ISSUES_MAX`] that were not refused as they must be.
+    /// The first [`ISSUES_MAX`] bookings that were not refused as expected.
     pub issues: Vec<Issue>,
 }
 
 impl ConflictReport {
-    /// Whether each was refused as it must be, and there was at least one.
+    /// Whether there was at least one booking, and all were refused as expected.
     pub fn holds(&self) -> bool {
         self.submitted > 0 && self.refused == self.submitted
     }
@@ -84,7 +84,7 @@ pub async fn submit_conflicting(cluster: &Cluster, file: &Path) -> io::Result<Co
 /// As [`submit_conflicting`], for bookings of the source `source` ([`super::Importer::of_source`]).
 ///
 /// # Errors
-/// As there.
+/// When the file cannot be read.
 pub fn submit_conflicting_of<'a>(
     cluster: &'a Cluster,
     file: &'a Path,

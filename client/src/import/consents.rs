@@ -1,5 +1,5 @@
-//! Consents. Only a plain yes is granted. Anything else is an *objection*: the network notes it, so that no later import brings
-//! a photograph of this patient without a consent.
+//! Imports consents. Only a plain yes is granted. Anything else is an *objection*: the cluster records it, so that no later
+//! import adds a photograph of this patient without a consent.
 //!
 //! A dated refusal also revokes earlier consents to the same purpose. It spares consents to treatment, because a refusal that
 //! names no purpose is stored as one of treatment. `extract` writes a refusal as a withdrawn consent, so it reaches the next
@@ -26,16 +26,16 @@ use std::collections::{HashMap, HashSet};
 const TREATMENT: i32 = v1::Purpose::Treatment as i32;
 const REASON_WITHDRAWN: &str = "Retirado ou limitado no programa de origem (importação)";
 
-/// What the files say against photographs. A dry run needs it, because the network has not heard of it.
+/// The objections in the files. A dry run needs them, because it does not write them to the cluster.
 #[derive(Default)]
 pub(super) struct Objections {
-    /// Patients with a consent that is not a plain yes, and when they last said no to photographs, if they did.
+    /// Patients with a consent that is not a plain yes, and when they last refused photographs, if they did.
     pub(super) of_patients: HashMap<Id, Option<i64>>,
-    /// Those consents.
+    /// The ids of the consents that are not a plain yes.
     pub(super) consents: HashSet<Id>,
-    /// Of those, the ones that are stored as revoked.
+    /// The subset of `consents` that is stored as revoked.
     pub(super) revoked: HashSet<Id>,
-    /// What an import had replaced or undone in the network of an extract. Such an id stays free, and leads to its successor.
+    /// Consents that an import replaced or undid in the extracted cluster. Their ids stay free, and lead to successors.
     pub(super) superseded: HashSet<String>,
     /// Consents to photographs that a dry run would have granted, by patient.
     pub(super) foreseen: HashMap<Id, Vec<v1::Consent>>,
@@ -45,7 +45,7 @@ pub(super) struct Objections {
 pub(super) struct Stated {
     answer: Answer,
     is_dated: bool,
-    /// It was revoked in another network, and is stored here as revoked.
+    /// The consent was revoked in another cluster, and is stored here as revoked.
     is_revocation: bool,
     pub(super) request: v1::GrantConsentRequest,
 }
@@ -63,7 +63,7 @@ impl Run<'_> {
         if consent.answer != Answer::Given {
             self.objections.consents.insert(id);
             let refused_ms = self.objections.of_patients.entry(chart.patient).or_default();
-            // It names photographs, or nothing in particular. Without a date it counts as the last word.
+            // A refusal concerns images if it names photographs or no specific purpose. An undated refusal counts as the latest.
             let concerns_images = has(Purpose::ClinicalImages)
                 || ![Purpose::Marketing, Purpose::Research, Purpose::Publication].into_iter().any(has);
             if consent.answer == Answer::Doubtful(Fault::ConsentRefused) && concerns_images {
@@ -94,7 +94,7 @@ impl Run<'_> {
     }
 }
 
-/// Only then are its terms known exactly. Another program's inactive consent may never have been a permission.
+/// Only a consent that Plantão revoked has exactly known terms. Another program's inactive one may never have been a yes.
 fn was_revoked_in_plantao(consent: &Consent) -> bool {
     consent.answer == Answer::Withdrawn && consent.valid_from.is_some() && {
         let provision = Members::parse(&consent.document).get("provision");
@@ -102,7 +102,7 @@ fn was_revoked_in_plantao(consent: &Consent) -> bool {
     }
 }
 
-/// A purpose as requests name it.
+/// Converts a purpose to its Protobuf value.
 pub const fn wire(purpose: Purpose) -> v1::Purpose {
     match purpose {
         Purpose::Treatment => v1::Purpose::Treatment,
@@ -145,11 +145,11 @@ impl Stated {
             return Ok(Change::Unchanged);
         }
         network.check_update(finding, Vec::new())?;
-        // No import grants again what was revoked.
+        // An import never grants a revoked consent again.
         if finding.is_withdrawn {
             return Err(Trouble::About(Fault::ConsentStaysRevoked, shown(&finding.id)));
         }
-        // A consent is never rewritten, and a revocation closes photographs: replace it only for other terms.
+        // A consent cannot be edited, and revoking it blocks access to photographs. So it is replaced only if its terms differ.
         let stored = consents_of(network, &self.request.patient_id).await?;
         if let Some(stored) = stored.iter().find(|stored| stored.id == finding.id)
             && self.has_terms_of(network, stored).await?
@@ -199,7 +199,7 @@ impl Stated {
         let contested: Vec<_> =
             stored.iter().filter(|one| !one.revoked && (is_own(one) || self.refuses(one))).collect();
         if contested.is_empty() {
-            // An earlier night has reported it.
+            // If the objection was already noted, an earlier import has reported it.
             let is_repeated = was_noted && (network.options.is_update || network.is_own_extract);
             let is_known = stored.iter().any(is_own) || (is_repeated && !self.may_limit(&stored));
             return if is_known { Ok(Change::Unchanged) } else { Err(fault.into()) };
@@ -214,8 +214,8 @@ impl Stated {
         Ok(Change::Updated)
     }
 
-    /// Takes the consent's id, so that a program that sends it again cannot revive it. Both writes share one log entry, so the
-    /// consent is never valid here.
+    /// Stores a consent as revoked, which occupies its id so that a program cannot revive it by sending it again. The grant and
+    /// the revocation share one log entry, so the consent is never valid here.
     async fn store_revoked(&self, network: &Network) -> Outcome {
         let Some(writer) = network.writer().await? else { return Ok(Change::New) };
         // A consent that was revoked before it began has an empty period, which a grant may not have.
@@ -230,8 +230,8 @@ impl Stated {
         Ok(Change::New)
     }
 
-    /// Whether this refuses a purpose of an earlier consent. Treatment does not count, because it also stands for "no purpose
-    /// named": a directive against resuscitation takes no consent back.
+    /// Whether this statement refuses a purpose of an earlier consent. Treatment does not count, because it also stands for "no
+    /// purpose named": a directive against resuscitation revokes no consent.
     fn refuses(&self, stored: &v1::Consent) -> bool {
         let is_refused = |purpose: &i32| *purpose != TREATMENT && self.request.purposes.contains(purpose);
         self.answer == Answer::Doubtful(Fault::ConsentRefused)
@@ -239,7 +239,7 @@ impl Stated {
             && (!self.is_dated || stored.valid_from_ms <= self.request.valid_from_ms)
     }
 
-    /// Whether a person has to read it beside the valid consents. One that was withdrawn concerns only itself.
+    /// Whether staff must read this objection beside the valid consents. A withdrawn consent affects no other consent.
     fn may_limit(&self, stored: &[v1::Consent]) -> bool {
         let is_clear = self.answer == Answer::Withdrawn
             || (self.answer == Answer::Doubtful(Fault::ConsentRefused) && !self.request.purposes.contains(&TREATMENT));
@@ -252,13 +252,13 @@ fn revocation(consent: &Bytes, seen_version: u32) -> Write {
     Write::RevokeConsent(v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason })
 }
 
-/// As much of a stored consent as its finding tells.
+/// Builds a partial consent from the fields of its finding.
 fn own_consent(finding: &v1::ItemFinding) -> Option<v1::Consent> {
     let (id, version, revoked) = (finding.id.clone(), finding.version, finding.is_withdrawn);
     finding.exists.then(|| v1::Consent { id, version, revoked, ..Default::default() })
 }
 
-/// Whether the network has an objection or a revoked consent of the patient.
+/// Whether the cluster has an objection or a revoked consent of the patient.
 pub(super) async fn has_objection(network: &Network, patient_id: &Bytes, unit_id: &Bytes) -> Result<bool, Trouble> {
     let (id, unit_id) = (patient_id.clone(), unit_id.clone());
     let query =

@@ -1,8 +1,8 @@
-//! What a person has said about a reference that is in doubt: "same person" or "another person".
+//! The user's decisions about doubtful patient references: "same person" or "another person".
 //!
-//! The decision is about all that the reference says, so it holds for every line that says the same, in this import and in later
-//! ones. The network keeps it under a label that derives from the reference: as a note that leads to a patient, or as the
-//! registration of a new one.
+//! A decision covers all values of the reference, so it holds for every line with the same values, in this import and in later
+//! ones. The cluster stores it under a label derived from the reference: as a note that leads to a patient, or as the
+//! registration of a new patient.
 
 use super::arrival::Arrival;
 use super::charts::{Need, UNKNOWN};
@@ -21,11 +21,11 @@ use plantao_proto::public::v1;
 use std::collections::{BTreeSet, HashMap};
 
 pub(super) struct Decisions {
-    /// By the label of a reference; `None` if nobody has decided.
+    /// The decided chart, by the label of a reference. `None` if nobody has decided.
     known: HashMap<String, Option<Chart>>,
-    /// The keys of the caller's decisions that have met no patient yet.
+    /// The keys of the caller's decisions that have not matched a patient yet.
     pub(super) unused: BTreeSet<String>,
-    /// For a second registration, the one that has the source's UUID and is the same person.
+    /// Maps a second registration to the same person's registration under the source's UUID.
     pub(super) firsts: HashMap<Id, Id>,
 }
 
@@ -34,14 +34,14 @@ impl Decisions {
         Self { known: HashMap::new(), unused: options.decisions.keys().cloned().collect(), firsts: HashMap::new() }
     }
 
-    /// Where the items of this patient are that the network and the source share.
+    /// Returns the registration that holds the items which the cluster and the source share for this patient.
     pub(super) fn first_registration(&self, patient: Id) -> Id {
         self.firsts.get(&patient).copied().unwrap_or(patient)
     }
 }
 
 impl Run<'_> {
-    /// The chart that a person has chosen for this reference. Without a decision, the doubt stays, and the report asks once.
+    /// Returns the chart that the user chose for this reference. Without a decision, the doubt remains, and the report asks once.
     pub(super) async fn decided(
         &mut self,
         place: Place,
@@ -104,7 +104,8 @@ impl Run<'_> {
         Ok(ids.map(|(patient, unit)| Chart { patient, unit }))
     }
 
-    /// The number or the CPF is wrong, so the rest of the reference decides. Somebody whom it does not find is registered.
+    /// Applies "another person": the number or the CPF is wrong, so the rest of the reference decides. A new person is
+    /// registered.
     async fn other_person(
         &mut self,
         (place, who, need): (Place, &Who, Need),

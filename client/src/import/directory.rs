@@ -1,6 +1,6 @@
-//! Units, professionals and rooms: what the network has, and the three phases that add what the files list.
+//! Units, professionals and rooms: the cluster's directory, and the three phases that add the entries in the files.
 //!
-//! An export names every hospital and insurer that it has met. So an organization becomes a unit only if it is in
+//! An export names every hospital and insurer that its program knows. So an organization becomes a unit only if it is in
 //! `organizations.ndjson`, or if patients belong to it and the caller named no unit.
 
 use super::inactive::Inactive;
@@ -22,9 +22,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 /// A unit, a professional or a room.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Listed {
-    /// Of a unit, its own id.
+    /// The entry's unit. For a unit, this is its own id.
     pub(super) unit: Id,
-    /// Of a unit, its short name.
+    /// For a unit, this is its short name.
     pub(super) label: String,
     pub(super) name: String,
     pub(super) document: Bytes,
@@ -37,26 +37,26 @@ impl Listed {
         Self { unit, label, name, document, former_names: Vec::new(), is_retired: false }
     }
 
-    /// A source may still have a name from before a renaming.
+    /// Returns the current and former names, because a source may still use a name from before a renaming.
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         std::iter::once(&self.name).chain(self.former_names.iter().map(|former| &former.name)).map(String::as_str)
     }
 
-    /// A correction of a professional's name keeps the first name.
+    /// Whether `name` is another professional's. A corrected name keeps the first name.
     fn is_other_person(&self, name: &str) -> bool {
         let first = |name: &str| bare(name).split(' ').next().map(str::to_owned);
         self.names().all(|known| first(known) != first(name))
     }
 }
 
-/// What the network has, and what this import added.
+/// The cluster's units, professionals and rooms, and those that this import has added.
 #[derive(Default)]
 pub(super) struct Directory {
     pub(super) units: BTreeMap<Id, Listed>,
     pub(super) practitioners: BTreeMap<Id, Listed>,
     pub(super) rooms: BTreeMap<Id, Listed>,
     pub(super) zones: HashMap<Id, Zone>,
-    /// That of a unit without one.
+    /// The zone for units that have none.
     pub(super) usual_zone: Zone,
     /// Units by their short names, and by their ids in the source.
     pub(super) unit_labels: BTreeMap<String, Id>,
@@ -64,33 +64,33 @@ pub(super) struct Directory {
     pub(super) of_patients: HashSet<String>,
     /// The unit that the caller named.
     pub(super) chosen: Option<Id>,
-    /// The unit of what names none: the chosen one, else the only one of the files, of the caller or of the network.
+    /// The unit for items that name none: the chosen unit, else the only unit of the files, of the caller or of the cluster.
     pub(super) default: Option<Id>,
-    /// Locations of other organizations, by id in the source. One becomes a room when a booking needs it.
+    /// Locations of other organizations, by id in the source. Such a location becomes a room when a booking needs it.
     pub(super) spare_rooms: HashMap<String, Room>,
-    /// What names and numbers of tables were found to mean in a unit.
+    /// Caches the entry that a table's name or number resolves to in a unit.
     pub(super) meanings: HashMap<(EntryKind, Id, Mention), Id>,
-    /// The labels under which this import has met entries that the network had already.
+    /// The labels under which this import has matched entries that the cluster already had.
     pub(super) codes: HashMap<Id, String>,
-    /// Professionals of the files whose id is somebody else's in the network, by that id.
+    /// Professionals of the files whose id belongs to somebody else in the cluster, keyed by that id.
     pub(super) displaced: HashMap<String, Id>,
     /// Locations of the files whose id is that of another unit's room. Their bookings must not go to that unit.
     pub(super) foreign_rooms: HashSet<String>,
 }
 
-/// More names than this are no clinic's units or rooms.
+/// Limit on the remembered entries. No clinic has this many units or rooms.
 pub(super) const REMEMBERED_MAX: usize = 10_000;
 
 impl Directory {
-    /// An extract names a unit by its slug, also one that a program registered under an id of its own.
+    /// Matches a unit of an extract by its slug, even if a program registered the unit under an id of its own.
     fn own_unit(&self, unit: &Unit) -> Option<Id> {
         let known = self.units.get(self.unit_labels.get(&unit.id)?)?;
         (unit.is_declared && known.names().any(|name| name == unit.name)).then_some(known.unit)
     }
 
-    /// Notes a location that the files put into `unit`, if the network has its id in another one.
+    /// Notes a location that the files put into `unit`, if the cluster has a room with its id in another unit.
     fn note_if_foreign(&mut self, room: &Room, unit: Id) {
-        // A location that names no unit of ours may be the known room, so only another name tells the two apart.
+        // A location that names no known unit may be the known room, so only a different name tells the two apart.
         let names_unit = room.unit.as_ref().is_some_and(|unit| self.unit_meant(unit).is_some());
         let is_other =
             |known: &Listed| known.unit != unit && (names_unit || known.names().all(|name| name != room.name));
@@ -109,7 +109,7 @@ impl Directory {
 }
 
 impl Run<'_> {
-    /// An identity that may not list the directory gets no further than its files.
+    /// Loads the cluster's directory. An identity that may not list it works with the entries in its files alone.
     pub(super) async fn load_directory(&mut self) -> Result<(), Halt> {
         match self.list_directory().await {
             Ok(()) | Err(Error::Denied(_) | Error::Invalid(_)) => Ok(()),
@@ -151,8 +151,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// An export names every hospital and insurer that it has met. An organization becomes a unit only if it stands in the
-    /// standard layout, or if patients belong to it and the caller named no unit.
+    /// Imports the units. The module comment says which organizations become units.
     pub(super) async fn units(&mut self) -> Result<(), Halt> {
         self.check_chosen_unit().await?;
         let mut of_files = HashSet::new();
@@ -224,7 +223,7 @@ impl Run<'_> {
             }
         };
         let (shared, own) = (id_of(LabelKind::Practitioner, &text), self.practitioner_id(&text));
-        // A professional whom an earlier import displaced stays the same one when her name is corrected.
+        // A professional who got a separate id in an earlier import keeps it when the name is corrected.
         let is_displaced = self.directory.practitioners.get(&own).is_some_and(|listed| !listed.is_other_person(&name));
         let id = if is_displaced { own } else { shared };
         // In the standard layout a professional's id begins with that of the unit.
@@ -276,7 +275,7 @@ impl Run<'_> {
         self.enter(place, EntryKind::Room, id, Listed::new(unit, label(room.id), room.name, room.document)).await
     }
 
-    /// Registers what a line lists, or compares it with what the network has.
+    /// Registers a line's entry, or compares it with the cluster's.
     async fn enter(&mut self, place: Place, kind: EntryKind, id: Id, ours: Listed) -> Outcome {
         if let Some(outcome) = self.claims.claim_entry(id, place) {
             return outcome;
@@ -292,7 +291,7 @@ impl Run<'_> {
             return Err(Trouble::Different(vec!["managingOrganization"]));
         }
         if theirs.names().any(|name| name == ours.name) {
-            // Only a name can be corrected, so an update has nothing to say about the rest.
+            // Only a name can be corrected, so an update ignores other differences.
             let is_same = is_update
                 || theirs.document.is_empty()
                 || theirs.document == ours.document
@@ -343,18 +342,17 @@ impl Run<'_> {
     }
 }
 
-/// The one thing that there is, if there is exactly one.
 pub(super) fn only<T>(all: impl IntoIterator<Item = T>) -> Option<T> {
     let mut all = all.into_iter();
     all.next().filter(|_| all.next().is_none())
 }
 
-/// The source's id, where it is a name that people use rather than a UUID.
+/// Returns the source's id as a label, or the empty string if the id is a UUID.
 pub(super) fn label(id: String) -> String {
     if is_uuid(&id) { String::new() } else { id }
 }
 
-/// A unit's short name: the source's id where it is one, else what remains of the name, else the id's first digits.
+/// Derives a unit's short name: the source's id if it is a valid slug, else a slug of the name, else the id's first digits.
 fn slug(unit: &Unit, id: Id) -> String {
     let is_plain = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '-');
     if (1..=32).contains(&unit.id.len()) && unit.id.chars().all(is_plain) {

@@ -1,5 +1,5 @@
-//! Bookings that only wait for each other's slots. Each group is cancelled and written again in one batch that takes effect as a
-//! whole or not at all, so an import that dies in between leaves none of them cancelled.
+//! Moves bookings that only wait for each other's slots. Each group is cancelled and rewritten in one atomic batch, so an import
+//! that dies midway leaves none of them cancelled.
 
 use super::bookings::{self, Wanted};
 use super::ledger::{Change, Kind, Trouble};
@@ -10,7 +10,7 @@ use plantao_proto::public::v1::{self, batch_write::Write};
 use std::collections::{HashMap, HashSet};
 
 impl Run<'_> {
-    /// Gives back those that stay as they are: their group is too large for one batch, or the network refused it.
+    /// Returns the bookings that were not moved, because their group is too large for one batch or the cluster refused it.
     pub(super) async fn exchange(&mut self, circles: Vec<Wanted>) -> Vec<Wanted> {
         let mut left = Vec::new();
         for group in groups(circles) {
@@ -31,7 +31,7 @@ impl Run<'_> {
     }
 }
 
-/// Parts the bookings so that none holds a slot that one of another part wants.
+/// Splits the bookings into groups, so that no booking holds a slot that another group wants.
 fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
     let mut neighbours: HashMap<Bytes, Vec<Bytes>> = HashMap::new();
     for (one, holder) in
@@ -53,7 +53,7 @@ fn groups(circles: Vec<Wanted>) -> Vec<Vec<Wanted>> {
     order.into_iter().map(group_from).filter(|group| !group.is_empty()).collect()
 }
 
-/// First the cancellations of those that are in the way, then all as the source has them.
+/// Returns a group's writes: first the cancellations of the blocking bookings, then all bookings as the source has them.
 fn writes_of(group: &[Wanted]) -> Vec<v1::BatchWrite> {
     let in_the_way: HashSet<&Bytes> =
         group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();

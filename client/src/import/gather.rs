@@ -1,5 +1,4 @@
-//! Gathers the writes that wait at the same time into batches. Each item's code makes one write and gets one answer, and knows
-//! nothing of the others.
+//! Combines concurrent writes into batches. Each item's code makes one write and gets one response, unaware of the others.
 
 use super::pace::{Answered, Pace};
 use crate::connect::Cluster;
@@ -15,15 +14,15 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-/// Between two questions whether a voter is late, and how long one may take.
+/// The interval between checks for a lagging voter, and the timeout of one check.
 const ASK_EVERY: Duration = Duration::from_millis(500);
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(3);
 
-/// `None`: the write must go alone, because the node's refusal may be due to another write.
+/// `None` means that the write must be retried alone, because the node's refusal may be due to another write.
 type Answer = Option<Result<Written, Error>>;
 type Waiting = (Write, oneshot::Sender<Answer>);
 
-/// The handle of the task that sends the batches. The task ends with it.
+/// The handle of the task that sends the batches. The task ends when the handle is dropped.
 pub(super) struct Gatherer(mpsc::Sender<Waiting>);
 
 impl Gatherer {
@@ -46,7 +45,7 @@ impl Gatherer {
     }
 }
 
-/// Holds batches back while a voter applies them late. It would be of no use as a spare if it fell ever further behind.
+/// Pauses batches while a voter lags in applying them. A voter that fell ever further behind would be useless as a spare.
 async fn follow_voters(cluster: Cluster, is_held: watch::Sender<bool>) {
     loop {
         sleep(ASK_EVERY).await;
@@ -68,7 +67,7 @@ async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<Waiting>, is_held: &wa
             }
             Some(sent) = calls.next() => match sent {
                 Ok(Some(batch)) => pace.note(&batch, calls.len(), Instant::now()),
-                // The network has been silent for a write's whole life. The others would only wait as long again.
+                // The cluster has not responded for a write's whole lifetime. The queued writes would only wait as long again.
                 Err(Error::Unavailable(last) | Error::Unknown { last, .. }) => {
                     answer_all(waiting.drain(..).map(|(_, reply)| reply), &Some(Err(Error::Unavailable(last))));
                 }
@@ -87,7 +86,7 @@ async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<Waiting>, is_held: &wa
     }
 }
 
-/// How many writes of these sizes make a batch, and its bytes. The first write always fits.
+/// Returns how many writes of these sizes fit into a batch, and their total bytes. The first write always fits.
 fn fitting(sizes: impl Iterator<Item = usize>, bytes_max: usize) -> (usize, usize) {
     let sums = sizes.take(BATCH_WRITES_MAX).scan(0, |sum, bytes| {
         *sum += bytes + BATCH_WRITE_OVERHEAD_BYTES;
@@ -96,7 +95,7 @@ fn fitting(sizes: impl Iterator<Item = usize>, bytes_max: usize) -> (usize, usiz
     (1..).zip(sums).take_while(|(count, sum)| *count == 1 || *sum <= bytes_max).last().unwrap_or_default()
 }
 
-/// `None` if the network stored no write of the batch.
+/// Sends a batch. Returns `None` if the cluster stored none of its writes.
 async fn send(cluster: &Cluster, batch: Vec<Waiting>, bytes: usize) -> Result<Option<Answered>, Error> {
     let (writes, replies): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|(write, reply)| (BatchWrite { write: Some(write) }, reply)).unzip();
@@ -121,7 +120,7 @@ async fn send(cluster: &Cluster, batch: Vec<Waiting>, bytes: usize) -> Result<Op
     }
 }
 
-/// An item that has gone needs no answer.
+/// Sends `answer` to every waiter. Waiters that have gone are ignored.
 fn answer_all(replies: impl IntoIterator<Item = oneshot::Sender<Answer>>, answer: &Answer) {
     replies.into_iter().for_each(|reply| drop(reply.send(answer.clone())));
 }

@@ -1,12 +1,13 @@
-//! Tells the network what stays out, so that each chart that it may belong to warns (docs/decisions/application.md).
+//! Reports held items to the cluster, so that each chart to which they may belong shows a warning
+//! (docs/decisions/application.md).
 //!
-//! | what stays out | the network gets | until |
+//! | what stays out | the cluster gets | until |
 //! |---|---|---|
 //! | an item whose patient is in doubt | a marker in each such chart | the item goes in |
 //! | rows or resources that were not read | a marker for their file, in the charts that they name | a later file of that name has read them |
 //! | a record that only a clinician can decide | the record | a clinician decides |
 //!
-//! The id of a marker derives from a label with the network's secret key, so that it confirms no guess at the content.
+//! A marker's id is derived from a label with the cluster's secret key, so the id cannot confirm a guess at the content.
 
 use super::intake::values::name_pattern;
 use super::intake::{Format, Meaning, Outline, Phase, Place, Verdict, Who};
@@ -23,42 +24,42 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-/// Markers of one source that are followed, and patients of one table that are looked up.
+/// Limit on the tracked markers of one source, and on the patients of one table that are looked up.
 const MARKERS_MAX: usize = 500_000;
-/// Of one call. A node must seal them and have them applied within the time of one attempt.
+/// The size limit of one call. A node must encrypt and apply the items within the timeout of one attempt.
 const CALL_BYTES_MAX: usize = 256 << 10;
 
 #[derive(Default)]
 pub(super) struct Holds {
-    /// The markers that the network has of this source, each with its patients.
+    /// The cluster's markers for this source, each with its patients.
     stored: HashMap<Id, Vec<Id>>,
-    /// An earlier import of this source has held a patient back, so the network lacks somebody whom a name may mean.
+    /// An earlier import of this source has held a patient, so the cluster lacks somebody whom a name may mean.
     pub(super) lacks_patients: bool,
-    /// Those that this import has set or found again.
+    /// The markers, with their patients, that this import has set or found again.
     confirmed: HashSet<(Id, Id)>,
-    /// Those whose reason has ended, unless they are confirmed.
+    /// Markers whose reason has ended. They are cleared unless they are also in `confirmed`.
     passed: HashSet<Id>,
-    /// Labels that have no ids yet.
+    /// Markers whose labels have not been turned into ids yet.
     marked: Vec<(String, Chart, HeldReason)>,
     passing: Vec<String>,
     /// Items that are ready to be sent.
     ready: Vec<v1::HeldItem>,
     cleared: Vec<v1::HeldItem>,
-    /// The lines of each table that may have had something for a chart.
+    /// For each table, the refused lines that may have had content for a chart.
     missing: BTreeMap<u32, BTreeSet<u32>>,
     /// For each FHIR file, the patients of the resources that could not be read.
     named: BTreeMap<u32, HashSet<Who>>,
-    /// The patients who have a marker, and each with the parts that have a readable record of theirs.
+    /// For each patient with a marker, the parts that have a readable record of theirs.
     met: HashMap<Id, Vec<u32>>,
 }
 
 impl Labels {
-    /// Of a marker. `what` must be the same once the source is corrected.
+    /// Builds a marker's label. `what` must stay the same when the source is corrected.
     pub(super) fn marker(&self, kind: &str, what: &[&[u8]]) -> String {
         self.named(&derived(kind, what))
     }
 
-    /// Of the marker for the consents or the files of a patient that only a clinician can import.
+    /// Builds the marker's label for a patient's consents or files that only a clinician can import.
     pub(super) fn for_clinician(&self, kind: Kind, patient: Id) -> String {
         self.marker("clinician", &[&[kind as u8], patient.as_bytes()])
     }
@@ -69,21 +70,21 @@ impl Holds {
         self.marked.extend(charts.iter().map(|chart| (label.to_owned(), *chart, reason)));
     }
 
-    /// Marks the charts that an item may belong to, if that is why it stays out.
+    /// Marks the charts that an item may belong to, if the item is held because its patient is in doubt.
     pub(super) fn mark_suspects(&mut self, label: impl FnOnce() -> String, trouble: &Trouble) {
         if let Trouble::Unsure(unsure) = trouble {
             self.mark(&label(), &unsure.suspects, HeldReason::Identity);
         }
     }
 
-    /// The reason for a marker with this label has ended, if there is one.
+    /// Notes that the reason for the marker with this label has ended, if there is such a marker.
     pub(super) fn pass(&mut self, label: impl FnOnce() -> String) {
         if !self.stored.is_empty() {
             self.passing.push(label());
         }
     }
 
-    /// A record of this patient was read.
+    /// Notes that a record of this patient was read from `part`.
     pub(super) fn meet(&mut self, part: u32, patient: Id) {
         if let Some(parts) = self.met.get_mut(&patient).filter(|parts| parts.last() != Some(&part)) {
             parts.push(part);
@@ -98,7 +99,7 @@ impl Holds {
         self.cleared.push(v1::HeldItem { id: item.to_wire(), patient_id: patient.to_wire(), ..Default::default() });
     }
 
-    /// A row has stayed out that may have had something for a chart.
+    /// Notes a refused row that may have had content for a chart.
     pub(super) fn miss(&mut self, place: Place) {
         let lines = self.missing.entry(place.part).or_default();
         if lines.len() < MARKERS_MAX {
@@ -106,7 +107,7 @@ impl Holds {
         }
     }
 
-    /// A resource of this file has stayed out that names these patients.
+    /// Notes a refused resource of this file that names these patients.
     pub(super) fn miss_for(&mut self, part: u32, patients: Vec<Who>) {
         let named = self.named.entry(part).or_default();
         named.extend(patients.into_iter().take(MARKERS_MAX.saturating_sub(named.len())));
@@ -147,7 +148,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Sends what has gathered since the last call.
+    /// Sends the markers and held items that have accumulated since the last call.
     pub(super) async fn send_holds(&mut self) -> Result<(), Halt> {
         let holds = &mut self.holds;
         let (marked, passing) = (std::mem::take(&mut holds.marked), std::mem::take(&mut holds.passing));
@@ -183,7 +184,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Whether a row of this phase that cannot be read may have had something for a chart.
+    /// Whether an unreadable row of this phase may have had content for a chart.
     pub(super) fn may_be_clinical(&self, phase: Phase, place: Place) -> bool {
         let columns = self.export.outlines().get(place.part as usize).and_then(|outline| outline.table.as_ref());
         let is_clinical = |meaning| matches!(meaning, Some(Meaning::Text | Meaning::Allergies));
@@ -193,7 +194,7 @@ impl Run<'_> {
         })
     }
 
-    /// After all phases: marks the charts that rows which were not read name, and clears the markers whose reason has ended.
+    /// Runs after all phases. Marks the charts that unread rows name, and clears the markers whose reason has ended.
     pub(super) async fn finish_holds(&mut self) -> Result<(), Halt> {
         let export = Arc::clone(&self.export);
         let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
@@ -217,7 +218,7 @@ impl Run<'_> {
         let files: HashMap<Id, Vec<u32>> =
             self.network.secret_ids(&labels).await?.into_iter().zip(whole.into_values()).collect();
         let Holds { stored, confirmed, passed, met, .. } = std::mem::take(&mut self.holds);
-        // A table of patients or an agenda may have no record of a patient once its row is mended.
+        // A table of patients or an agenda may yield no record for a patient once that patient's row is fixed.
         let has_more_than_records = |part: &u32| {
             let counts = export.outlines().get(*part as usize).filter(|it| it.table.is_some()).map(|it| it.entries);
             counts.is_some_and(|counts| counts.iter().sum::<u32>() > counts[Phase::Records as usize])
@@ -238,7 +239,7 @@ impl Run<'_> {
         self.send_holds().await
     }
 
-    /// Marks charts that lack something of this file.
+    /// Marks charts that lack content from this file.
     pub(super) fn mark_unread(&mut self, part: u32, charts: &[Chart]) {
         self.holds.mark(&self.unread_label(part), charts, HeldReason::Unread);
     }
@@ -248,7 +249,7 @@ impl Run<'_> {
         self.labels.marker("table", &[name_pattern(name.unwrap_or_default()).as_bytes()])
     }
 
-    /// The patients whom a file names where it was not read.
+    /// Returns the patients that the unread lines of a file name.
     async fn named_in_vain(&mut self, part: u32, outline: &Outline) -> Vec<Who> {
         let (lines, is_unread) = (self.holds.missing.remove(&part), matches!(outline.verdict, Verdict::Unread(..)));
         let (export, mut named) = (Arc::clone(&self.export), self.holds.named.remove(&part).unwrap_or_default());

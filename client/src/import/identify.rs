@@ -1,8 +1,8 @@
-//! Gives each record, consent and booking of a batch its id, and asks the network what it has under that id.
+//! Assigns an id to each record, consent and booking of a batch, and asks what the cluster has under that id.
 //!
-//! FHIR counts ids within each kind, and two programs or tables may both have a record 1. An item whose id is another item's
-//! gets a second id that also derives from its own kind and patient, so both go in. Units may each count their bookings from 1, so
-//! a booking of the same patient in another unit may get an id that derives from its unit.
+//! FHIR ids are unique only within a type, and two programs or tables may both have a record 1. An item whose id is taken gets a
+//! second id that also derives from its kind and patient, so both are imported. Units may each count their bookings from 1, so a
+//! booking of the same patient in another unit may get an id that derives from its unit.
 
 use super::intake::{Fault, Phase, Place};
 use super::labels::short;
@@ -15,26 +15,26 @@ use plantao_proto::public::v1;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
-/// An item, as far as its id depends on it.
+/// An item, with the values that its id depends on.
 pub(super) struct Candidate<T> {
     pub(super) place: Place,
     pub(super) kind: Kind,
-    /// The id that its source gives it, or that derives from it.
+    /// The id from the item's source, or an id derived from the item.
     pub(super) id: Id,
     pub(super) has_own_id: bool,
-    /// Of a booking: its id is short enough for another unit to count up to it.
+    /// For a booking: its id is short enough to be a counter that another unit also reaches.
     pub(super) has_number: bool,
     pub(super) chart: Chart,
-    /// Of a record; otherwise empty.
+    /// The record's kind. Empty for other items.
     pub(super) record_kind: String,
-    /// Tells a copy of a line from another line with the same id.
+    /// A content hash, which distinguishes a copy of a line from another line with the same id.
     pub(super) content: [u8; 4],
-    /// Its `id` is filled in here.
+    /// The query for `CompareItems`. This module fills in its `id`.
     pub(super) query: v1::ItemQuery,
     pub(super) item: T,
 }
 
-/// An item, and what the network has for it.
+/// An item, and what the cluster has under its id.
 pub(super) struct Identified<T> {
     pub(super) place: Place,
     pub(super) query: v1::ItemQuery,
@@ -53,12 +53,12 @@ struct Claim {
     content: [u8; 4],
 }
 
-/// The ids that this import has given out.
+/// The ids that this import has assigned.
 #[derive(Default)]
 pub(super) struct Claims {
-    /// In the present phase.
+    /// The ids that were claimed in the current phase.
     claimed: HashMap<Id, Claim>,
-    /// Where an item of a patient went whose id is not the one of its source.
+    /// Maps a source's id and a patient to the item's actual id, where the two ids differ.
     moved: HashMap<(Id, Id), Id>,
     /// The source has used the id of one of these bookings for another patient in another unit.
     counts_by_unit: bool,
@@ -73,12 +73,12 @@ impl Claims {
         self.claimed.contains_key(&id)
     }
 
-    /// Takes the id of a stored record for a line without an id, unless another line has it.
+    /// Claims a stored record's id for a line without an id. Returns `false` if another line has claimed it.
     pub(super) fn claim_alike(&mut self, id: Id, place: Place) -> bool {
         self.claim(id, Claim { place, owner: [0; 4], content: [0; 4] }).is_none()
     }
 
-    /// The id in the network of what the source calls `id`.
+    /// Returns the cluster's id for the item that the source calls `id`.
     pub(super) fn current(&self, id: Id, patient: Id) -> Id {
         self.moved.get(&(id, patient)).copied().unwrap_or(id)
     }
@@ -89,7 +89,7 @@ impl Claims {
         }
     }
 
-    /// Claims the id of a unit, a professional or a room. Each file of an export may list them again, but only once.
+    /// Claims the id of a unit, a professional or a room. Each file of an export may list the entry again, but only once.
     pub(super) fn claim_entry(&mut self, id: Id, place: Place) -> Option<Outcome> {
         let first = self.claim(id, Claim { place, owner: [0; 4], content: [0; 4] })?.place;
         Some(if first.part == place.part {
@@ -99,7 +99,7 @@ impl Claims {
         })
     }
 
-    /// Gives the earlier claim, if there is one.
+    /// Claims an id, and returns the earlier claim if there is one.
     fn claim(&mut self, id: Id, claim: Claim) -> Option<Claim> {
         match self.claimed.entry(id) {
             Entry::Occupied(first) => Some(*first.get()),
@@ -112,7 +112,7 @@ impl Claims {
 }
 
 impl<T> Candidate<T> {
-    /// Whether the source has brought this stored booking for another unit.
+    /// Whether this source imported the stored booking for another unit.
     fn is_away_from(&self, stored: &v1::ItemFinding) -> bool {
         let is_away = stored.slot.as_ref().is_some_and(|slot| slot.unit_id != self.query.unit_id);
         self.has_number && is_away && stored.is_of_source && !stored.is_same
@@ -128,8 +128,8 @@ impl<T> Candidate<T> {
         v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
     }
 
-    /// Whether another item has claimed this id. A second table of records may count from 1 again. A patient's booking or
-    /// consent in two files is rather an old export beside a new one, and must not go in twice.
+    /// Whether the earlier claim is from a different item. A second table of records may count from 1 again. But a patient's
+    /// booking or consent in two files more likely means an old export beside a new one, and must not be imported twice.
     fn differs_from(&self, earlier: &Claim) -> bool {
         let is_of_other_table = earlier.place.part != self.place.part && earlier.content != self.content;
         earlier.owner != self.claim().owner || (self.kind == Kind::Record && is_of_other_table)
@@ -137,13 +137,13 @@ impl<T> Candidate<T> {
 }
 
 impl Run<'_> {
-    /// What the network has under the ids that the source gives.
+    /// Asks what the cluster has under the source's ids.
     pub(super) async fn findings<T>(&self, candidates: &mut [Candidate<T>]) -> Result<Vec<v1::ItemFinding>, Halt> {
         candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
         Ok(self.network.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?)
     }
 
-    /// Counts the candidates that need nothing further, such as repetitions.
+    /// Assigns the final ids. Candidates that need no further work, such as repetitions, are counted and dropped.
     pub(super) async fn identify<T>(
         &mut self,
         candidates: Vec<Candidate<T>>,
@@ -161,14 +161,14 @@ impl Run<'_> {
         let mut identified = Vec::new();
         for ((mut one, first), asked) in candidates.into_iter().zip(findings).zip(seconds) {
             let second = asked.and_then(|_| of_seconds.next());
-            // What another network has withdrawn has no version, and neither a kind nor a patient.
+            // An item that another cluster has withdrawn has no version, no kind and no patient.
             let is_other_kind = first.version != 0 && first.record_kind != one.record_kind;
             let is_in_first_chart = first.patient_id == self.decisions.first_registration(one.chart.patient).to_wire()
                 && !second.as_ref().is_some_and(|second| second.exists);
             let is_other_patient =
                 first.version != 0 && first.patient_id != one.chart.patient.to_wire() && !is_in_first_chart;
             let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
-            // The table that has the first id may be missing tonight.
+            // The table that owns the first id may be missing from this export.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
             if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {
                 if let Some(booking) = one.query.booking.as_mut().filter(|_| is_in_first_chart) {
@@ -205,8 +205,8 @@ impl Run<'_> {
         Ok(identified)
     }
 
-    /// Keeps a booking apart from the patient's booking with that id in another unit, unless the export shows a transfer. If it was
-    /// one all the same, the other unit's export lacks the old booking.
+    /// Gives a booking its own id if the patient has a booking with that id in another unit, unless the export shows a transfer.
+    /// If it was a transfer after all, the old booking will be missing from the other unit's export.
     async fn in_own_unit<T>(
         &mut self,
         one: &mut Candidate<T>,
@@ -229,7 +229,7 @@ impl Run<'_> {
 
     fn is_transfer<T>(&self, one: &Candidate<T>, stored: &v1::ItemFinding) -> Result<bool, Halt> {
         let (ours, was) = (one.query.booking.clone().unwrap_or_default(), stored.slot.clone().unwrap_or_default());
-        // Nobody is in two units at once.
+        // A patient cannot be in two units at once, so the same start means the same visit.
         let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
             && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
         let speaks_for_both = self.coverage.units.contains(&id_from(&was.unit_id)?)
@@ -245,7 +245,7 @@ impl Run<'_> {
         displaced: Option<v1::ItemFinding>,
     ) -> Result<Option<Identified<T>>, Halt> {
         if finding.is_denied {
-            // What a chart would get waits for a clinician.
+            // A denied booking is refused. A denied record or consent waits for a clinician.
             if one.kind == Kind::Booking {
                 self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
                 return Ok(None);
@@ -269,7 +269,7 @@ impl Run<'_> {
             }
             return Ok(None);
         }
-        // A holder of a slot is known by the id that it has in the network.
+        // The cluster's id is claimed too, because the holder of a slot is reported under that id.
         self.claims.claim(id, one.claim());
         if one.has_own_id && one.kind != Kind::Record {
             self.claims.note_move(one.id, one.chart.patient, id);

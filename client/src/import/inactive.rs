@@ -1,4 +1,4 @@
-//! Units, professionals and rooms that the source calls inactive. They are retired after the bookings have gone in.
+//! Units, professionals and rooms that the source marks as inactive. They are retired after the bookings are imported.
 //!
 //! Only entries that this import registered are retired: somebody may have put an older one back into use on purpose.
 
@@ -14,7 +14,7 @@ pub(super) struct Inactive {
 }
 
 impl Inactive {
-    /// `Organization` and `Practitioner` say it in `active`, and `Location` in `status`.
+    /// Detects an inactive entry. `Organization` and `Practitioner` use the member `active`, and `Location` uses `status`.
     pub(super) fn of(kind: EntryKind, id: Id, document: &[u8]) -> Option<Self> {
         #[derive(Deserialize)]
         struct Body {

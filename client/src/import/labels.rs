@@ -1,5 +1,5 @@
-//! Ids of what a source calls by labels of its own. Those of patients come from the network, which derives them with a secret
-//! key; the others are public hashes. With a source's name before them, labels of two sources never meet.
+//! Derives ids from a source's own labels. The cluster derives patient ids with a secret key, and the other ids are public
+//! hashes. Labels are prefixed with the source's name, so the labels of two sources never collide.
 
 use crate::id::{Id, LabelKind, id_of};
 use sha2::{Digest, Sha256};
@@ -10,7 +10,7 @@ pub(super) struct Labels {
     source: Option<String>,
 }
 
-/// A UUID names the same thing everywhere; a label only where it comes from.
+/// A UUID means the same thing everywhere, whereas a label has a meaning only within its source.
 pub(super) fn is_uuid(text: &str) -> bool {
     text.parse::<Id>().is_ok()
 }
@@ -25,7 +25,7 @@ impl Labels {
         id_of(kind, &self.named(text))
     }
 
-    /// The label as the network knows it.
+    /// Returns the label as the cluster knows it: prefixed with the source's name, unless it is a UUID.
     pub(super) fn named(&self, text: &str) -> String {
         match &self.source {
             Some(source) if !is_uuid(text) => format!("{source}:{text}"),
@@ -34,7 +34,7 @@ impl Labels {
     }
 }
 
-/// SHA-256 of parts that cannot run into each other.
+/// Returns the SHA-256 of length-prefixed parts, so that the boundaries between the parts count.
 pub(super) fn digest(parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = Sha256::new();
     for part in parts {
@@ -44,8 +44,7 @@ pub(super) fn digest(parts: &[&[u8]]) -> [u8; 32] {
     hasher.finalize().into()
 }
 
-/// A label for something that has none, from what it consists of. Such a label may reveal its parts to somebody who can guess
-/// them, so its id must be a secret one.
+/// Derives a label from an item's content. Such a label can confirm a guess at its parts, so its id must be a secret id.
 pub(super) fn derived(kind: &str, parts: &[&[u8]]) -> String {
     of_digest(kind, &digest(parts))
 }
@@ -63,7 +62,7 @@ pub(super) fn short<const N: usize>(parts: &[&[u8]]) -> [u8; N] {
     std::array::from_fn(|at| digest[at])
 }
 
-/// Of a document, as `CompareItems` takes it.
+/// Returns a document's digest in the form that `CompareItems` takes.
 pub(super) fn sha256(document: &[u8]) -> bytes::Bytes {
     bytes::Bytes::copy_from_slice(&Sha256::digest(document))
 }

@@ -1,4 +1,4 @@
-//! Counts what became of each entry, turns its trouble into an issue, and reports the progress.
+//! Counts the outcome of each entry, turns its trouble into an issue, and reports progress.
 
 use super::intake::{Export, Fault, Outline, Phase, Place, Problem, Verdict};
 use super::report::*;
@@ -10,10 +10,10 @@ use plantao_message::code;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Charts that warn of one item. It is as many as a search gives.
+/// Limit on the charts that warn of one item. It equals the number of results of a search.
 const SUSPECTS_MAX: usize = 50;
 
-/// What an entry did to the network, or would do.
+/// The change that an entry made in the cluster, or would make.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Change {
     New,
@@ -21,18 +21,18 @@ pub(super) enum Change {
     Unchanged,
 }
 
-/// Why the network does not have an entry as the source has it.
+/// Why an entry was not imported as the source has it.
 #[derive(Debug)]
 pub(super) enum Trouble {
     Problem(Problem),
     Unsure(Unsure),
-    /// With the other line or object that it is about.
+    /// A fault, with the other line or object that it concerns.
     About(Fault, String),
-    /// The network has other content in these fields, which stays.
+    /// The cluster has different content in these fields, and keeps it.
     Different(Vec<&'static str>),
     /// An update would remove the values of the columns with these titles.
     LostColumns(String),
-    /// The network has a patient who may or may not be this one. `agrees`: something speaks for it.
+    /// The cluster has a patient who may or may not be this one. `agrees` is set if some evidence supports the match.
     Unproven {
         agrees: bool,
         fields: Vec<&'static str>,
@@ -40,21 +40,21 @@ pub(super) enum Trouble {
     },
     Call(Error),
     Put(PutError),
-    /// It belongs to an erased patient.
+    /// The entry belongs to an erased patient.
     Erased,
-    /// The network was lost before.
+    /// The entry was not sent, because the cluster had already become unreachable.
     NotTried,
 }
 
-/// It is not certain whose an item is.
+/// An item whose patient is uncertain.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Unsure {
     pub(super) fault: Fault,
-    /// The charts that it may belong to.
+    /// The charts that the item may belong to.
     pub(super) suspects: Vec<Chart>,
-    /// The one of which a person can say "same person" or "another person".
+    /// The chart about which the user can decide "same person" or "another person".
     pub(super) likeliest: Option<Chart>,
-    /// Only a part of a name speaks for the suspects.
+    /// Only a part of a name supports the suspects.
     pub(super) is_faint: bool,
 }
 
@@ -83,7 +83,7 @@ impl From<Unsure> for Trouble {
 pub(super) type Outcome = Result<Change, Trouble>;
 
 impl Trouble {
-    /// The number of the network's refusal.
+    /// Returns the error code of the cluster's refusal.
     pub(super) fn refusal(&self) -> Option<u32> {
         match self {
             Self::Call(error) => error.code(),
@@ -91,7 +91,7 @@ impl Trouble {
         }
     }
 
-    /// An erasure may also come between the comparison and the write.
+    /// Also checks the refusal's code, because an erasure may happen between the comparison and the write.
     fn is_erased(&self) -> bool {
         matches!(self, Self::Erased) || self.refusal() == Some(code::PATIENT_ERASED)
     }
@@ -134,7 +134,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// Of an entry that could not be read.
+    /// Returns the tally for an entry of this phase that could not be read.
     pub(super) const fn of_phase(phase: Phase) -> Self {
         match phase {
             Phase::Organizations => Self::Unit,
@@ -150,7 +150,7 @@ impl Kind {
 
 pub(super) struct Ledger<'a> {
     pub(super) report: ImportReport,
-    /// The parts of which an item has gone in, each with whether the network had one of them before.
+    /// The parts with at least one accepted item, each with whether the cluster already had one of its items.
     pub(super) taken: std::collections::BTreeMap<u32, bool>,
     /// The part, the column and the number of each question that is in the report.
     asked: std::collections::BTreeSet<(u32, Option<u16>, u32)>,
@@ -162,7 +162,7 @@ pub(super) struct Ledger<'a> {
 }
 
 impl<'a> Ledger<'a> {
-    /// Begins with the list of files, and an issue for each that is not read.
+    /// Starts the report with the list of files, and an issue for each unread file.
     pub(super) fn new(export: Arc<Export>, on_progress: OnProgress<'a>) -> Self {
         let outlines = export.outlines();
         let is_absent = |name: &&str| !outlines.iter().any(|outline| outline.name.to_lowercase().ends_with(*name));
@@ -195,7 +195,7 @@ impl<'a> Ledger<'a> {
         ledger
     }
 
-    /// One answer settles all rows of a table, so only the first one asks. A wrong day needs its row corrected.
+    /// Whether the table has raised this question already. One answer settles all rows, but a wrong day needs a fix per row.
     fn repeats_question(&mut self, place: Place, trouble: &Trouble) -> bool {
         let Trouble::Problem(Problem { fault, column }) = trouble else { return false };
         let is_of_table = fault.is_question() && *fault != Fault::FutureStatus && self.is_row(place);
@@ -208,7 +208,7 @@ impl<'a> Ledger<'a> {
         (self.on_progress)(self.progress);
     }
 
-    /// Reports that `entries` more are done with.
+    /// Reports that `entries` more entries are done.
     pub(super) fn advance(&mut self, entries: usize) {
         self.progress.done = self.progress.total.min(self.progress.done + entries as u64);
         self.progress.rate = self.progress.done as f64 / self.phase_began.elapsed().as_secs_f64().max(1e-3);
@@ -253,7 +253,7 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// Counts something that went in, also a room or a patient that no entry stands for.
+    /// Counts an accepted item, even a room or a patient that has no entry of its own.
     pub(super) fn count_change(&mut self, kind: Kind, change: Change) {
         self.tally(kind, |tally| {
             *match change {
@@ -264,7 +264,7 @@ impl<'a> Ledger<'a> {
         });
     }
 
-    /// Reports a further trouble of an entry that is counted already.
+    /// Reports an additional trouble of an entry that is already counted.
     pub(super) fn remark(&mut self, place: Place, trouble: Trouble) {
         if !self.repeats_question(place, &trouble)
             && let Some(issue) = self.explain(place, trouble)
@@ -278,7 +278,7 @@ impl<'a> Ledger<'a> {
         self.report.issue(Issue { what: IssueKind::SetAside, ..issue });
     }
 
-    /// Counts a resource that turned out to be none of the clinic's.
+    /// Counts a resource as skipped, because it turned out not to belong to the clinic.
     pub(super) fn pass_over(&mut self, place: Place) {
         if let Some(file) = self.report.files.get_mut(place.part as usize) {
             file.entries = file.entries.saturating_sub(1);
@@ -302,7 +302,7 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// Ends the import early. The first reason counts.
+    /// Ends the import early. Only the first reason is kept.
     pub(super) fn stop(&mut self, why: String, code: Option<u32>) {
         if self.report.stopped.is_none() {
             (self.report.stopped, self.report.stopped_code) = (Some(why), code);
@@ -310,7 +310,7 @@ impl<'a> Ledger<'a> {
     }
 
     pub(super) fn close(mut self) -> ImportReport {
-        // The import that registered them has named them.
+        // Without new patients, the duplicates were already reported by the import that registered them.
         if self.report.patients.new == 0 {
             (self.report.duplicates, self.report.duplicate_count) = (Vec::new(), 0);
         }
@@ -323,7 +323,7 @@ impl<'a> Ledger<'a> {
         self.outline(place).map_or("", |outline| &outline.name)
     }
 
-    /// `FILE:LINE`.
+    /// Formats a place as `FILE:LINE`.
     pub(super) fn name(&self, place: Place) -> String {
         format!("{}:{}", self.file(place), place.line)
     }

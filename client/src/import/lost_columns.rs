@@ -1,6 +1,6 @@
-//! An update replaces the slot, status, service and further columns of an item. So it holds back a row whose table lacks a column
-//! for which the stored item has a value: somebody has probably exported with another layout. Without its ids, status or unit, an
-//! agenda's new rows would be wrong too, and no stored item shows that. So the source's memory says which of these it had.
+//! An update replaces an item's slot, status, service and further columns. So it holds a row whose table lacks a column for which
+//! the stored item has a value: the export probably has another layout. An agenda without its ids, status or unit would also get
+//! its new rows wrong, which no stored item shows. So the source's memory records which of these columns the agenda had.
 
 use super::ITEMS_AT_ONCE;
 use super::bookings::{self, Agenda, Wanted};
@@ -19,13 +19,13 @@ use serde_json::Value;
 
 const ID: &str = "Código";
 
-/// The columns of a row's table, if an update must not lose any.
+/// Returns the columns of a row's table, if this import must check for lost columns.
 fn guarded<'a>(network: &Network, export: &'a Export, place: Place) -> Option<&'a [Column]> {
     let table = export.outlines().get(place.part as usize)?.table.as_ref()?;
     (network.options.is_update && !network.options.trusts_export).then_some(&table.columns)
 }
 
-/// The titles that the stored document has, and neither the table nor the new document.
+/// Returns the titles that the stored document has, and that both the table and the new document lack.
 fn lost_titles(columns: &[Column], documents: [&[u8]; 2]) -> Vec<String> {
     let [ours, stored] = documents.map(parsed);
     let present = columns.iter().map(|it| label(&it.title)).chain(further_columns(&ours).map(|it| it.0.to_owned()));
@@ -82,13 +82,13 @@ async fn check_booking(network: &Network, columns: &[Column], one: &Wanted) -> R
     refuse(&titles)
 }
 
-/// The column of ids may be missing, or only empty.
+/// Whether the row has no id and matches no stored booking. The id column may be missing, or merely empty.
 fn looks_new(one: &Wanted) -> bool {
     !one.has_own_id && !one.finding.exists
 }
 
 impl Run<'_> {
-    /// The columns that the source's memory watches: the title, the trait, and whether this row has a value.
+    /// Returns the columns that the source's memory tracks: each title, its trait, and whether this row has a value.
     fn watched(&self, agenda: &Agenda, one: &Wanted) -> Option<[(&'static str, u32, bool); 3]> {
         let table = self.export.outlines().get(one.place.part as usize)?.table.as_ref()?;
         let blanks = agenda.blanks.get(&one.place)?;
@@ -97,14 +97,14 @@ impl Run<'_> {
         Some([watch(ID, one.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
     }
 
-    /// The titles of the watched columns in which this row lacks a value, although all rows of its unit had one.
+    /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
     fn forgotten(&self, agenda: &Agenda, one: &Wanted) -> Vec<String> {
         let watched = guarded(self.network, &self.export, one.place).and_then(|_| self.watched(agenda, one));
         let lost = watched.into_iter().flatten().filter(|(_, it, is_there)| !is_there && self.memory.had_trait(*it));
         lost.map(|(title, ..)| title.to_owned()).collect()
     }
 
-    /// Whether a row without an id repeats a booking that the source has brought under an id.
+    /// Whether a row without an id repeats a booking that the source has imported under an id.
     async fn has_lost_id(&self, one: &Wanted) -> bool {
         if !looks_new(one) || guarded(self.network, &self.export, one.place).is_none() {
             return false;
@@ -123,7 +123,7 @@ impl Run<'_> {
         false
     }
 
-    /// Counts the bookings that would lose a value, and gives the others.
+    /// Counts the bookings that would lose a value as refused, and returns the others.
     pub(super) async fn without_lost_columns(&mut self, agenda: &mut Agenda, wanted: Vec<Wanted>) -> Vec<Wanted> {
         for one in &wanted {
             if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
@@ -153,7 +153,7 @@ impl Run<'_> {
         let mut whole = Vec::new();
         for (one, checked) in concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
             let forgotten = self.forgotten(agenda, &one);
-            // Such a row does not lead to its booking for certain.
+            // Such a row cannot be matched to its booking with certainty.
             self.coverage.has_holes |= !forgotten.is_empty();
             if let Err(trouble) = checked.and_then(|()| refuse(&forgotten)) {
                 self.ledger.count(Kind::Booking, one.place, Err(trouble));

@@ -1,13 +1,13 @@
-//! What a named source was like before, so that an import can distrust tonight's export. The network keeps it, sealed.
+//! Remembers a named source's earlier exports, so that an import can detect a faulty one. The notes are stored encrypted.
 //!
-//! | tonight, a table | the import |
+//! | in this export, a table | the import |
 //! |---|---|
 //! | is older than it was | with an update, does not begin |
-//! | has lost the line end of its last row | holds that row, unless the network has it |
+//! | has lost the line end of its last row | holds that row, unless the cluster has it |
 //! | is much older than the rest, or missing | for a regular source, reports that it has stopped |
 //! | is an agenda, and has lost all its rows | with an update, reports that too |
 //!
-//! A table is known by its name without numbers. The memory also has the answers that a person gave about the tables.
+//! A table is identified by its name without numbers. The memory also has the user's answers about the tables.
 
 use super::intake::values::name_pattern;
 use super::intake::{Corrections, Export, Fault, Format, Meaning, Outline, Phase, Place, TableKind, Verdict};
@@ -28,30 +28,30 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::SystemTime;
 
-/// An export with a file for each resource has more. The first ones are enough to tell its age.
+/// Limit on the remembered tables. An export with a file per resource has more, but the first ones are enough to tell its age.
 const TABLES_MAX: usize = 100;
-/// Clocks differ, and an archive does not say in which zone it was made.
+/// Tolerance for a table's age. Clocks differ, and an archive does not say in which zone it was made.
 const OLDER_BY_MS_MIN: i64 = 60 * 60 * 1_000;
-/// As many as the network takes.
+/// The most column titles that the cluster accepts.
 const TITLES_MAX: usize = 200;
 /// Four traits of two tables, for each unit of the largest cluster.
 const AGENDA_TRAITS_MAX: usize = 400;
-/// The interval of a source that names none.
+/// The default interval for a source that states none.
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// What the network keeps as the notes of a source.
+/// The notes that the cluster stores for a source.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Notes {
     corrections: Corrections,
-    /// By [`name_pattern`].
+    /// The source's tables, keyed by [`name_pattern`].
     tables: BTreeMap<String, Table>,
-    /// Every table has been questioned about its values. Notes stored by version 0.3.0 lack this field.
+    /// The questions about column values have been asked for every table. Notes stored by version 0.3.0 lack this field.
     has_asked_by_values: bool,
-    /// A digest of table and title for each column that has gone in as allergies or deaths. No update takes those back.
+    /// A digest of table and title for each column that was imported as allergies or deaths. No update removes those.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     lasting_columns: BTreeSet<String>,
-    /// What all rows of an agenda had for a unit: each column without which it still looks whole, and the `--unit` of its command.
+    /// Per agenda and unit: each optional column that all rows had, and the `--unit` of the command that imported them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     agenda_traits: BTreeSet<u32>,
     #[serde(skip_serializing_if = "Shortfalls::is_empty")]
@@ -63,13 +63,13 @@ struct Notes {
 struct Table {
     modified_ms: i64,
     has_line_end: bool,
-    /// It has come anew or unattended at least once, so it is missed when it does not come.
+    /// The table has arrived in a newer version or unattended at least once, so its absence is reported.
     is_renewed: bool,
-    /// A person has accepted that it stays as it is.
+    /// The user has accepted that the table no longer changes.
     has_ended: bool,
-    /// Some of its rows have gone in.
+    /// Some of the table's rows have been imported.
     is_taken: bool,
-    /// Whether a question about it waits in `todo`. `None` in notes stored by version 0.3.0.
+    /// Whether a question about the table waits in `todo`. `None` in notes stored by version 0.3.0.
     has_deferred: Option<bool>,
 }
 
@@ -84,7 +84,7 @@ pub(super) struct Memory {
 }
 
 impl Memory {
-    /// Whether the export has probably broken off in this row.
+    /// Whether the export is probably truncated in this row.
     pub(super) fn may_be_cut(&self, place: Place) -> bool {
         self.cut.contains(&place)
     }
@@ -105,7 +105,7 @@ impl Memory {
     }
 }
 
-/// Empty if the source has no name, or the caller may not import patients.
+/// Reads a source's notes. They are empty if the source has no name, or the caller may not import patients.
 async fn fetch(cluster: &Cluster, source: Option<&String>) -> Result<(v1::GetSourceResponse, Notes), Error> {
     let Some(name) = source.cloned() else { return Ok(Default::default()) };
     let stored =
@@ -113,7 +113,7 @@ async fn fetch(cluster: &Cluster, source: Option<&String>) -> Result<(v1::GetSou
             Err(Error::Denied(_)) => Default::default(),
             stored => stored?,
         };
-    // Another importer may keep notes of its own.
+    // The notes may not parse, because another importer may store its own format.
     let notes = serde_json::from_slice(&stored.notes).unwrap_or_default();
     Ok((stored, notes))
 }
@@ -124,7 +124,7 @@ pub(super) async fn corrections(cluster: &Cluster, options: &ImportOptions) -> R
     Ok(notes.corrections)
 }
 
-/// The parts that say something about patients, by their pattern. The newest one stands for each.
+/// Returns the parts with patient data, keyed by name pattern. The newest part represents each pattern.
 fn tables_of(export: &Export) -> BTreeMap<String, (u32, &Outline)> {
     let mut tables: BTreeMap<String, (u32, &Outline)> = BTreeMap::new();
     for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.verdict == Verdict::Read) {
@@ -147,7 +147,7 @@ fn pattern(outline: &Outline) -> String {
     name_pattern(file_name(outline))
 }
 
-/// Unlike its pattern, this tells `agenda1.csv` from `agenda2.csv`.
+/// Returns a table's name without the export's date. Unlike the pattern, it distinguishes `agenda1.csv` from `agenda2.csv`.
 fn undated_name(outline: &Outline) -> String {
     pattern(outline) + &own_numbers(file_name(outline)).join(" ")
 }
@@ -179,7 +179,7 @@ fn open_line(outline: &Outline) -> Option<u32> {
 }
 
 impl Run<'_> {
-    /// Compares the export with what the source was like, before anything is written.
+    /// Compares the export with the source's earlier exports, before anything is written.
     pub(super) async fn recall_source(&mut self) -> Result<(), Halt> {
         let (network, options) = (self.network, &self.network.options);
         let name = options.source.clone().unwrap_or_default();
@@ -217,7 +217,7 @@ impl Run<'_> {
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.verdict == Verdict::Read) {
             let name = pattern(outline);
             let Some(table) = known.get_mut(&name).filter(|_| !tonight.contains_key(&name)) else { continue };
-            // A day may bring no notes, but an agenda is never empty.
+            // A table without rows is normal on a day without notes, but an agenda is never empty.
             table.modified_ms = table.modified_ms.max(export.modified_ms(part).min(now_ms));
             table.has_ended |= options.trusts_export;
             let is_agenda = outline.table.as_ref().is_some_and(|it| it.kind == Some(TableKind::Agenda));
@@ -241,8 +241,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Whether a file repeats nothing of what earlier ones of its name have brought. It is then no corrected export, but only the
-    /// next piece.
+    /// Whether a file repeats no item of the earlier files with its name. Such a file is an increment, not a corrected export.
     pub(super) fn brings_only_news(&self, part: u32) -> bool {
         let table = self
             .export
@@ -252,8 +251,8 @@ impl Run<'_> {
         table.is_some_and(|table| table.is_taken) && self.ledger.taken.get(&part) != Some(&true)
     }
 
-    /// Reports a column whose allergies or deaths are still in the charts, although it has another meaning tonight. After an undo,
-    /// its table repeats nothing.
+    /// Reports a column whose allergies or deaths are still in the charts, although it has another meaning in this export. After
+    /// an undo, its table repeats no stored item, so nothing is reported.
     pub(super) fn check_lasting_columns(&mut self) {
         let (options, lasting) = (&self.network.options, &mut self.memory.notes.lasting_columns);
         for (part, outline) in (0..).zip(self.export.outlines()) {
@@ -265,7 +264,7 @@ impl Run<'_> {
             for column in table.columns.iter().map(|it| digest(&it.title)).filter(|it| !tonight.contains(it)) {
                 if lasting.remove(&column) && *repeats && !options.trusts_export {
                     self.ledger.report.issue(Issue::of_fault(&outline.name, 0, Fault::FormerMeaning));
-                    // Sources without a name share one memory, so they hear it once.
+                    // Unnamed sources share one memory, so they get this report only once.
                     lasting.extend(options.source.is_some().then_some(column));
                 }
             }
@@ -273,18 +272,18 @@ impl Run<'_> {
         }
     }
 
-    /// A digest of a row's table, a unit, and something that may be true of them. Sources without a name are not one source.
+    /// Hashes a row's table, a unit, and a trait's name. Unnamed sources get `None`, because they are not one source.
     pub(super) fn agenda_trait(&self, place: Place, unit: &[u8], name: &str) -> Option<u32> {
         let outline = self.network.options.source.as_ref().and(self.export.outlines().get(place.part as usize))?;
         Some(u32::from_le_bytes(short(&[undated_name(outline).as_bytes(), unit, name.as_bytes()])))
     }
 
-    /// That this command brings bookings of the unit.
+    /// Returns the trait which says that this command imports bookings of the unit.
     pub(super) fn command_trait(&self, place: Place, unit: &[u8]) -> Option<u32> {
         self.agenda_trait(place, unit, &format!("--unit {}", self.network.options.unit.as_deref().unwrap_or_default()))
     }
 
-    /// The source's tables that this import has read, its default unit, and the units of its agenda.
+    /// Returns this import's scope: the source's tables that it has read, its default unit, and the units of its agenda.
     fn scope(&self) -> Scope {
         let known = self.export.outlines().iter().filter(|it| self.memory.notes.tables.contains_key(&pattern(it)));
         let mut tables = Vec::from_iter(known.map(undated_name));
@@ -295,7 +294,7 @@ impl Run<'_> {
         units.chain(names).map(|name| u32::from_le_bytes(short(&[name]))).collect()
     }
 
-    /// Notes what this import has left out. Gives the shortfall of the whole source, unless the import has no bearing on it.
+    /// Records what this import has left out. Returns the shortfall of the whole source, unless this import does not affect it.
     fn note_shortfall(&mut self) -> Option<v1::Shortfall> {
         let (options, report) = (&self.network.options, &self.ledger.report);
         let is_update = options.is_update && !self.network.is_own_extract;
@@ -314,14 +313,14 @@ impl Run<'_> {
         let problems = report.issue_count.saturating_sub(report.awaiting_clinician + u64::from(stopped_tables));
         let expires_ms = now_ms.saturating_add(memory.every_ms.unwrap_or(DAY_MS).saturating_mul(3) / 2);
         if !is_retired {
-            // An import that has stopped has left the rest out.
+            // An import that stopped early counts as a problem, because it left the rest out.
             let problems = problems.max(report.stopped.is_some().into());
             memory.notes.shortfalls.insert(Shortfall { scope, problems, stopped_tables, expires_ms }, now_ms);
         }
         Some(memory.notes.shortfalls.total())
     }
 
-    /// Writes what the next import must know, and what status and e-mail are to say about this one.
+    /// Stores the notes for the next import, and this import's result for `status` and e-mail.
     pub(super) async fn remember_source(&mut self) -> Result<(), Error> {
         let shortfall = self.note_shortfall();
         let (network, options, memory) = (self.network, &self.network.options, &mut self.memory);
@@ -342,7 +341,7 @@ impl Run<'_> {
         if options.source.is_some() {
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
             let notes = &mut memory.notes;
-            // A source may come in several commands, so each table keeps its own state.
+            // A source may be imported by several commands, so each table keeps its own state.
             for outline in self.export.outlines().iter().filter(|it| !matches!(it.verdict, Verdict::Unread(..))) {
                 let is_open = outline
                     .table
@@ -369,7 +368,7 @@ impl Run<'_> {
             }
         }
         if self.ledger.report.stopped.is_some() {
-            // The next import must not compare its export with one that has not gone in.
+            // The next import must not compare its export with an export that was not imported.
             let first = Notes { has_asked_by_values: memory.notes.has_asked_by_values, ..Notes::default() };
             let before = serde_json::from_slice(&memory.stored.notes).unwrap_or(first);
             memory.notes = Notes { shortfalls: std::mem::take(&mut memory.notes.shortfalls), ..before };
@@ -388,14 +387,14 @@ impl Run<'_> {
             return Ok(());
         }
         match network.cluster.note_source(request).await {
-            // An operator's import has no patients. And the import is good without a memory, for which there may be no room.
+            // These are harmless: an operator's import has no patients, and an import is valid without room for its notes.
             Ok(_) | Err(Error::Denied(_) | Error::Refused(_) | Error::NotFound(_)) => Ok(()),
             Err(error) => Err(error),
         }
     }
 }
 
-/// Within which time the source is expected again, if it is.
+/// Returns the interval within which the source is expected again, if there is one.
 async fn interval_ms(network: &Network) -> Result<Option<i64>, Error> {
     let every_ms = match network.options.every {
         Some(every) => i64::try_from(every.as_millis()).ok(),

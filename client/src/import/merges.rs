@@ -12,23 +12,23 @@ use plantao_proto::public::v1;
 use serde::Deserialize;
 use std::collections::{BTreeMap, HashSet};
 
-/// Links that are followed from a duplicate to its main registration. One person has no more registrations than this.
+/// Limit on the links followed from a duplicate to its main registration. One person has no more registrations than this.
 const CHAIN_MAX: usize = 8;
 
 struct Link {
     main: String,
-    /// The line that says it.
+    /// The line that states the link.
     place: Place,
 }
 
-/// What the files say about merges, in the source's ids.
+/// The merges that the files state, in the source's ids.
 #[derive(Default)]
 pub(super) struct Merges {
-    /// By the duplicate; the first link counts.
+    /// The links, keyed by the duplicate. The first link wins.
     links: BTreeMap<String, Link>,
     /// Both ends of every link.
     linked: HashSet<String>,
-    /// Those of them whom this import registered.
+    /// The linked patients that this import registered.
     new: HashSet<String>,
 }
 
@@ -72,7 +72,7 @@ impl Merges {
         self.new.extend(self.linked.get(label).cloned());
     }
 
-    /// The registration at the end of the links; `None` if they go in a circle.
+    /// Returns the registration at the end of the chain of links, or `None` if the links form a cycle.
     fn main_of<'a>(&'a self, duplicate: &'a str) -> Option<&'a str> {
         let chain = std::iter::successors(Some(duplicate), |label| Some(self.links.get(*label)?.main.as_str()));
         chain.take(CHAIN_MAX + 1).find(|label| !self.is_replaced(label))
@@ -80,7 +80,7 @@ impl Merges {
 }
 
 impl Run<'_> {
-    /// Merges what the files link, and reports each link that it leaves.
+    /// Merges the linked registrations, and reports each link that it does not apply.
     pub(super) async fn merge(&mut self) {
         let merges = std::mem::take(&mut self.merges);
         for (duplicate, link) in &merges.links {
@@ -92,7 +92,7 @@ impl Run<'_> {
 
     async fn merge_one(&self, merges: &Merges, duplicate: &str) -> Result<(), Trouble> {
         let imported = |label: &str| self.roster.by_label(label)?.chart().ok().map(|chart| chart.patient);
-        // Sources leave replaced registrations out, and a line that was not taken has an issue of its own.
+        // A missing duplicate is no issue: sources omit replaced registrations, and a refused line has its own issue.
         let Some(duplicate_id) = imported(duplicate) else { return Ok(()) };
         let main = merges.main_of(duplicate).ok_or(Fault::MergedIntoMissing)?;
         if self.roster.by_label(main).is_some_and(|main| main.standing == Standing::Erased) {
@@ -102,7 +102,7 @@ impl Run<'_> {
         if duplicate_id == main_id {
             return Ok(());
         }
-        // If the network had both, somebody may have separated them on purpose.
+        // If the cluster already had both, somebody may have separated them on purpose.
         if merges.new.contains(duplicate) || merges.new.contains(main) {
             let (duplicate_id, main_id) = (duplicate_id.to_wire(), main_id.to_wire());
             let request = v1::MergePatientsRequest { header: None, duplicate_id, main_id, undo: false };
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_of_either_side_lead_to_the_last_registration_and_a_circle_to_none() {
+    fn links_from_either_side_resolve_to_the_main_registration_and_a_cycle_to_none() {
         let mut merges = Merges::default();
         for (own, kind, other) in [
             ("a", "replaced-by", "b"),

@@ -1,5 +1,5 @@
-//! Imports what other software exported. [`intake`] reads the files; this module decides who is who, asks the network what it
-//! has, and writes the rest. A bad line is reported and passed over. Nothing that a file holds can stop the other lines.
+//! Imports the exports of other software. [`intake`] reads the files. This module identifies the patients, asks the cluster what
+//! it has, and writes the rest. A bad line is reported and skipped, and no content of a file can stop the other lines.
 //!
 //! ```text
 //! units ─► professionals ─► rooms ─► patients ─► records, consents ─► bookings ─► merges ─► images, documents
@@ -11,9 +11,9 @@
 //! ```
 //! Ids derive from the source, so a second import finds everything again. A dry run is the same code without the writes.
 //!
-//! Two sources may both have a patient 1, so an id alone never says who somebody is. What belongs to a patient in doubt is held
-//! back until a person decides, and so is what may mean something else. `identity` has the rule, and `holds` tells the charts.
-//! What belongs to an erased patient is only counted.
+//! Two sources may both have a patient 1, so an id alone never identifies a patient. An item whose patient or meaning is in doubt
+//! is held until the user decides. `identity` has the rules, and `holds` puts warnings on the charts.
+//! Items of an erased patient are only counted.
 
 mod arrival;
 mod attachments;
@@ -87,46 +87,46 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Requests at a time.
+/// The maximum number of concurrent requests.
 pub const CONCURRENCY: usize = 64;
-/// Items that are worked on at a time: enough to fill the batches that are under way, and the next one.
+/// The number of items in progress at a time: enough to fill the batches in flight, and the next batch.
 const ITEMS_AT_ONCE: usize = 256;
 
 const _: () = assert!(intake::DOCUMENT_BYTES_MAX == limits::DOCUMENT_BYTES_MAX);
 const _: () = assert!(intake::APPOINTMENT_DOCUMENT_BYTES_MAX == limits::APPOINTMENT_DOCUMENT_BYTES_MAX);
 
-/// How far it is.
+/// The progress of an import.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Progress {
-    /// Of what.
+    /// The current phase.
     pub phase: Phase,
-    /// Entries done with.
+    /// The number of finished entries in this phase.
     pub done: u64,
-    /// Entries of this phase.
+    /// The total number of entries in this phase.
     pub total: u64,
-    /// Entries a second, since the phase began.
+    /// Entries per second, since the phase began.
     pub rate: f64,
 }
 
 /// Called at the beginning of each phase, and after each batch of entries; must be quick.
 pub type OnProgress<'a> = &'a (dyn Fn(Progress) + Send + Sync);
 
-/// Why an import could not begin. What goes wrong later is in its report.
+/// Why an import could not begin. Later problems are in its report.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    /// A path is not there, or cannot be opened.
+    /// A path does not exist, or cannot be opened.
     #[error("{}", text!("system-cannot-read", path))]
     Directory {
-        /// Where.
+        /// The failing path.
         path: PathBuf,
-        /// Why.
+        /// The operating system's error.
         #[source]
         source: io::Error,
     },
     /// There is no file, or none that could hold a clinic's data.
     #[error("{}", text!("client-import-nothing-there", path))]
     NothingThere {
-        /// Where.
+        /// The path that was searched.
         path: PathBuf,
     },
     /// The folders hold more files than one import takes.
@@ -135,10 +135,10 @@ pub enum ImportError {
         /// The limit.
         max: u64,
     },
-    /// [`ImportOptions::unit`] is neither in the network nor in the files.
+    /// [`ImportOptions::unit`] is neither in the cluster nor in the files.
     #[error("{}", Phrase("client-import-unknown-unit"))]
     UnknownUnit {
-        /// The short names of the network's units.
+        /// The short names of the cluster's units.
         known: Vec<String>,
     },
     /// [`ImportOptions::allows_encaixes`] needs a right that this identity lacks.
@@ -155,36 +155,36 @@ impl From<OpenError> for ImportError {
     }
 }
 
-/// What a person says about a patient who was held back.
+/// The user's decision about a held patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Decision {
-    /// The network's patient is this one.
+    /// The source's patient is the same person as the cluster's patient.
     SamePerson,
     /// The source's patient needs a chart of their own.
     OtherPerson,
 }
 
-/// What an update does with coming bookings that the source has brought before, and lacks now.
+/// How an update treats future bookings that the source imported earlier and that its export lacks.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub enum MissingBookings {
-    /// Each is an issue.
+    /// Report each as an issue.
     #[default]
     Report,
-    /// The source has deleted them.
+    /// Cancel them, because the source has deleted them.
     Cancel,
-    /// The export is only a part of the agenda.
+    /// Keep them, because the export is only a part of the agenda.
     Keep,
 }
 
-/// How to import.
+/// The options of an import.
 #[derive(Clone, Debug, Default)]
 pub struct ImportOptions {
-    /// The source's name keeps its ids apart from those of others. A UUID stays what it is. Every import of one source needs
-    /// the same name.
+    /// The source's name, which keeps its ids apart from those of other sources. UUIDs are unaffected. Every import of one source
+    /// needs the same name.
     pub source: Option<String>,
-    /// The unit of everything that names none of the network's: its short name, its name or its id.
+    /// The unit for items that name none of the cluster's units, given by its short name, its name or its id.
     pub unit: Option<String>,
-    /// Overrules the zones of the units for times without an offset.
+    /// Overrides the units' zones for times without an offset.
     pub zone: Option<Zone>,
     /// Write nothing, and report what would happen.
     pub is_dry_run: bool,
@@ -194,11 +194,11 @@ pub struct ImportOptions {
     pub allows_encaixes: bool,
     /// The source is expected again within this time. Zero ends the expectation.
     pub every: Option<Duration>,
-    /// By [`HeldPatient::key`], or by the patient's id in the source.
+    /// Decisions about held patients, keyed by [`HeldPatient::key`] or by the patient's id in the source.
     pub decisions: BTreeMap<String, Decision>,
-    /// A person has checked the export: it may be older than the last one, lack a table, or end without a line end.
+    /// The user has checked the export, so it may be older than the last one, lack a table, or end without a line end.
     pub trusts_export: bool,
-    /// Only for an update of a named source.
+    /// How to treat missing bookings. Applies only to an update of a named source.
     pub missing: MissingBookings,
 }
 
@@ -210,7 +210,7 @@ pub struct Importer {
 }
 
 impl Importer {
-    /// For `cluster`, with the longest patience that a write may have: an import outlasts a failover.
+    /// Creates an importer for `cluster`, with the longest allowed write lifetime, so that an import outlasts a failover.
     pub fn new(cluster: &Cluster) -> Self {
         let mut policy = cluster.policy().clone();
         policy.write_lifetime = policy.write_lifetime.max(Duration::from_secs(120));
@@ -230,10 +230,10 @@ impl Importer {
         self
     }
 
-    /// What people have said about the tables of this source before. Open an export with them: see [`Corrections::over`].
+    /// Returns the corrections from this source's earlier imports. Open an export with them: see [`Corrections::over`].
     ///
     /// # Errors
-    /// The network does not answer. An import without them could misread a table.
+    /// The cluster does not respond. An import without the corrections could misread a table.
     pub fn remembered_corrections(&self) -> BoxFuture<'_, Result<Corrections, crate::error::Error>> {
         Box::pin(memory::corrections(&self.cluster, &self.options))
     }
@@ -241,7 +241,7 @@ impl Importer {
     /// Imports a folder, a file or an archive.
     ///
     /// # Errors
-    /// Only when there is nothing to begin with; bad lines, refusals and a lost cluster are in the report.
+    /// Only if the import cannot begin. Bad lines, refusals and an unreachable cluster are in the report.
     pub fn run<'a>(
         &'a self,
         path: &'a Path,
@@ -259,10 +259,10 @@ impl Importer {
         })
     }
 
-    /// As [`Self::run`], of files that the caller has opened.
+    /// Like [`Self::run`], for an export that the caller has opened.
     ///
     /// # Errors
-    /// As there. The path of [`ImportError::NothingThere`] is empty.
+    /// The same as for `run`, but the path of [`ImportError::NothingThere`] is empty.
     pub fn run_export<'a>(
         &'a self,
         export: Arc<Export>,

@@ -1,31 +1,31 @@
-//! How alike two written names are. Accents, letter case, punctuation and words such as "da" tell nobody apart.
+//! Compares two written names. Accents, letter case, punctuation and particles such as "da" are ignored.
 
 use crate::words::fold;
 use plantao_client_core::clinical::KIN;
 
 const LINKS: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
 const COURTESIES: [&str; 3] = ["sr", "sra", "srta"];
-/// A longer word before a full stop only ends a sentence.
+/// A longer word before a full stop is the end of a sentence, not an abbreviation.
 const ABBREVIATION_CHARS_MAX: usize = 4;
-/// An earlier export may have lost its accents: `Jo�o`.
+/// Replaces an accented letter that an earlier export has lost, as in `Jo�o`.
 const LOST: char = char::REPLACEMENT_CHARACTER;
 
-/// What one name is beside another, from the least alike.
+/// How one name compares with another, in order of increasing likeness.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Likeness {
     Differs,
-    /// It has the first name and all other words of the other, and more.
+    /// The name has the other's first name and all its other words, and more.
     Longer,
-    /// It has the first name of the other, and leaves some words out.
+    /// The name has the other's first name, and omits some words.
     Shorter,
     /// Either of the two abbreviates a middle name.
     Abbreviated,
     Equal,
 }
 
-/// The words that count, with one blank between them. An abbreviation ends with a full stop.
+/// Normalises a name to its significant words, separated by one blank. An abbreviation ends with a full stop.
 pub(super) fn normal(name: &str) -> String {
-    // UTF-8 that somebody read as Latin-1: `JoÃ£o`.
+    // Repairs UTF-8 that was decoded as Latin-1, as in `JoÃ£o`.
     let bytes: Option<Vec<u8>> = name.chars().map(|c| u8::try_from(u32::from(c)).ok()).collect();
     let mended = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
     let folded = fold(mended.as_deref().unwrap_or(name)).replace(['\'', '’', '`', '´'], "");
@@ -55,7 +55,7 @@ fn words_of(folded: &str) -> Vec<String> {
     pieces.filter_map(word).collect()
 }
 
-/// Of two names in their [`normal`] form.
+/// Compares two names in their [`normal`] form.
 pub(super) fn likeness(ours: &str, theirs: &str) -> Likeness {
     if ours == theirs {
         return if ours.is_empty() { Likeness::Differs } else { Likeness::Equal };
@@ -98,7 +98,7 @@ fn same_word(one: &str, other: &str) -> bool {
     let (broken, whole) = if one.contains(LOST) { (one, other) } else { (other, one) };
     match (broken.split_once(LOST), broken.rsplit_once(LOST)) {
         (Some((before, _)), Some((_, after))) => {
-            // One or two marks for each letter that was lost.
+            // Each lost letter has become one or two replacement characters.
             let (marks, chars) = (broken.matches(LOST).count(), broken.chars().count());
             before.len() + after.len() >= 2
                 && whole.starts_with(before)
@@ -119,7 +119,7 @@ pub(super) fn same_first_name(one: &str, other: &str) -> bool {
     same_word(ends(one).0, ends(other).0)
 }
 
-/// "Ana Clara Reis" and "Ana Luísa Reis": the first and last names agree, and each has a second name that the other lacks.
+/// Whether only the second names differ, each missing from the other name: "Ana Clara Reis" and "Ana Luísa Reis".
 pub(super) fn may_be_twins(one: &str, other: &str) -> bool {
     let [one, other] = [one, other].map(|name| name.split(' ').collect::<Vec<_>>());
     let ([_, ours, .., our_last], [_, theirs, .., their_last]) = (&one[..], &other[..]) else { return false };
@@ -127,7 +127,7 @@ pub(super) fn may_be_twins(one: &str, other: &str) -> bool {
     same_word(our_last, their_last) && lacks(&one, theirs) && lacks(&other, ours)
 }
 
-/// "Rita Gonsalves" and "Rita Gonçalves": only one letter of the last name differs. In a given name, that may be a sibling's.
+/// Whether only one letter of the last name differs, as in "Gonsalves" and "Gonçalves". In a given name, that may mean a sibling.
 pub(super) fn has_mistyped_end(one: &str, other: &str) -> bool {
     let (Some((our_front, ours)), Some((their_front, theirs))) = (one.rsplit_once(' '), other.rsplit_once(' ')) else {
         return false;
@@ -139,7 +139,7 @@ pub(super) fn has_mistyped_end(one: &str, other: &str) -> bool {
         && ours.len().abs_diff(theirs.len()) <= 1
 }
 
-/// Whether a text begins or ends with a word that only stands inside a name.
+/// Whether a text begins or ends with a particle, which can only occur inside a name.
 pub(super) fn has_loose_link(text: &str) -> bool {
     let text = fold(text);
     [text.split(' ').next(), text.rsplit(' ').next()].into_iter().flatten().any(|word| LINKS.contains(&word))
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spelling_is_no_disagreement_and_another_word_is() {
+    fn spelling_variants_match_and_a_different_word_does_not() {
         let listed = normal("Maria Aparecida de Souza");
         for (written, expected) in [
             ("MARIA APARECIDA SOUZA", Equal),

@@ -1,5 +1,5 @@
-//! The network as an import sees it. Every write passes [`Network::write`], which announces the import before the first one,
-//! and skips them all in a dry run.
+//! An import's access to the cluster. Every write passes [`Network::write`], which announces the import before the first write,
+//! and skips all writes in a dry run.
 
 use super::gather::Gatherer;
 use super::intake::Fault;
@@ -20,39 +20,39 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::SystemTime;
 use tokio::sync::{OnceCell, Semaphore};
 
-/// So many calls in a row without an answer end the import: the cluster is gone, and each further line would wait a minute.
+/// This many consecutive unanswered calls end the import: the cluster is gone, and each further line would wait a minute.
 const UNANSWERED_MAX: usize = CONCURRENCY;
 
-/// What the caller's role allows.
+/// The rights of the caller's role.
 pub(super) struct Rights {
     pub(super) may_encaixe: bool,
     pub(super) may_register_places: bool,
     pub(super) own_unit: Option<Id>,
 }
 
-/// The reason in English, and its number.
+/// Why the cluster was given up: the message in English, and its error code.
 pub(super) type Lost = (String, Option<u32>);
 
 pub(super) struct Network {
     pub(super) options: ImportOptions,
     pub(super) caller: Rights,
-    /// The files are what `plantaod extract` wrote of this network, maybe of another of its histories.
+    /// The export is a `plantaod extract` of this cluster, possibly from another of its timelines.
     pub(super) is_own_extract: bool,
     /// The export is the output of `extract`, of any cluster.
     pub(super) is_extract: bool,
-    /// For reads.
+    /// The handle for reads.
     pub(super) cluster: Cluster,
     pub(super) read: v1::ReadOptions,
-    /// Marks its writes with the id of this import.
+    /// The handle for writes, which tags them with the id of this import.
     writer: Cluster,
     gatherer: Gatherer,
-    /// Bounds the calls that go alone.
+    /// Bounds the concurrent calls that are not batched.
     calls: Semaphore,
     id: Id,
     exported_ms: i64,
     announced: OnceCell<()>,
     unanswered: AtomicUsize,
-    /// Why no further call is made.
+    /// Once this is set, no further call is made.
     lost: OnceLock<Lost>,
 }
 
@@ -90,12 +90,12 @@ impl Network {
         })
     }
 
-    /// Why the import has to end, if the network stopped answering.
+    /// Returns why the import has to end, if the cluster has stopped responding.
     pub(super) fn lost(&self) -> Option<&Lost> {
         self.lost.get()
     }
 
-    /// Makes a call, unless the network is lost.
+    /// Makes a call, unless the cluster has been given up as unreachable.
     pub(super) async fn ask<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> Result<T, Trouble> {
         let _turn = self.calls.acquire().await;
         if self.lost().is_some() {
@@ -106,7 +106,7 @@ impl Network {
         Ok(answer?)
     }
 
-    /// Counts the calls in a row that had no answer.
+    /// Counts consecutive unanswered calls, and gives up on the cluster at the limit or when the session has ended.
     pub(super) fn heard(&self, error: Option<&Error>) {
         if let Some(error) = error.filter(|error| error.code() == Some(code::NO_SESSION)) {
             self.lost.get_or_init(|| (error.to_string(), error.code()));
@@ -121,7 +121,7 @@ impl Network {
         }
     }
 
-    /// The connections for writes; `None` in a dry run.
+    /// Returns the handle for writes, or `None` in a dry run. The first call announces the import.
     pub(super) async fn writer(&self) -> Result<Option<&Cluster>, Trouble> {
         if self.options.is_dry_run {
             return Ok(None);
@@ -134,7 +134,7 @@ impl Network {
         Ok(Some(&self.writer))
     }
 
-    /// Makes a write; `None` in a dry run.
+    /// Makes a write. Returns `None` in a dry run.
     pub(super) async fn write<'a>(
         &'a self,
         call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
@@ -145,7 +145,7 @@ impl Network {
         }
     }
 
-    /// Writes something that was absent a moment ago.
+    /// Creates an item that the last comparison found absent.
     pub(super) async fn create<'a>(
         &'a self,
         call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
@@ -168,7 +168,7 @@ impl Network {
         created(self.gather(write).await?)
     }
 
-    /// Another import may have made the same write in between. Then its refusal is no trouble.
+    /// Turns a refusal into "unchanged" if a concurrent import has made the same write.
     pub(super) async fn unless_overtaken(&self, outcome: Outcome, query: &v1::ItemQuery) -> Outcome {
         if matches!(outcome, Err(Trouble::Call(Error::Refused(_)))) {
             let finding = self.compare_one(query.clone()).await?;
@@ -179,7 +179,7 @@ impl Network {
         outcome
     }
 
-    /// One finding for each query, in the same order.
+    /// Compares items with the cluster, and returns one finding per query, in the same order.
     pub(super) async fn compare(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
         let mut findings = Vec::with_capacity(queries.len());
         for items in queries.chunks(COMPARED_MAX) {
@@ -190,7 +190,7 @@ impl Network {
         if findings.len() != queries.len() {
             return Err(Error::Protocol(Phrase("client-answer-not-one-result").local()));
         }
-        // Nothing says which of two histories has the newer version, so the one here stays.
+        // Nothing says which of two timelines has the newer version, so the cluster's version stays.
         findings.iter_mut().for_each(|finding| finding.is_changed_by_staff |= self.is_own_extract && finding.exists);
         Ok(findings)
     }
@@ -199,7 +199,7 @@ impl Network {
         Ok(self.ask(Box::pin(self.compare(vec![query]))).await?.swap_remove(0))
     }
 
-    /// Ids that the network derives from labels with its secret key, so they reveal nothing about the labels.
+    /// Returns the ids that the cluster derives from labels with its secret key. They reveal nothing about the labels.
     pub(super) async fn secret_ids(&self, labels: &[String]) -> Result<Vec<Id>, Error> {
         self.cluster.patient_ids(labels, self.read).await
     }
@@ -208,7 +208,7 @@ impl Network {
         Ok(self.ask(Box::pin(self.secret_ids(&[label]))).await?.swap_remove(0))
     }
 
-    /// A version of a patient; 0 is the current one. The read is audited.
+    /// Reads a version of a patient, where 0 is the current version. The read is audited.
     pub(super) async fn patient(&self, id: Id, version: u32) -> Result<v1::Patient, Trouble> {
         let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
         let patient = self.ask(self.cluster.get_patient(request)).await?.patient;
@@ -230,12 +230,12 @@ impl Network {
         }
     }
 
-    /// Whether the source has a name, and an import under that name wrote the item. Sources without a name are not one source.
+    /// Whether the source has a name, and an import under that name wrote the item. Unnamed sources do not count as one source.
     pub(super) fn is_named_source(&self, is_of_source: bool) -> bool {
         is_of_source && self.options.source.is_some()
     }
 
-    /// Takes an item out of use, and gives the id of its successor.
+    /// Retracts an item, and returns the id of its successor.
     pub(super) async fn retract(
         &self,
         query: &v1::ItemQuery,
@@ -252,7 +252,7 @@ impl Network {
         Ok(self.compare_one(query.clone()).await?.id)
     }
 
-    /// Notes that the label of `finding` leads to `patient`, unless the network knows that.
+    /// Notes that the label of `finding` leads to `patient`, unless the cluster already knows that.
     pub(super) async fn note_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), Trouble> {
         let (import_id, label_id, patient_id) = (self.id.to_wire(), finding.id.clone(), patient.to_wire());
         if label_id != patient_id && !finding.noted_patient_ids.contains(&patient_id) {
@@ -262,7 +262,7 @@ impl Network {
         Ok(())
     }
 
-    /// Tells the network where another one had the items from that this import has brought.
+    /// Records in this cluster the sources from which the extracted cluster had got the imported items.
     pub(super) async fn note_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), Trouble> {
         if self.writer().await?.is_some() {
             self.ask(self.cluster.note_origins(v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request }))
@@ -271,19 +271,19 @@ impl Network {
         Ok(())
     }
 
-    /// Leaves items for a person to decide.
+    /// Stores held items in the cluster, for a person to decide.
     pub(super) async fn hold(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
         match self.writer().await {
             Ok(Some(_)) => {
                 self.cluster.hold_items(v1::HoldItemsRequest { import_id: self.id.to_wire(), items }).await.map(drop)
             }
             Err(Trouble::Call(error)) => Err(error),
-            // The import ends by itself if the network is lost.
+            // If the cluster is unreachable, the import ends anyway.
             Ok(None) | Err(_) => Ok(()),
         }
     }
 
-    /// Reports the end, if the import wrote something or a regular source has to be seen alive. Gives the id for an undo.
+    /// Records the import's end, if it wrote something or a regular source needs a sign of life. Returns the id for an undo.
     pub(super) async fn finish(&self, is_finished: bool, problems: u64) -> Result<Option<Id>, Error> {
         let ImportOptions { source, is_update, is_dry_run, every, .. } = &self.options;
         let has_written = self.announced.initialized();
@@ -319,18 +319,17 @@ fn created(written: Option<Written>) -> Outcome {
     }
 }
 
-/// Staff read this in the history of an item.
+/// The reason that staff read in the history of an item.
 pub(super) const REASON_CORRECTED: &str = "Corrigido no programa de origem (importação)";
 
-/// For the last row of a file without a line end: refuses a document that is the stored one with a piece missing. An export that
-/// broke off must not turn "100 mg. Não usar AAS." into "100".
+/// Refuses a document that is the stored one with a piece missing. Used for the last row of a file without a line end: a
+/// truncated export must not turn "100 mg. Não usar AAS." into "100".
 pub(super) fn check_whole(ours: &[u8], stored: &[u8]) -> Result<(), Fault> {
     let front = ours.iter().zip(stored).take_while(|(ours, stored)| ours == stored).count();
     let is_cut = ours.len() < stored.len() && stored.ends_with(&ours[front..]);
     if is_cut { Err(Fault::Truncated) } else { Ok(()) }
 }
 
-/// An id of the wire as a UUID.
 pub(super) fn shown(id: &[u8]) -> String {
     Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()
 }

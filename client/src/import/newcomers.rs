@@ -1,5 +1,5 @@
-//! Patients without a number whom an update finds under no known label. A corrected name or birth date makes a new label, so such
-//! a row may be a patient who has vanished from the export. They wait until all others are known, and are then looked for.
+//! Handles patients without a number whom an update finds under no known label. A corrected name or birth date makes a new label,
+//! so such a row may be a patient who has vanished from the export. The search for a match waits until all other rows are known.
 
 use super::arrival::Arrival;
 use super::identity::Persona;
@@ -9,7 +9,7 @@ use crate::id::Id;
 use plantao_proto::public::v1::{self, find_patients_request::By};
 use std::collections::HashSet;
 
-/// More than these are a first import, and no corrections.
+/// With more newcomers than this, the export is a first import rather than a set of corrections.
 pub(super) const NEWCOMERS_MAX: usize = 5_000;
 
 impl Run<'_> {
@@ -18,7 +18,7 @@ impl Run<'_> {
         self.network.options.is_update && !arrival.has_id && is_unknown && !finding.is_denied
     }
 
-    /// Gives each newcomer the patient of this source who is like them, and whom the export has under no other row.
+    /// Finds for each newcomer a similar patient of this source whom no other row of the export matches.
     pub(super) async fn find_lookalikes(&self, newcomers: &mut [(Arrival, v1::ItemFinding)]) -> Result<(), Trouble> {
         let present = if newcomers.is_empty() { HashSet::new() } else { self.roster.registrations() };
         for (arrival, _) in newcomers {

@@ -16,18 +16,18 @@ use bytes::Bytes;
 use plantao_proto::public::v1::{self, ResourceKind};
 use std::collections::{BTreeMap, HashSet};
 
-/// A chain of moves frees one slot in each round. Longer chains are treated like circles.
+/// A chain of moves frees one slot in each round. Longer chains are treated like cycles.
 const ROUNDS_MAX: usize = 8;
 const MINUTE_MS: i64 = 60_000;
 
-/// Slots that this import has given out or freed since the network last answered. A dry run writes nothing, so it keeps them all.
+/// Slots that this import assigned or freed since the last response. A dry run writes nothing, so it keeps them all.
 #[derive(Default)]
 pub(super) struct Occupancy {
-    /// By resource and start, the end. Minutes and hashes keep a million bookings small; the node has the last word.
+    /// Maps a resource and a start to the end. Minutes and hashes keep a million bookings small, and the node checks exactly.
     held: BTreeMap<([u8; 8], u32), u32>,
-    /// Bookings of the network that have left their slot.
+    /// Stored bookings that have left their slot.
     vacated: HashSet<Bytes>,
-    /// Those that are about to. Their writes run beside the others of the batch, so the slot is not free yet.
+    /// Bookings that are about to leave their slot. Their writes run concurrently with the batch, so the slot is not free yet.
     leaving: Vec<Bytes>,
 }
 
@@ -40,7 +40,7 @@ fn resource(id: &[u8]) -> [u8; 8] {
 }
 
 impl Occupancy {
-    /// Before answers that are newer than every write so far.
+    /// Resets the state. Call this before using responses that are newer than every write so far.
     pub(super) fn refresh(&mut self, network: &Network) {
         if network.options.is_dry_run {
             self.vacated.extend(self.leaving.drain(..));
@@ -74,13 +74,13 @@ impl Occupancy {
         !one.needs_slot() || (self.holders(one).next().is_none() && !self.collides(one))
     }
 
-    /// Whether this import has given out a part of the slot.
+    /// Whether this import has assigned a part of the slot.
     fn collides(&self, one: &Wanted) -> bool {
         let slot = one.slot();
         [&slot.practitioner_id, &slot.room_id, &one.booking().patient_id].iter().any(|id| self.is_held(id, &slot))
     }
 
-    /// What the network has in the way.
+    /// Returns the stored bookings that block the slot.
     fn holders<'a>(&'a self, one: &'a Wanted) -> impl Iterator<Item = &'a v1::Holder> {
         one.finding.holders.iter().filter(|holder| !self.vacated.contains(&holder.id))
     }
@@ -122,13 +122,13 @@ impl Run<'_> {
                 }
             }
         }
-        // Without encaixes these are only left if the node does not compare. It then refuses by itself.
+        // Unless encaixes are allowed, bookings remain here only if the node does not compare items. That node then refuses them.
         let overlap = if self.network.options.allows_encaixes { Overlap::Encaixe } else { Overlap::Refuse };
         self.write_bookings(encaixes, overlap).await;
         Ok(())
     }
 
-    /// Takes the waiting bookings, with what the network has now. One that staff changed meanwhile is counted.
+    /// Takes the waiting bookings, and compares them again. Reports those that staff have changed meanwhile.
     async fn ask_again(&mut self, agenda: &mut Agenda) -> Result<Vec<Wanted>, Halt> {
         let waiting = std::mem::take(&mut agenda.waiting);
         let findings = self.network.compare(waiting.iter().map(|one| one.query.clone()).collect()).await?;
@@ -170,7 +170,7 @@ impl Run<'_> {
     }
 }
 
-/// Separates the moves that only other such moves stand in the way of, and gives them their slots.
+/// Separates the moves that are blocked only by other such moves, and assigns them their slots.
 fn split_circles(occupancy: &mut Occupancy, waiting: Vec<Wanted>) -> (Vec<Wanted>, Vec<Wanted>) {
     let mut targets = Occupancy::default();
     let mut moving = HashSet::new();

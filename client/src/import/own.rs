@@ -1,7 +1,7 @@
-//! Recognises the network's own items in FHIR that it has written out, such as the extract of another of its histories.
+//! Recognises the cluster's own items in FHIR that it has exported, such as the extract of another of its timelines.
 //!
-//! [`crate::fhir`] rewrites each document on the way out, so its digest is not the stored one's. Such a line has the item's own
-//! id, and it is that item if the stored one is written out in the same way.
+//! [`crate::fhir`] rewrites each document on export, so the line's digest differs from the stored digest. Such a line has the
+//! item's own id, and it equals that item if exporting the stored item gives the same line.
 
 use super::directory::Listed;
 use super::intake::WRITTEN_URL;
@@ -15,7 +15,7 @@ use data_encoding::BASE64;
 use plantao_proto::public::v1::{self, EntryKind};
 use serde_json::Value;
 
-/// Versions of a record that are tried, the newest first.
+/// Limit on the versions of a record that are tried, newest first.
 const VERSIONS_MAX: usize = 16;
 
 /// Whether `ours` is a unit, a professional or a room with this stored document.
@@ -45,14 +45,14 @@ impl Line {
         (resource["id"] == id).then(|| Self { id, text: document.clone(), resource })
     }
 
-    /// The bytes of a record of this kind that is no resource, and was therefore written out as an attachment.
+    /// Returns the original bytes of a record of this kind that is not a resource, and was therefore exported as an attachment.
     pub(super) fn unwrapped(&self, kind: &str) -> Option<Bytes> {
         let is_wrapper = self.resource["resourceType"] == "DocumentReference" && self.resource["type"]["text"] == kind;
         let data = self.resource["content"][0]["attachment"]["data"].as_str().filter(|_| is_wrapper)?;
         BASE64.decode(data.as_bytes()).ok().map(Bytes::from)
     }
 
-    /// The unit and the merges do not count, because the stored document does not have them.
+    /// Whether the line is the export of `stored`. The unit and the merges are ignored, because the stored document lacks them.
     pub(super) fn shows_patient(self, stored: &v1::Patient) -> bool {
         let (Ok(id), Some(who)) = (Id::from_wire(&stored.id), &stored.demographics) else { return false };
         let is_linked = self.resource.get("link").is_some();
@@ -67,7 +67,7 @@ impl Line {
         ours == theirs
     }
 
-    /// The stored document of the record that this line shows. Staff may have amended it since the line was written out.
+    /// Returns the stored document of the record version that this line shows. Staff may have amended it since.
     pub(super) async fn record(&self, network: &Network, finding: &v1::ItemFinding) -> Result<Option<Bytes>, Trouble> {
         let (patient, authored_ms) = (id_from(&finding.patient_id)?, finding.authored_ms);
         let row = fhir::Record { patient, kind: &finding.record_kind, authored_ms };
@@ -86,7 +86,7 @@ impl Line {
         Ok(None)
     }
 
-    /// The stored document of the consent that this line shows. Its revocation here is no difference: nothing grants it again.
+    /// Returns the stored document of the consent that this line shows. A revocation is ignored: nothing grants it again.
     pub(super) async fn consent(&self, network: &Network, finding: &v1::ItemFinding) -> Result<Option<Bytes>, Trouble> {
         let request = v1::GetConsentRequest { read: Some(network.read), consent_id: finding.id.clone() };
         let stored = network.ask(network.cluster.get_consent(request)).await?.consent.unwrap_or_default();
@@ -98,7 +98,7 @@ impl Line {
             is_revoked: false,
             document: &[],
         };
-        // An extract written by version 0.3.0 has the consent as the rows alone give it.
+        // An extract written by version 0.3.0 builds the consent from the rows alone, without the document.
         let lines =
             [&stored.document[..], &[]].map(|document| fhir::consent(&self.id, &fhir::Consent { document, ..row }));
         Ok(lines.contains(&self.resource).then_some(stored.document))

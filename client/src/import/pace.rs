@@ -13,26 +13,26 @@ use tokio::time::Instant;
 
 /// A person does not notice a wait of this length.
 const UNNOTICED: Duration = Duration::from_millis(100);
-/// The least by which a batch may grow.
+/// The minimum growth of a batch.
 const STEP_BYTES: usize = 512;
-/// While nobody else writes, batches are no smaller. On a busy machine every call is late, and they would shrink to a few writes.
+/// The minimum batch size while nobody else writes. On a busy server all calls are late, and batches would become tiny.
 const QUIET_BYTES_MIN: usize = 16 << 10;
-/// The network is busy if it had this many gaps within [`BUSY_FOR`]. The nodes' own entries are rarer.
+/// The cluster counts as busy after this many log index gaps within [`BUSY_FOR`]. The nodes' own entries are rarer than that.
 const BUSY_GAPS: usize = 10;
 const BUSY_FOR: Duration = Duration::from_secs(2);
-/// One batch travels while the nodes apply the other. A booking would wait behind each further one.
+/// One batch is in transit while the nodes apply the other. A booking would have to wait behind each further batch.
 const CALLS_MAX: usize = 2;
 
 pub(super) struct Pace {
     bytes_max: usize,
     fastest: Duration,
-    /// The highest log index of a batch.
+    /// The highest log index of any batch so far.
     index: u64,
     /// When the last gaps were seen.
     gaps: VecDeque<Instant>,
 }
 
-/// A batch that the network has decided.
+/// A batch that the cluster has answered.
 pub(super) struct Answered {
     pub(super) bytes: usize,
     pub(super) took: Duration,
@@ -53,7 +53,7 @@ impl Pace {
         if self.is_busy(now) { 1 } else { CALLS_MAX }
     }
 
-    /// `others` is the number of further batches under way, which may have taken the indexes before this one.
+    /// Adjusts the batch size to a response. `others` counts the other batches in flight, which may hold earlier indexes.
     pub(super) fn note(&mut self, batch: &Answered, others: usize, now: Instant) {
         if batch.index > self.index + 1 + others as u64 {
             self.gaps.push_back(now);
@@ -82,7 +82,7 @@ mod tests {
 
     const WRITE_BYTES: usize = 900;
 
-    /// The longest of the last calls, on a line with this round trip and speed. Others write `foreign` entries between two batches.
+    /// Returns the slowest recent call on a link with this round trip and speed. Others write `foreign` entries between batches.
     fn settled(round_trip_ms: u64, bytes_per_ms: u64, foreign: u64) -> (Duration, Pace, Instant) {
         let (mut pace, mut now, mut times) = (Pace::new(), Instant::now(), Vec::new());
         for call in 1..200 {
@@ -96,13 +96,13 @@ mod tests {
     }
 
     #[test]
-    fn batches_fill_up_in_a_fast_and_quiet_network() {
+    fn batches_reach_full_size_in_a_fast_and_idle_cluster() {
         let (_, pace, now) = settled(2, 4_000, 0);
         assert_eq!((pace.bytes_max(), pace.calls_max(now)), (BATCH_BYTES_MAX, 2));
     }
 
     #[test]
-    fn a_batch_on_a_slow_line_takes_two_or_three_round_trips() {
+    fn a_batch_on_a_slow_link_takes_two_or_three_round_trips() {
         let (longest, ..) = settled(80, 400, 0);
         assert!((160..240).contains(&longest.as_millis()), "{longest:?}");
     }
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn an_import_steps_back_while_others_write() {
+    fn an_import_backs_off_while_others_write() {
         let (longest, pace, now) = settled(2, 4_000, 1);
         assert!(longest <= Duration::from_millis(6), "{longest:?}");
         assert_eq!([pace.calls_max(now), pace.calls_max(now + BUSY_FOR)], [1, 2]);

@@ -1,4 +1,4 @@
-//! The phase of the patients: it surveys them, and lets each one [arrive](super::arrival).
+//! The patient phase: it surveys the patients, and lets each one [arrive](super::arrival).
 
 use super::arrival::{Arrival, Ending, Number};
 use super::directory::REMEMBERED_MAX;
@@ -16,7 +16,7 @@ use futures_util::FutureExt;
 use plantao_message::code;
 use plantao_proto::public::v1;
 
-/// With so many patients, their first reading takes long enough to need a progress of its own.
+/// From this many patients on, the first pass takes long enough to need its own progress display.
 const SURVEY_SHOWN_MIN: u64 = 50_000;
 
 impl Run<'_> {
@@ -88,7 +88,7 @@ impl Run<'_> {
         }
         match Box::pin(self.find_lookalikes(&mut newcomers)).await {
             Err(Trouble::Call(error)) => return Err(error.into()),
-            // Without the network, each of them fails by itself.
+            // If the cluster is unreachable, each newcomer fails individually.
             Ok(()) | Err(_) => self.settle_arrivals(newcomers).await,
         }
         self.send_holds().await
@@ -102,7 +102,7 @@ impl Run<'_> {
         }
     }
 
-    /// `Err`: the line needs no call, and this is its outcome.
+    /// Builds a patient's arrival. `Err` has the outcome of a line that needs no call.
     fn arrival(&mut self, place: Place, patient: Patient) -> Result<Arrival, Outcome> {
         let label = self.roster.label(&patient);
         if let Some(first) = self.roster.take_up(&label) {
@@ -137,7 +137,7 @@ impl Run<'_> {
         Ok(arrival)
     }
 
-    /// `FILE:LINE`. A Bundle may have many patients on one line; there the id tells them apart.
+    /// Returns the patient's key, `FILE:LINE`. If a Bundle has several patients on one line, the key includes the id.
     fn key_of(&self, place: Place, patient: &Patient) -> String {
         let line = self.ledger.name(place);
         if self.roster.is_crowded(place) { format!("{line}#{}", patient.id) } else { line }
@@ -159,7 +159,7 @@ impl Run<'_> {
                 if *agrees {
                     self.roster.settle(&label, Standing::Perhaps(possible));
                 }
-                // Programs without a name are not one source, so their numbers say nothing about each other.
+                // Unnamed sources may be different programs, so equal numbers between them mean nothing.
                 let is_one_source = self.network.options.source.is_some() || self.network.options.is_update;
                 if number == Number::Contested && is_one_source {
                     self.holds.hold(holds::item(possible.patient, possible, v1::HeldReason::Number));
@@ -180,8 +180,8 @@ impl Run<'_> {
         self.ledger.count(Kind::Patient, place, outcome);
     }
 
-    /// The search reads every name of the network, so a plain import, which follows a dry run, does not repeat it.
-    /// That of the network's own extract does, because staff register again whom a restore has lost. Its failure stops nothing.
+    /// Searches the cluster for a duplicate, and ignores errors. The search reads every name, so a plain import, which follows a
+    /// dry run, skips it. An import of the cluster's own extract searches: staff re-register patients lost in a restore.
     async fn look_for_duplicate(&mut self, place: Place, who: v1::Demographics, own: Option<Id>) {
         let like = v1::Demographics { document: bytes::Bytes::new(), ..who };
         let by = Some(v1::find_patients_request::By::Like(like));

@@ -1,5 +1,5 @@
-//! Which unit, professional and room an item means. Tables and calendars have only names and numbers, so a professional or a
-//! room that the network lacks is registered when the first booking needs it.
+//! Resolves an item's unit, professional and room. Tables and calendars have only names and numbers, so a professional or a room
+//! that the cluster lacks is registered when the first booking needs it.
 
 use super::directory::{Directory, Listed, REMEMBERED_MAX, label, only};
 use super::intake::values::{key, line};
@@ -12,7 +12,7 @@ use crate::id::{Id, LabelKind, id_for_label, id_of};
 use bytes::Bytes;
 use plantao_proto::public::v1::EntryKind;
 
-/// As many as a node accepts.
+/// The longest name that a node accepts.
 const NAME_CHARS_MAX: usize = 300;
 /// Words before a name that one program writes and another does not.
 const TITLES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
@@ -25,7 +25,7 @@ pub(super) fn bare(name: &str) -> String {
 }
 
 impl Directory {
-    /// By its short name, its id or its name.
+    /// Finds a unit by its short name, its id or its name.
     pub(super) fn unit_called(&self, text: &str) -> Option<Id> {
         let by_id = Some(id_of(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));
         self.unit_labels.get(text).copied().or(by_id).or_else(|| {
@@ -68,14 +68,14 @@ impl Directory {
     }
 }
 
-/// Two codes of one source are two people.
+/// Whether these are two different codes of the same source, which means two people.
 fn are_two_codes(one: &str, other: &str) -> bool {
     let source = |label: &str| label.split_once(':').map(|(source, _)| source.to_owned());
     !one.is_empty() && !other.is_empty() && one != other && source(one) == source(other)
 }
 
 impl Run<'_> {
-    /// The unit that an item names. The unit that the caller chose also stands for all that the network does not know.
+    /// Resolves the unit that an item names. The caller's chosen unit replaces any unit that the cluster does not know.
     pub(super) fn unit_of(&mut self, place: Place, mention: Option<&Mention>) -> Result<Id, Fault> {
         let Some(mention) = mention else { return self.directory.default.ok_or(Fault::NoUnit) };
         if let Some(unit) = self.directory.unit_meant(mention) {
@@ -88,7 +88,7 @@ impl Run<'_> {
         Ok(chosen)
     }
 
-    /// A time on the clocks of a unit.
+    /// Converts a moment in a unit's time zone to UTC milliseconds.
     pub(super) fn instant(&mut self, unit: Id, moment: Moment) -> i64 {
         if let Some(zone) = self.network.options.zone.as_ref().or_else(|| self.directory.zones.get(&unit)) {
             return zone.instant(moment);
@@ -102,7 +102,7 @@ impl Run<'_> {
         self.directory.usual_zone.instant(moment)
     }
 
-    /// The unit of a booking: that of its room, its own, the chosen one, or its professional's. `None`: only its patient can tell.
+    /// Returns a booking's unit: its room's, its own, the chosen one, or its professional's. `None` defers to its patient.
     pub(super) fn unit_of_booking(&mut self, place: Place, booking: &Booking) -> Result<Option<Id>, Fault> {
         let directory = &self.directory;
         if let Some(Mention::Id(text)) = &booking.room
@@ -123,7 +123,7 @@ impl Run<'_> {
         Ok(directory.chosen.or(of_practitioner).or(directory.default))
     }
 
-    /// Whom this source means by an id of FHIR. Its label finds a displaced professional whom tonight's files do not list.
+    /// Resolves a professional's FHIR id in this source. The label finds a displaced professional whom this export does not list.
     pub(super) fn practitioner_id(&self, text: &str) -> Id {
         let label = self.labels.named(text);
         let labelled = || {
@@ -152,7 +152,7 @@ impl Run<'_> {
         }
     }
 
-    /// Without a room in the source, each professional gets one of their own, so that rooms cause no overlap.
+    /// Resolves a booking's room. Without one in the source, each professional gets their own, so that rooms never overlap.
     pub(super) async fn room_of(
         &mut self,
         unit: Id,
@@ -183,7 +183,7 @@ impl Run<'_> {
         Ok(id)
     }
 
-    /// The professional or room that a booking names.
+    /// Finds or registers the professional or room that a booking names.
     async fn needed(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> Result<Id, Trouble> {
         let (id, change) = self.named_entry(kind, unit, code, name, Bytes::new()).await?;
         if change == Change::New {
@@ -240,7 +240,7 @@ impl Run<'_> {
         Ok((id, change))
     }
 
-    /// Two imports at once derive the same id. An operator may not ask for secret ids, and gets a random one.
+    /// Derives an entry's id, so that two concurrent imports agree. An operator may not ask for secret ids, and gets a random id.
     async fn id_of_entry(&self, parts: &[&[u8]]) -> Result<Id, Trouble> {
         match self.network.secret_id(derived("entry", parts)).await {
             Err(Trouble::Call(Error::Denied(_))) => Ok(Id::random().map_err(Error::Randomness)?),

@@ -1,6 +1,6 @@
-//! A row that has only a number may have its patient's name under a title that nobody has explained. The row waits if such a
-//! cell is the name of another patient, whole or shortened, in the files or in the network. It also waits with any other name
-//! in a column that names the right patient in most rows, or whose title abbreviates "paciente".
+//! A row with only a patient number may have the patient's name in an unmatched column. The row is held if such a cell has the
+//! full or shortened name of another patient, in the files or in the cluster. It is also held for any other name in a column that
+//! names the right patient in most rows, or whose title abbreviates "paciente".
 
 use super::identity::Persona;
 use super::intake::values::key;
@@ -13,25 +13,25 @@ use super::strangers::{REMEMBERED_MAX, chart_of_stored};
 use plantao_proto::public::v1;
 use std::collections::HashMap;
 
-/// After this many searches without a row that names a patient, a table's unknown columns are free text.
+/// After this many searches without a row that names a patient, a table's unknown columns are treated as free text.
 const FRUITLESS_MAX: u32 = 1_000;
-/// The cells of a column that show whether it holds the patients' names. Each may cost a call.
+/// The number of cells that are sampled to see whether a column holds the patients' names. Each may cost a call.
 const SAMPLE_CELLS: u32 = 20;
 
-/// What the network has said about the texts in unknown columns.
+/// Cached search results for the texts in unknown columns.
 #[derive(Default)]
 pub(super) struct PossibleNames {
     bearers: HashMap<String, Vec<Chart>>,
     /// For each table, the searches since its last row that named a patient.
     fruitless: HashMap<u32, u32>,
-    /// By table and column.
+    /// The samples, keyed by table and column.
     samples: HashMap<(u32, usize), Sample>,
 }
 
 #[derive(Clone, Copy, Default)]
 struct Sample {
     cells: u32,
-    /// Those that name the patient of their row.
+    /// The number of sampled cells that name the patient of their row.
     fitting: u32,
     is_titled: bool,
 }
@@ -64,7 +64,7 @@ fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
 }
 
 impl Run<'_> {
-    /// Reads ahead, because the row with the wrong name may be the first one.
+    /// Samples the columns ahead of the import, because the row with the wrong name may be the first row.
     pub(super) async fn survey_possible_names(&mut self) -> Result<(), Halt> {
         for phase in [Phase::Records, Phase::Appointments, Phase::Images] {
             let tables = (0..).zip(self.export.outlines()).filter(|(_, outline)| outline.entries[phase as usize] > 0);
@@ -148,7 +148,7 @@ impl Run<'_> {
         Err(Unsure::new(Fault::RivalColumns, named.into_iter().chain([own])).into())
     }
 
-    /// The network's patients whom a text may name.
+    /// Returns the cluster's patients whom a text may name.
     async fn bearers(&mut self, part: u32, text: &str) -> Result<Vec<Chart>, Trouble> {
         if let Some(known) = self.possible_names.bearers.get(text) {
             return Ok(known.clone());

@@ -1,4 +1,4 @@
-//! Writes one record as its source has it: adds it, corrects it, or takes it back.
+//! Writes one record as its source has it: adds, corrects or retracts it.
 
 use super::intake::Fault;
 use super::intake::values::{self, DateOrder};
@@ -20,7 +20,7 @@ pub(super) struct Record<'a> {
     pub(super) finding: &'a v1::ItemFinding,
     pub(super) request: v1::AddRecordRequest,
     pub(super) may_be_cut: bool,
-    /// Its id is a number in a table, and the next table may count from 1 again.
+    /// The record's id is a number in a table, and another table may count from 1 again.
     pub(super) is_row: bool,
     pub(super) is_rewritten: bool,
 }
@@ -31,7 +31,7 @@ impl Record<'_> {
         if !finding.exists {
             return self.add(finding.id.clone()).await;
         }
-        // The source took it back once, and has it again.
+        // The source retracted the record earlier, and has it again.
         let is_revived = finding.is_withdrawn && !finding.is_changed_by_staff;
         self.network.check_not_withdrawn_here(finding)?;
         if finding.is_same && !is_revived {
@@ -41,7 +41,7 @@ impl Record<'_> {
         if self.may_be_cut {
             check_whole(&self.request.document, &self.stored().await?)?;
         }
-        // A record keeps its date for ever, so another date makes another record.
+        // A record's date cannot change, so a different date makes a different record.
         if finding.authored_ms != self.request.authored_ms {
             if self.is_row && !is_revived && undated(&self.request.document) != undated(&self.stored().await?) {
                 return Err(Trouble::About(Fault::OtherRecord, shown(&finding.id)));
@@ -102,7 +102,7 @@ impl Record<'_> {
     }
 }
 
-/// Whether the stored row has a text, and the new one keeps no word of it.
+/// Whether the stored row has a text, and the new row shares no word with it.
 fn share_no_word(new: &[u8], stored: &[u8]) -> bool {
     let [new, stored] = [new, stored].map(|document| {
         let document: Value = serde_json::from_slice(document).unwrap_or_default();
@@ -112,7 +112,7 @@ fn share_no_word(new: &[u8], stored: &[u8]) -> bool {
     !stored.is_empty() && new.is_disjoint(&stored)
 }
 
-/// A document without the values that are dates.
+/// Returns the document with its date values blanked.
 fn undated(document: &[u8]) -> Value {
     fn blank_dates(value: &mut Value) {
         match value {

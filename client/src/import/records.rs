@@ -1,4 +1,4 @@
-//! The phase of the charts: records, and consents with [`super::consents`].
+//! The chart phase, which imports records, and consents through [`super::consents`].
 //!
 //! ```text
 //! whose? ─► its id ─┬► certain, and the caller's to write ───────────────────────────► write
@@ -26,9 +26,9 @@ use futures_util::FutureExt;
 use plantao_client_core::essence::essence;
 use plantao_proto::public::v1::{self, HeldReason};
 
-/// Records that wait for the end of the phase. With more, they are decided earlier.
+/// Limit on the records that wait for the end of the phase. Above it, they are decided earlier.
 const WAITING_MAX: usize = 20_000;
-/// The kind of the notes that rows of tables become.
+/// The resource type of the notes that table rows become.
 const NOTE: &str = "ClinicalImpression";
 
 struct Entry {
@@ -42,7 +42,7 @@ enum Content {
     Consent(consents::Stated),
 }
 
-/// The id in the source, the patient and the document.
+/// Returns an item's id in the source, its patient and its document.
 fn parts(item: &Item) -> Option<(&String, &Who, &Bytes)> {
     match item {
         Item::Record(record) => Some((&record.id, &record.patient, &record.document)),
@@ -63,13 +63,13 @@ impl Run<'_> {
         Box::pin(self.settle_alike(waiting)).await
     }
 
-    /// As the phase, for records that a later phase has come upon.
+    /// Imports records that a later phase has found, in the same way as this phase does.
     pub(super) async fn late_records(&mut self, items: Vec<Doubted>) -> Result<(), Halt> {
         let waiting = self.take_up_entries(items).await?;
         self.settle_alike(waiting).await
     }
 
-    /// Gives back the records without an id that are new, unless they are one of the chart's others of the same time.
+    /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
     async fn take_up_entries(&mut self, items: Vec<Doubted>) -> Result<Vec<Identified<Entry>>, Halt> {
         let mut candidates = self.chart_candidates(items).await?;
         let mut findings = self.findings(&mut candidates).await?;
@@ -82,7 +82,7 @@ impl Run<'_> {
         Ok(waiting)
     }
 
-    /// Only now is it known which of the stored records no row claims.
+    /// Matches the waiting records to stored ones. Only after all rows is it known which stored records no row claims.
     async fn settle_alike(&mut self, mut waiting: Vec<Identified<Entry>>) -> Result<(), Halt> {
         let mut found = Vec::new();
         for (at, one) in waiting.iter_mut().enumerate() {
@@ -95,7 +95,7 @@ impl Run<'_> {
         }
         let findings = self.network.compare(found.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
         for (at, finding) in found.into_iter().zip(findings) {
-            // The text is the same, so a kept cell is no reason to touch what staff have worked on, or to ask for an update.
+            // The text is the same, so a difference in a kept cell is no reason to touch staff's work, or to ask for an update.
             let is_same = finding.is_same || finding.is_changed_by_staff || !self.network.options.is_update;
             waiting[at].finding = v1::ItemFinding { is_same, ..finding };
         }
@@ -154,12 +154,12 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Deals with an entry that is not to be written, and gives whether it was one.
+    /// Handles an entry that must not be written, and returns whether this entry is one.
     fn holds_entry(&mut self, one: &Identified<Entry>) -> Result<bool, Halt> {
         let (Entry { chart, doubt, content }, finding) = (&one.item, &one.finding);
         let kind = if matches!(content, Content::Consent(_)) { Kind::Consent } else { Kind::Record };
         match doubt {
-            // A clinician has decided. The row itself is counted already.
+            // A clinician has decided, and the row itself is already counted.
             Some(_) if finding.exists || finding.is_dismissed => {}
             Some(Doubt::Possible { problem, is_answered }) => {
                 self.hold_record(one, HeldReason::Meaning)?;
@@ -188,7 +188,7 @@ impl Run<'_> {
         Ok(true)
     }
 
-    /// Gives whether the entry is a record that a clinician could approve.
+    /// Holds a record for a clinician's approval. Returns `false` if the entry is not a record that can be approved.
     fn hold_record(&mut self, one: &Identified<Entry>, reason: HeldReason) -> Result<bool, Halt> {
         let Content::Record { request, is_entered_in_error: false, .. } = &one.item.content else { return Ok(false) };
         let (kind, document) = (request.kind.clone(), request.document.clone());
@@ -205,7 +205,7 @@ impl Run<'_> {
             let Some((label, who, document)) = parts(&item) else { continue };
             let kind = if matches!(item, Item::Consent(_)) { Kind::Consent } else { Kind::Record };
             let found = self.chart_of(place, who, self.need_of(&item)).await;
-            // A correction usually changes the patient's number or adds a birth date, and leaves this as it is.
+            // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
             let marker = || match label.as_str() {
                 "" => self
                     .labels
@@ -216,7 +216,7 @@ impl Run<'_> {
                 Ok(chart) => {
                     self.holds.pass(marker);
                     self.holds.meet(place.part, chart.patient);
-                    // Without an id, its content identifies it.
+                    // An entry without an id is identified by its content.
                     nameless.extend(label.is_empty().then(|| derived("entry", &[chart.patient.as_bytes(), document])));
                     candidates.extend(self.chart_candidate(place, (chart, doubt), item));
                 }
@@ -262,7 +262,7 @@ impl Run<'_> {
                     patient_id: chart.patient.to_wire(),
                     unit_id: unit.to_wire(),
                     kind: record.kind.clone(),
-                    // Not the epoch, which is a date that a record may really have.
+                    // An undated record does not get the epoch, because a record may really have that date.
                     authored_ms: record.authored.map_or(TIME_MS_MIN, |moment| self.instant(chart.unit, moment)),
                     document: record.document,
                     ..Default::default()
@@ -299,7 +299,7 @@ impl Run<'_> {
     }
 }
 
-/// An entry that the network itself has written out goes on as the stored one. If that cannot be read, the entry differs.
+/// Treats an entry that this cluster itself exported as the stored item. If the stored item cannot be read, the entry differs.
 async fn recognise(network: &Network, one: &mut Candidate<Entry>, finding: &mut v1::ItemFinding) {
     let document = match &mut one.item.content {
         Content::Record { request, .. } => &mut request.document,
@@ -342,7 +342,7 @@ struct Written {
     place: Place,
     chart: Chart,
     outcome: Outcome,
-    /// The id in the source, the patient and the id in the network of a consent that was replaced.
+    /// For a replaced consent: its id in the source, its patient, and its id in the cluster.
     moved: Option<[Id; 3]>,
     /// The correction of a record kept none of its words, so it may be another record with the same number.
     is_rewritten: bool,

@@ -1,5 +1,5 @@
-//! What only one of two histories of the network has withdrawn, erased or undone. The import lists it and changes nothing, because
-//! a person may have decided otherwise since.
+//! Finds items that only one of the cluster's two timelines has withdrawn, erased or undone. The import lists them and changes
+//! nothing, because a person may have decided otherwise since.
 
 use super::carried::Carried;
 use super::intake::{Fault, Place};
@@ -12,7 +12,7 @@ use crate::id::Id;
 use plantao_proto::public::v1::{self, ItemKind};
 use std::collections::HashMap;
 
-/// What the other history has taken out of use.
+/// The items that the other timeline has withdrawn, erased or undone.
 #[derive(Default)]
 pub(super) struct Removed {
     items: Vec<(Place, v1::ItemQuery)>,
@@ -35,7 +35,7 @@ impl Removed {
 }
 
 impl Network {
-    /// For a record or a file that the export shows. Nothing says whether it was withdrawn here later, or brought back there.
+    /// Reports an exported record or file that is withdrawn here. It may have been withdrawn here later, or restored there.
     pub(super) fn check_not_withdrawn_here(&self, finding: &v1::ItemFinding) -> Result<(), Trouble> {
         if self.is_own_extract && finding.is_withdrawn && finding.version != 0 {
             return Err(Trouble::About(Fault::WithdrawnHere, shown(&finding.id)));
@@ -62,7 +62,7 @@ impl Run<'_> {
         }
         let findings = network.compare(items.iter().map(|(_, query)| query.clone()).collect()).await?;
         for ((place, query), here) in items.into_iter().zip(findings) {
-            // Under another id is the successor of an item that an import has taken back here too.
+            // A different id means the successor of an item that an import has retracted here too.
             let is_shown = here.exists && here.id == query.id && !here.is_withdrawn && !here.is_erased;
             let fault = match query.kind() {
                 _ if here.is_denied => Fault::Denied,

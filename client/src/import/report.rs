@@ -1,4 +1,4 @@
-//! What an import did, to be shown and to be kept. Its JSON holds names of files and titles of columns, and no value of any row.
+//! The report of an import, for display and storage. Its JSON has file names and column titles, but no value of any row.
 
 use crate::error::Error;
 use crate::id::Id;
@@ -8,37 +8,37 @@ use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-/// Most entries of each list in a report; all are counted.
+/// The maximum length of each list in a report. The counts include all entries.
 pub const ISSUES_MAX: usize = 1_000;
 
-/// A line that was not taken, a value that was set aside, or a file.
+/// A problem with a line, a value or a whole file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Issue {
-    /// As [`FileReport::file`].
+    /// The file's path, as in [`FileReport::file`].
     pub file: String,
-    /// From 1; 0 for the whole file.
+    /// The line number from 1, or 0 for the whole file.
     pub line: u64,
-    /// The title of the column, where one is at fault.
+    /// The title of the faulty column, if there is one.
     pub column: Option<String>,
-    /// In one word.
+    /// The kind of issue.
     pub what: IssueKind,
     /// The reason, in English.
     pub why: String,
-    /// What to do.
+    /// Advice on what to do.
     pub help: String,
     /// The number in `PLT-nnnn`, where there is one.
     pub code: Option<u32>,
-    /// What differs from what the network has, or what is missing or wrong, as FHIR calls it.
+    /// The FHIR names of the fields that differ from the cluster's, or that are missing or wrong.
     pub fields: Vec<&'static str>,
     /// The other line or object that the issue is about: `FILE:LINE`, or an id.
     pub other: Option<String>,
-    /// `why` and `help` for a reader of any language.
+    /// `why` and `help`, in a form that can be shown in any language.
     #[serde(skip)]
     pub texts: [Text; 2],
 }
 
 impl Issue {
-    /// One without a number.
+    /// Creates an issue without an error code.
     pub(super) fn new(file: &str, line: u64, what: IssueKind, why: impl Display, help: impl Display) -> Self {
         let (why, help) = (Text::of(&why), Text::of(&help));
         Self {
@@ -72,25 +72,25 @@ impl Issue {
     }
 }
 
-/// What became of the line.
+/// The outcome of the line that has the issue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum IssueKind {
-    /// Not sent: the line cannot be right.
+    /// The line is invalid, and was not sent.
     Invalid,
-    /// The cluster said no, or the line must not become what it looks like.
+    /// The cluster refused the line, or the importer did because it must not be imported as written.
     Refused,
-    /// No node could take it.
+    /// No node could process the line.
     Failed,
-    /// Sent, and nobody said what became of it.
+    /// The line was sent, and its outcome is unknown.
     Unknown,
-    /// There already, with other content, which stays.
+    /// The item already exists with different content, which is kept.
     Different,
-    /// Held back, because it is not certain whose it is.
+    /// The line is held, because its patient is uncertain.
     HeldBack,
     /// The whole file was not read, and may hold clinical data.
     Unread,
-    /// The line went in without one of its values.
+    /// The line was imported without one of its values.
     SetAside,
 }
 
@@ -141,24 +141,24 @@ impl IssueKind {
 pub struct Tally {
     /// Lines that are not empty.
     pub read: u64,
-    /// Done now.
+    /// Items that this import created.
     pub new: u64,
-    /// There already, and changed to what the source has now.
+    /// Items that already existed, and were changed to match the source.
     pub updated: u64,
-    /// There already, the same.
+    /// Items that already existed with the same content.
     pub unchanged: u64,
-    /// There already, with other content. Nothing was replaced.
+    /// Items that already existed with different content. Nothing was replaced.
     pub different: u64,
-    /// The cluster said no, or the line must not become what it looks like.
+    /// Lines that the cluster refused, or that must not be imported as written.
     pub refused: u64,
-    /// Of those different or refused: held back, because it is not certain whose they are.
+    /// The different or refused items that are held, because their patient is uncertain.
     pub held_back: u64,
-    /// The line was no good, or had no certain answer.
+    /// Lines that were invalid, or whose outcome is unknown.
     pub failed: u64,
 }
 
 impl Tally {
-    /// There now as the file has it, new or not.
+    /// Returns the number of items that the cluster has as the file states them, whether new or not.
     pub fn accepted(&self) -> u64 {
         self.new + self.updated + self.unchanged
     }
@@ -167,81 +167,81 @@ impl Tally {
 /// A file, a member of an archive, or a sheet of a workbook.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct FileReport {
-    /// Its path below the folder that was named: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
+    /// The path below the given folder: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
     pub file: String,
-    /// What its content shows it to be.
+    /// The format detected from the file's content.
     pub format: Format,
-    /// Whether it was read.
+    /// Whether the file was read.
     pub is_read: bool,
-    /// It was not read, and may hold clinical data.
+    /// The file was not read, and may hold clinical data.
     pub needs_attention: bool,
-    /// Why it was not read: the number in `PLT-nnnn`.
+    /// The number in `PLT-nnnn` of the reason why the file was not read.
     pub code: Option<u32>,
-    /// The same in English.
+    /// The reason why the file was not read, in English.
     pub why: Option<String>,
-    /// Its rows, resources or events.
+    /// The number of rows, resources or events.
     pub entries: u64,
-    /// Its resources that are about no patient.
+    /// The number of skipped resources that concern no patient.
     pub passed_over: u64,
-    /// How its columns were matched, if it is a table.
+    /// How the columns were matched, if the file is a table.
     pub table: Option<Layout>,
 }
 
 /// How often one problem occurred.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Cause {
-    /// What it led to.
+    /// The kind of issue that the problem caused.
     pub what: IssueKind,
     /// The number in `PLT-nnnn`, where there is one.
     pub code: Option<u32>,
-    /// Lines, values or files.
+    /// The number of affected lines, values or files.
     pub count: u64,
 }
 
-/// A new patient who is probably registered twice. Both go in.
+/// A new patient who is probably registered twice. Both registrations are imported.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct ProbableDuplicate {
-    /// As [`FileReport::file`].
+    /// The file's path, as in [`FileReport::file`].
     pub file: String,
-    /// From 1.
+    /// The line number, from 1.
     pub line: u64,
-    /// `FILE:LINE` of the other one, or the id of a patient of the network.
+    /// The other registration: its `FILE:LINE`, or the id of a patient in the cluster.
     pub other: String,
 }
 
-/// A patient of the source who may or may not be one of the network. A person decides: [`super::ImportOptions::decisions`].
+/// A source's patient who may or may not be a patient in the cluster. The user decides: [`super::ImportOptions::decisions`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct HeldPatient {
-    /// `FILE:LINE`.
+    /// The patient's position as `FILE:LINE`, which is the key for a decision.
     pub key: String,
-    /// The patient of the network.
+    /// The id of the patient in the cluster.
     pub patient_id: Id,
-    /// As the source has them.
+    /// The patient's details in the source.
     #[serde(skip)]
     pub in_source: Person,
-    /// As the network has them.
+    /// The patient's details in the cluster.
     #[serde(skip)]
     pub in_network: Person,
 }
 
-/// An object that an earlier import has stored, and that this one would hold back. Somebody should check it.
+/// An object that an earlier import has stored, and that this import would hold. Somebody should check it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct StoredInDoubt {
-    /// As [`FileReport::file`].
+    /// The file's path, as in [`FileReport::file`].
     pub file: String,
-    /// From 1; 0 for the whole file.
+    /// The line number from 1, or 0 for the whole file.
     pub line: u64,
-    /// What kind of object it is.
+    /// The phase, which gives the kind of object.
     pub phase: Phase,
-    /// In the network.
+    /// The object's id in the cluster.
     pub id: Id,
-    /// The patient whom it is stored for.
+    /// The patient for whom the object is stored.
     pub patient_id: Id,
-    /// Why it is in doubt: the number in `PLT-nnnn`.
+    /// The number in `PLT-nnnn` of the reason for the doubt.
     pub code: u32,
 }
 
-/// What somebody needs to see to tell two patients apart. What is not known is empty.
+/// The details that a user needs to tell two patients apart. Unknown values are empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Person {
     /// The full name.
@@ -254,21 +254,21 @@ pub struct Person {
     pub phones: Vec<String>,
 }
 
-/// A line that did not go in. Unlike [`Issue`]s, all of them are kept, for the file of refused rows.
+/// A line that was not imported. Unlike [`Issue`]s, all such lines are kept, for the file of refused rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RefusedRow {
-    /// Where it stands.
+    /// The line's position in the export.
     pub place: Place,
-    /// The index of the column at fault in its [`Layout`].
+    /// The index of the faulty column in the table's [`Layout`].
     pub column: Option<u16>,
     /// The number in `PLT-nnnn`, where there is one.
     pub code: Option<u32>,
 }
 
-/// What an import did, or in a dry run what it would do.
+/// The result of an import. A dry run reports what the import would do.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct ImportReport {
-    /// By this id it can be undone; `None` if it changed nothing, or the network keeps no imports.
+    /// The id for an undo. `None` if the import changed nothing, or the cluster keeps no record of imports.
     pub id: Option<Id>,
     /// Nothing was written.
     pub is_dry_run: bool,
@@ -282,75 +282,76 @@ pub struct ImportReport {
     pub patients: Tally,
     /// Records, consents included.
     pub records: Tally,
-    /// Of the records, those that are consents.
+    /// The records that are consents.
     pub consents: Tally,
     /// Bookings and blocks.
     pub appointments: Tally,
-    /// Of those, the blocks.
+    /// The entries of `appointments` that are blocks.
     pub blocks: Tally,
     /// Photographs and studies.
     pub images: Tally,
     /// Other files.
     pub documents: Tally,
-    /// Of the new and updated bookings, those that became an *encaixe*.
+    /// The number of new and updated bookings that became an *encaixe*.
     pub encaixes: u64,
-    /// Of the new images, those without a registered consent.
+    /// The number of new images without a registered consent.
     pub images_without_consent: u64,
-    /// Of the new patients, those whom only an agenda names.
+    /// The number of new patients whom only an agenda names.
     pub patients_from_agenda: u64,
-    /// The first [`ISSUES_MAX`] of their names.
+    /// The first [`ISSUES_MAX`] names of the patients whom only an agenda names.
     #[serde(skip)]
     pub new_names: Vec<String>,
-    /// The first [`ISSUES_MAX`] names of new units, professionals and rooms. A booking without a room gets one of its professional.
+    /// The first [`ISSUES_MAX`] names of new units, professionals and rooms. A booking without a room gets its professional's.
     #[serde(skip)]
     pub new_places: Vec<String>,
-    /// The first [`ISSUES_MAX`] different reasons of the new blocks. A calendar's title that names nobody is one.
+    /// The first [`ISSUES_MAX`] distinct reasons of the new blocks. A calendar title that names no patient is such a reason.
     #[serde(skip)]
     pub block_reasons: Vec<String>,
     /// The units that have no time zone, so that their times without an offset were read as those of São Paulo.
     #[serde(skip)]
     pub units_without_zone: BTreeSet<String>,
-    /// Of the refused records, those that the network keeps until a clinician approves them, unless the chart has them.
+    /// The number of refused records that the cluster holds for a clinician's approval, unless the chart already has them.
     pub awaiting_clinician: u64,
-    /// Only of a dry run; the first [`ISSUES_MAX`].
+    /// The first [`ISSUES_MAX`] stored objects that this import would hold. Only a dry run fills this list.
     pub stored_in_doubt: Vec<StoredInDoubt>,
-    /// Lines and files of erased patients. They stay out, count in no tally, and are no issues.
+    /// The number of lines and files of erased patients. They are skipped, count in no tally, and are not issues.
     pub of_erased_patients: u64,
-    /// Where the first [`ISSUES_MAX`] of them are: `FILE:LINE`, or `FILE`.
+    /// The first [`ISSUES_MAX`] places of erased patients' data, as `FILE:LINE` or `FILE`.
     pub erased_places: Vec<String>,
     /// Every file, in the order of its index in [`Place`].
     pub files: Vec<FileReport>,
-    /// Files of the standard layout that were not there.
+    /// Files of the standard layout that the export lacks.
     pub absent: Vec<String>,
-    /// The first [`ISSUES_MAX`].
+    /// The first [`ISSUES_MAX`] issues.
     pub issues: Vec<Issue>,
-    /// All of them.
+    /// The total number of issues.
     pub issue_count: u64,
-    /// The first [`ISSUES_MAX`] values that were left out of lines that went in. They are no issues.
+    /// The first [`ISSUES_MAX`] values that were left out of imported lines. They do not count as issues.
     pub set_aside: Vec<Issue>,
-    /// All of them.
+    /// The total number of values that were set aside.
     pub set_aside_count: u64,
-    /// All issues and set-aside values, the most frequent first.
+    /// The causes of all issues and set-aside values, the most frequent first.
     pub causes: Vec<Cause>,
-    /// The first [`ISSUES_MAX`]. A dry run and an update also ask the network, for their first [`ISSUES_MAX`] new patients.
+    /// The first [`ISSUES_MAX`] probable duplicates. A dry run and an update also search the cluster for their first
+    /// [`ISSUES_MAX`] new patients.
     pub duplicates: Vec<ProbableDuplicate>,
-    /// All of them.
+    /// The total number of probable duplicates.
     pub duplicate_count: u64,
     /// The first [`ISSUES_MAX`] patients that wait for a decision.
     pub held: Vec<HeldPatient>,
-    /// In the order in which they were refused.
+    /// The refused rows, in the order in which they were refused.
     #[serde(skip)]
     pub refused_rows: Vec<RefusedRow>,
-    /// Why it ended early, if it did.
+    /// Why the import ended early, if it did.
     pub stopped: Option<String>,
-    /// The number in `PLT-nnnn` of that reason, where there is one.
+    /// The number in `PLT-nnnn` of the reason in `stopped`, where there is one.
     pub stopped_code: Option<u32>,
-    /// How long it took.
+    /// The duration of the import.
     pub elapsed_ms: u64,
 }
 
 impl ImportReport {
-    /// Of an import that could not reach the network.
+    /// Builds the report of an import that could not reach the cluster.
     pub fn not_begun(options: &super::ImportOptions, error: &Error) -> Self {
         Self {
             is_dry_run: options.is_dry_run,
@@ -360,12 +361,12 @@ impl ImportReport {
         }
     }
 
-    /// Whether everything was there already and nothing went wrong.
+    /// Whether the cluster already had everything, and nothing went wrong.
     pub fn nothing_changed(&self) -> bool {
         self.is_clean() && self.changes() == 0
     }
 
-    /// How many things are new or updated.
+    /// Returns the number of new or updated items.
     pub fn changes(&self) -> u64 {
         let tallies = [
             &self.organizations,

@@ -1,5 +1,5 @@
-//! The patients of the files, by everything that a line may call them. It is filled before any patient is sent, because a CPF
-//! on the first line may appear again on the last. It keeps hashes and one text of all names, so a million patients fit into memory.
+//! An index of the patients in the files, by every key that a line may use. It is filled before any patient is sent, because a
+//! CPF on the first line may recur on the last. With hashes and one string of names, a million patients fit into memory.
 
 use super::identity::{self, Agreement, Choice, Numbers, Persona, Phones, Weight};
 use super::intake::values::key;
@@ -13,33 +13,33 @@ use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::OnceLock;
 
-/// Namesakes that are compared. More than these identify nobody.
+/// Limit on the namesakes that are compared. A name with more namesakes identifies nobody.
 const NAMESAKES_MAX: usize = 1_000;
-/// In the index: several patients have this. In a member: there is no further namesake.
+/// In the index, this means that several patients share the key. In a member, it ends the list of namesakes.
 const NONE: u32 = u32::MAX;
 
-/// Where a patient's data goes.
+/// The registration that receives a patient's data, and its unit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Chart {
     pub(super) patient: Id,
     pub(super) unit: Id,
 }
 
-/// What the phase of the patients has found out about one of them.
+/// The outcome of the patient phase for one patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Standing {
-    /// The network does not have them as the files say.
+    /// The cluster does not have the patient as the files state them.
     Absent,
     Accepted(Chart),
-    /// They wait for a decision, and may be the patient of this chart.
+    /// The patient waits for a decision, and may be the patient of this chart.
     Perhaps(Chart),
     Erased,
 }
 
 pub(super) struct Member {
-    /// Their first line.
+    /// The patient's first line.
     pub(super) place: Place,
-    /// In [`Roster::names`].
+    /// The range of the patient's names in [`Roster::names`].
     names: Range<u32>,
     numbers: Numbers,
     pub(super) document: [u8; 4],
@@ -48,7 +48,7 @@ pub(super) struct Member {
     is_contested: bool,
     /// The source has merged this registration into another.
     is_replaced: bool,
-    /// The phase of the patients has reached their first line.
+    /// The patient phase has reached this patient's first line.
     is_taken_up: bool,
     earlier_namesake: u32,
 }
@@ -75,13 +75,13 @@ impl Member {
 enum By {
     Label,
     Alias,
-    /// The part of an alias before its bar.
+    /// The part of an alias before its `|`.
     System,
     Cpf,
     Name,
 }
 
-/// 96 bits: a collision would put a record into another chart.
+/// Keys have 96 bits, because a collision would put a record into the wrong chart.
 type Key = [u8; 12];
 
 fn index_key(by: By, text: &str) -> Key {
@@ -100,13 +100,13 @@ fn ends_key(name: &str) -> [[u8; 4]; 2] {
 #[derive(Default)]
 pub(super) struct Roster {
     members: Vec<Member>,
-    /// Those of all members, one after the other.
+    /// The names of all members, concatenated.
     names: String,
-    /// Places in `members`. A name leads to the last patient who has it.
+    /// Maps keys to indices in `members`. A name leads to the last patient who has it.
     index: HashMap<Key, u32>,
-    /// Sorted by [`ends_key`]. Only references that are not certain need it.
+    /// The members, sorted by [`ends_key`]. Built lazily, because only uncertain references need it.
     by_ends: OnceLock<Vec<([[u8; 4]; 2], u32)>>,
-    /// Lines that repeat a patient with other data, and that patient. Such a line gives nothing.
+    /// Maps each line that repeats a patient with different data to that patient. Nothing is imported from such a line.
     repetitions: HashMap<Place, u32>,
 }
 
@@ -121,7 +121,7 @@ impl Roster {
         Persona { names: names.into(), numbers: member.numbers }
     }
 
-    /// What the source calls a patient. A row without an id is known by its name and the best other thing that it has.
+    /// Returns the source's label for a patient. A row without an id is identified by its name and its best other value.
     pub(super) fn label(&self, patient: &Patient) -> String {
         if !patient.id.is_empty() {
             return patient.id.clone();
@@ -141,8 +141,8 @@ impl Roster {
         }
     }
 
-    /// Adds a patient, and gives the line of an earlier one who is probably the same person under another id.
-    /// `is_replaced`: the source merged this registration into another, with which it may share a CPF.
+    /// Adds a patient, and returns the line of an earlier patient who is probably the same person under another id.
+    /// `is_replaced` says that the source merged this registration into another, with which it may share a CPF.
     pub(super) fn add(&mut self, place: Place, patient: &Patient, is_replaced: bool) -> Option<Place> {
         let (persona, document) = (Persona::of_row(patient), short(&[&patient.document]));
         let number = u32::try_from(self.members.len()).ok()?;
@@ -195,7 +195,7 @@ impl Roster {
         if member.document == document {
             return;
         }
-        // A derived label says already that name and birth date, CPF or telephone agree.
+        // Equal derived labels already imply that the name and the birth date, CPF or telephone agree.
         let is_told = is_label_derived && (persona.numbers.cpf != 0 || persona.numbers.phones.count() > 0);
         let is_same = is_told || identity::under_one_id(persona, &self.persona(member)) == Agreement::Same;
         self.members[first as usize].is_contested |= !is_same;
@@ -218,7 +218,7 @@ impl Roster {
         std::iter::successors(last, |member| self.members.get(member.earlier_namesake as usize)).take(NAMESAKES_MAX)
     }
 
-    /// Those with the first and the last name of a reference, or with its lone first name. At most [`NAMESAKES_MAX`].
+    /// Returns the patients with a reference's first and last name, or with its lone first name. At most [`NAMESAKES_MAX`].
     fn alike(&self, reference: &Persona<'_>) -> Vec<&Member> {
         let sorted = self.by_ends.get_or_init(|| {
             let mut all = Vec::with_capacity(self.members.len());
@@ -236,7 +236,7 @@ impl Roster {
         found.take(NAMESAKES_MAX).map(|(_, number)| &self.members[*number as usize]).collect()
     }
 
-    /// The patients whose whole name a text is.
+    /// Returns the patients whose full name matches the text.
     pub(super) fn with_name(&self, text: &str) -> Vec<&Member> {
         let reference = Persona::of_reference(&Who { name: text.to_owned(), ..Who::default() });
         let mut all = self.alike(&reference);
@@ -244,7 +244,7 @@ impl Roster {
         all
     }
 
-    /// As [`Self::with_name`], also for a text that leaves some of the name out.
+    /// Like [`Self::with_name`], but the text may omit a part of the name.
     pub(super) fn named_by(&self, text: &str) -> Vec<&Member> {
         let reference = Persona::of_reference(&Who { name: text.to_owned(), ..Who::default() });
         let mut all = self.alike(&reference);
@@ -263,7 +263,7 @@ impl Roster {
             .collect()
     }
 
-    /// What the files say about the patient of a chart.
+    /// Returns the files' description of the patient of a chart.
     pub(super) fn persona_of(&self, chart: Chart) -> Option<Persona<'_>> {
         self.members.iter().find(|member| member.possible_chart() == Some(chart)).map(|member| self.persona(member))
     }
@@ -272,7 +272,7 @@ impl Roster {
         self.get(By::Label, label)
     }
 
-    /// Notes that a line of this patient is being imported. Gives the patient if an earlier line was.
+    /// Notes that a line of this patient is being imported. Returns the patient if an earlier line already was.
     pub(super) fn take_up(&mut self, label: &str) -> Option<&Member> {
         let member = self.members.get_mut(*self.index.get(&index_key(By::Label, label))? as usize)?;
         std::mem::replace(&mut member.is_taken_up, true).then_some(member)
@@ -284,7 +284,7 @@ impl Roster {
         self.members.get(first + 1).is_some_and(|second| second.place == place)
     }
 
-    /// Whether another patient than the one with this label has this CPF.
+    /// Whether this CPF belongs to a patient other than the one with this label.
     pub(super) fn is_shared(&self, cpf: &str, label: &str) -> bool {
         self.has_cpf(cpf) && self.index.get(&index_key(By::Cpf, cpf)) != self.index.get(&index_key(By::Label, label))
     }
@@ -293,7 +293,7 @@ impl Roster {
         !cpf.is_empty() && self.index.contains_key(&index_key(By::Cpf, cpf))
     }
 
-    /// Says where what refers to this patient goes from now on.
+    /// Records where the items that refer to this patient go.
     pub(super) fn settle(&mut self, label: &str, standing: Standing) {
         if let Some(number) = self.index.get(&index_key(By::Label, label)) {
             self.members[*number as usize].standing = standing;
@@ -305,7 +305,7 @@ impl Roster {
         self.members.iter().filter_map(|member| Some(member.possible_chart()?.patient)).collect()
     }
 
-    /// The chart for what a row of a table of patients says besides the patient; `None` for any other row.
+    /// Returns the chart for the other items in a patient's own row, or `None` if the row is not in a table of patients.
     pub(super) fn of_row(&self, place: Place) -> Option<Result<Chart, Trouble>> {
         if let Some(first) = self.repetitions.get(&place) {
             let first = &self.members[*first as usize];
@@ -315,12 +315,12 @@ impl Roster {
         Some(self.members[own].chart())
     }
 
-    /// The patient whom a reference means; `None` if they are not in the files. `seen` are the telephones that go with its name.
+    /// Finds a reference's patient, or `None` if the files do not list them. `seen` are the telephones given with the name.
     pub(super) fn find(&self, who: &Who, seen: Phones) -> Result<Option<&Member>, Unsure> {
         let reference = Persona::of_reference(who);
         let numbered = match who.id.as_str() {
             "" => self.get(By::Alias, &who.alias),
-            // A table has one number for the patient. If the patients have two, its title says which one it is.
+            // A row has one patient number. If patients have two kinds of number, the column's title says which kind it is.
             _ if self.index.contains_key(&system_key(&who.alias)) => {
                 Some(self.get(By::Alias, &who.alias).ok_or(Unsure::new(Fault::PatientNotListed, None))?)
             }
@@ -333,7 +333,7 @@ impl Roster {
         }
     }
 
-    /// As [`Self::find`], for a number that may be an id or the number of a chart, as in the name of a folder.
+    /// Like [`Self::find`], for a number that may be an id or a chart number, as in the name of a folder.
     pub(super) fn find_by_any_number(&self, who: &Who) -> Result<Option<&Member>, Unsure> {
         let (by_id, reference) = (self.find(who, Phones::default()), Persona::of_reference(who));
         let by_chart = self.get(By::Alias, &chart_alias(&who.id)).filter(|_| !who.id.is_empty());
@@ -345,7 +345,7 @@ impl Roster {
         }
     }
 
-    /// Checks the patient to whom a number or a CPF leads against all else that the reference says.
+    /// Checks the patient to whom a number or a CPF leads against the reference's other values.
     fn vouch<'a>(&'a self, who: &Who, reference: &Persona<'_>, holder: &'a Member) -> Result<&'a Member, Unsure> {
         let persona = self.persona(holder);
         let has_others_cpf = who.name.is_empty() && holder.numbers.cpf == 0 && self.has_cpf(&who.cpf);
@@ -384,7 +384,7 @@ impl Roster {
         let alike = self.alike(reference);
         let personas: Vec<Persona<'_>> = alike.iter().map(|member| self.persona(member)).collect();
         let some = |indexes: Vec<usize>| among(&indexes.into_iter().map(|at| alike[at]).collect::<Vec<_>>());
-        // A child may have a parent's CPF. With the holder's first name, it may as well be the holder.
+        // A child may use a parent's CPF. If the first name is the CPF holder's, the reference may also mean the holder.
         let may_be_holder = cpf_holder.is_some_and(|holder| reference.shares_first_name(&self.persona(holder)));
         match identity::choose(reference, seen, &personas) {
             _ if alike.len() == NAMESAKES_MAX => Err(Unsure::new(Fault::AmbiguousPatient, None)),
@@ -394,7 +394,7 @@ impl Roster {
             _ if may_be_holder => by_cpf.transpose(),
             Choice::Faint(indexes) => Err(Unsure { is_faint: true, ..some(indexes) }),
             Choice::Nobody => {
-                // A CPF that several have may be a parent's, so another one does not prove another person.
+                // A shared CPF may be a parent's, so a different CPF does not prove a different person.
                 let is_borrowed = |at: usize| self.get(By::Cpf, &format!("{:011}", alike[at].numbers.cpf)).is_none();
                 let is_namesake = |at: usize| {
                     let evidence = reference.against(&personas[at]);

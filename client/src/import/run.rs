@@ -31,22 +31,22 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
-/// Files at a time. A batch is waited for as a whole, and its progress is reported at its end.
+/// The number of files in a batch. A batch is awaited as a whole, and its progress is reported at its end.
 const FILES_IN_BATCH: usize = 16;
-/// The source of the network's own extract. Under the name of a nightly source, its origins would be noted for that source's items.
-/// Nobody expects it again.
+/// The source name for the cluster's own extract. Under a nightly source's name, the extract's origins would be recorded for that
+/// source's items. This source is never expected again.
 const OWN_SOURCE: &str = "outro-historico";
 
 /// Why the remaining phases do not run.
 #[derive(Debug)]
 pub(super) enum Halt {
-    /// An option cannot be followed. Nothing was written.
+    /// An option is invalid. Nothing was written.
     Refused(ImportError),
     /// A call that a whole batch needs has failed.
     Call(Error),
     /// Too many calls had no answer.
     Lost(Lost),
-    /// A file cannot be read as it was at the beginning.
+    /// A file has changed or become unreadable since the import began.
     Interrupted(Interrupted),
     /// This part is older than the source's last export. Nothing was written.
     Older(u32),
@@ -79,10 +79,10 @@ pub(super) struct Run<'a> {
     pub(super) objections: Objections,
     pub(super) merges: Merges,
     pub(super) inactive: Vec<(Place, Inactive)>,
-    /// Files of an extract, by their ids there, that get the ids which an import of their source would give them here.
+    /// The extract's ids of files that must get the ids which an import of their source would give them in this cluster.
     pub(super) known_by_content: HashSet<Id>,
     pub(super) file_resources: std::collections::HashMap<Id, bytes::Bytes>,
-    /// For a read-back: records, consents and files are only listed here.
+    /// Set for a read-back, in which records, consents and files are only collected here and not written.
     pub(super) expected: Option<Vec<Expected>>,
 }
 
@@ -110,14 +110,14 @@ pub(super) async fn import(
     if network.is_own_extract {
         (network.options.source, network.options.every) = (Some(OWN_SOURCE.to_owned()), None);
     }
-    // Bookings that overlapped in another network were allowed to.
+    // Overlapping bookings in an extract were permitted by the cluster that it came from.
     network.options.allows_encaixes |= network.is_extract && network.caller.may_encaixe;
     let mut run = Run::new(&network, export, ledger);
     if let Err(halt) = Box::pin(run.phases()).await {
         run.halt(halt)?;
     }
     if run.ledger.report.is_clean() && Phase::ALL.iter().all(|phase| run.export.count(*phase) == 0) {
-        // A failed export may leave the titles of its tables.
+        // A failed export may leave tables that have only their headers.
         for table in run.export.outlines().iter().filter(|outline| outline.table.is_some()) {
             run.ledger.report.issue(Issue::of_fault(&table.name, 0, Fault::Empty));
         }
@@ -141,7 +141,7 @@ fn check_options(network: &Network) -> Result<(), ImportError> {
     Ok(())
 }
 
-/// A failed export leaves fresh files too. It must not count as a sign of life of a regular source.
+/// Whether the export looks complete. A failed export leaves fresh files too, and must not count as a source's sign of life.
 fn is_whole(export: &Export) -> bool {
     let is_broken = |verdict: &Verdict| matches!(verdict, Verdict::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged));
     Phase::ALL.iter().any(|phase| export.count(*phase) > 0)
@@ -189,7 +189,7 @@ impl<'a> Run<'a> {
         Box::pin(self.finish_holds()).await
     }
 
-    /// The phases that everything else refers to.
+    /// Runs the phases for the directory and the patients, which all later phases refer to.
     pub(super) async fn people_and_places(&mut self) -> Result<(), Halt> {
         Box::pin(self.load_directory()).await?;
         Box::pin(self.survey_patients()).await?;
@@ -226,13 +226,13 @@ impl<'a> Run<'a> {
         Batches::read(&self.export, phase)
     }
 
-    /// The items of the next batch. It counts the entries that could not be read or wait for an answer, and lists what was set aside.
+    /// Returns the items of the next batch. Counts the entries that are unreadable or held, and lists set-aside values.
     pub(super) async fn next(&mut self, batches: &mut Batches) -> Result<Option<Vec<(Place, Item)>>, Halt> {
         let items = self.next_with_doubts(batches).await?;
         Ok(items.map(|items| items.into_iter().map(|(place, item, _)| (place, item)).collect()))
     }
 
-    /// As [`Self::next`], for the phase whose items may be only possible.
+    /// Like [`Self::next`], but keeps each item's doubt, for the phase whose items may need confirmation.
     pub(super) async fn next_with_doubts(&mut self, batches: &mut Batches) -> Result<Option<Vec<Doubted>>, Halt> {
         if batches.handed_out > 0 {
             self.ledger.advance(std::mem::take(&mut batches.handed_out));
@@ -280,7 +280,7 @@ pub(super) struct Batches {
     phase: Phase,
     receiver: mpsc::Receiver<Vec<Entry>>,
     reader: Option<tokio::task::JoinHandle<Result<(), Interrupted>>>,
-    /// Entries of the batch that is being worked on.
+    /// The number of entries in the batch that is being processed.
     handed_out: usize,
 }
 
@@ -300,7 +300,7 @@ impl Batches {
                 }
                 ControlFlow::Continue(())
             })?;
-            // Without a receiver the import has ended.
+            // The send fails only if the import has ended.
             let _ = sender.blocking_send(batch);
             Ok(())
         });

@@ -1,13 +1,13 @@
-//! What the updates of a source have left out, for the warning in `status`.
+//! Tracks what the updates of a source have left out, for the warning in `status`.
 //!
-//! A source may come in several commands, such as one for each table or unit. A complete update is evidence only for what it
-//! has read, so it ends only those shortfalls.
+//! A source may be imported by several commands, such as one per table or unit. A complete update is evidence only for what it
+//! has read, so it ends only the shortfalls within that scope.
 
 use plantao_proto::public::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// One command for each unit of the largest cluster.
+/// Enough for one command per unit of the largest cluster.
 const SHORTFALLS_MAX: usize = 50;
 
 /// Short digests of the tables and units that an update has read.
@@ -20,7 +20,7 @@ pub(super) struct Shortfall {
     pub(super) scope: Scope,
     pub(super) problems: u64,
     pub(super) stopped_tables: u32,
-    /// If its command has not run again by then, any update ends the shortfall: the table has another name, or has stopped.
+    /// If the command has not run again by this time, any update ends the shortfall: the table was renamed, or has stopped.
     pub(super) expires_ms: i64,
 }
 
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shortfall_ends_when_its_scope_is_read_or_its_command_stays_away() {
+    fn a_shortfall_ends_when_its_scope_is_read_again_or_it_expires() {
         let mut all = Shortfalls::default();
         let mut update = |read: &[u32], problems, now_ms| {
             let scope = Scope::from_iter(read.iter().copied());

@@ -1,5 +1,5 @@
-//! For a dry run: which of the items that it holds an earlier import has stored all the same. Earlier versions guessed where this
-//! one asks, so a clinic repeats its old exports as dry runs, and checks these items.
+//! In a dry run, finds held items that an earlier import has stored anyway. Earlier versions guessed where this version asks, so
+//! a clinic repeats its old exports as dry runs, and checks these items.
 
 use super::intake::{Attachment, Item, Phase, Place, Who};
 use super::labels::derived;
@@ -24,7 +24,7 @@ pub(super) fn references(item: &Item) -> &[Who] {
 }
 
 impl Run<'_> {
-    /// Lists what the network has of an item that stays out with this trouble. A question that fails only shortens the list.
+    /// Lists the cluster's objects for an item that is held with this trouble. A failed query only shortens the list.
     pub(super) async fn probe(&mut self, place: Place, item: &Item, trouble: &Trouble) {
         let (fault, mut suspects) = match trouble {
             _ if !self.network.options.is_dry_run || self.expected.is_some() || self.network.is_own_extract => return,
@@ -67,7 +67,7 @@ impl Run<'_> {
         }
     }
 
-    /// The objects that stand for an item, each with its patient.
+    /// Returns the stored objects that correspond to an item, each with its patient.
     async fn stored_as(&mut self, item: &Item, suspects: &[Chart]) -> Result<(Phase, Vec<(Id, Id)>), Trouble> {
         let by_content = |kind, content: &[u8]| {
             suspects.iter().map(|chart| derived(kind, &[chart.patient.as_bytes(), content])).collect()

@@ -1,4 +1,4 @@
-//! Patients whom the files do not list: those of the network, and those whom only an agenda names.
+//! Finds patients whom the files do not list: the cluster's patients, and those whom only an agenda names.
 
 use super::arrival::Arrival;
 use super::charts::{Need, UNKNOWN};
@@ -19,37 +19,37 @@ use plantao_proto::public::v1::{self, find_patients_request::By};
 use serde_json::json;
 use std::collections::{HashMap, HashSet};
 
-/// Answers that are remembered. The lines of one patient usually stand together.
+/// Limit on the cached lookups. The lines of one patient are usually adjacent.
 pub(super) const REMEMBERED_MAX: usize = 100_000;
-/// A node does not search for less.
+/// The shortest name that a node searches for.
 const NAME_CHARS_MIN: usize = 3;
 
-/// Whom the network knows under a label.
+/// The patient that a label leads to in the cluster.
 #[derive(Clone, Copy)]
 enum Labelled {
-    /// Registered or not.
+    /// One patient, who may or may not be registered.
     Patient(Id),
     Erased,
-    /// It has named several people, or an earlier import has held somebody else back under it. The first of them is given.
+    /// The label has named several people, or an earlier import has held somebody else under it. The id is the first person's.
     Several(Id),
 }
 
-/// What is known of patients whom the files do not list.
+/// Cached facts about the patients whom the files do not list.
 #[derive(Default)]
 pub(super) struct Strangers {
-    /// By label.
+    /// The patient of each label.
     ids: HashMap<String, Labelled>,
-    /// The unit of each patient of the network, once a line needed one.
+    /// The unit of each patient in the cluster, loaded when a line first needs it.
     units: Option<HashMap<Id, Id>>,
     answers: HashMap<(Who, Need), Result<Chart, Unsure>>,
-    /// Those whom this import has registered from an agenda, by label. A dry run finds them nowhere else.
+    /// The patients that this import has registered from an agenda, by label. A dry run finds them nowhere else.
     registered: HashMap<String, (Chart, Persona<'static>)>,
-    /// Their names, and names that searches have found, in the normal form.
+    /// The normalised names of those patients, and of patients that searches have found.
     pub(super) names: HashSet<String>,
 }
 
 impl Run<'_> {
-    /// Asks the network about the labels that the files do not explain.
+    /// Looks up in the cluster the labels that the files do not list.
     pub(super) async fn learn_labels(&mut self, references: Vec<&Who>) -> Result<(), Halt> {
         if self.strangers.ids.len() > REMEMBERED_MAX {
             self.strangers.ids.clear();
@@ -61,7 +61,7 @@ impl Run<'_> {
         let labels: Vec<String> = labels.into_iter().filter(is_new).cloned().collect();
         let named: Vec<String> = labels.iter().map(|label| self.labels.named(label)).collect();
         let ids = match self.network.secret_ids(&named).await {
-            // Each line then says that its patient is not known.
+            // Without this right, each line reports that its patient is unknown.
             Err(Error::Denied(_)) => return Ok(()),
             ids => ids?,
         };
@@ -100,7 +100,7 @@ impl Run<'_> {
         if !who.id.is_empty() {
             return self.stranger_by_id(who, need).await;
         }
-        // A CPF that several patients of the files share identifies nobody, also if the network gave it to one of them.
+        // A CPF that several patients of the files share identifies nobody, even if the cluster has it for one of them.
         if !who.cpf.is_empty()
             && !self.roster.has_cpf(&who.cpf)
             && let Some(holder) = self.search(By::Cpf(who.cpf.clone())).await?.patients.first()
@@ -177,8 +177,8 @@ impl Run<'_> {
         Ok(Chart { patient: arrival.chart.ok_or(Fault::OfHeldPatient)?, unit: arrival.unit })
     }
 
-    /// A label means somebody only beside the line that says who it is, unless the files have no such lines at all: then they go
-    /// on with an earlier import, as long as the label has named only one person.
+    /// Resolves a label that the files do not list. If the files list patients, the label alone is not trusted. If they list
+    /// none, they continue an earlier import, provided that the label has named only one person.
     async fn stranger_by_id(&mut self, who: &Who, need: Need) -> Result<Chart, Trouble> {
         let (patient, is_shared) = match *self.strangers.ids.get(&who.id).ok_or(UNKNOWN)? {
             Labelled::Patient(id) => (id, false),
@@ -199,7 +199,7 @@ impl Run<'_> {
         }
         let chart = chart.ok_or(UNKNOWN)?;
         if !is_uuid(&who.id) && self.export.count(Phase::Patients) > 0 {
-            // Without a name, the number may be of another program.
+            // Without a name, the number may come from another program.
             return Err(Unsure::new(
                 Fault::PatientNotListed,
                 Some(chart).filter(|_| self.network.options.source.is_some()),
@@ -217,7 +217,7 @@ impl Run<'_> {
         self.vouch_for(who, &holder).await.map(|_| chart)
     }
 
-    /// Checks the patient to whom a number or a CPF leads against all else that the reference says.
+    /// Checks the patient to whom a number or a CPF leads against the reference's other values.
     async fn vouch_for(&self, who: &Who, holder: &v1::Patient) -> Result<Chart, Trouble> {
         let (reference, persona, own) =
             (Persona::of_reference(who), Persona::of_stored(holder), chart_of_stored(holder)?);
@@ -231,7 +231,7 @@ impl Run<'_> {
             (other, Weight::ForIfAlone) => identity::is_rival(&reference, &persona, &other),
             (other, _) => reference.against(&other).has_whole_name(),
         });
-        // Without the source's own line for the patient, a lone first name is too little.
+        // Without the source's own line for the patient, a lone first name is not enough.
         let is_enough = reference.name().contains(' ')
             || evidence.has_whole_name()
             || [evidence.birth, evidence.cpf].contains(&Some(true));
@@ -254,7 +254,7 @@ impl Run<'_> {
     }
 
     async fn stranger_by_name(&self, who: &Who, need: Need) -> Result<Chart, Trouble> {
-        // With the birth date, a common name does not fill the answer.
+        // The search includes the birth date, so that a common name does not fill the result page.
         let found = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
             [year, month, day] => {
                 self.search(By::Text(format!("{} {day}/{month}/{year}", searched(&who.name)))).await?
@@ -264,9 +264,9 @@ impl Run<'_> {
         let (reference, is_booking) = (Persona::of_reference(who), matches!(need, Need::Booking(_)));
         let personas: Vec<Persona<'_>> = found.patients.iter().map(Persona::of_stored).collect();
         let indexes = match identity::choose(&reference, self.seen_phones.of(who), &personas) {
-            // More than a page of names that contain these words: a lone first name, mostly.
+            // More than a page of names contain these words, usually because the name is a lone first name.
             Choice::Nobody | Choice::Faint(_) if found.more && matches!(need, Need::Chart | Need::Folder) => Vec::new(),
-            // Among all patients of a network, a part of a name always fits somebody.
+            // Among all patients of a cluster, a partial name always fits somebody.
             Choice::Nobody | Choice::Faint(_) => return Err(UNKNOWN.into()),
             Choice::One(at) => {
                 let (evidence, one) = (reference.against(&personas[at]), &found.patients[at]);
@@ -320,7 +320,7 @@ impl Run<'_> {
         self.network.ask(self.network.cluster.find_patients(request)).await
     }
 
-    /// What an agenda says about a patient.
+    /// Builds a patient's demographics from the values in an agenda.
     pub(super) fn only_named(&self, who: &Who) -> v1::Demographics {
         v1::Demographics {
             name: who.name.clone(),
@@ -333,7 +333,7 @@ impl Run<'_> {
     }
 }
 
-/// A name as a node's search takes it, which finds the beginnings of words.
+/// Converts a name for a node's search, which matches word prefixes.
 fn searched(name: &str) -> String {
     names::normal(name).replace('.', "").replace(" junior", "")
 }

@@ -1,4 +1,4 @@
-//! Whom the title of a calendar's event means. The name of a known patient outweighs the reader's guess.
+//! Finds the patient in the title of a calendar event. The name of a known patient overrides the reader's guess.
 
 use super::charts::{Need, UNKNOWN};
 use super::intake::{Booking, Fault, Named, Place, Status, Who, is_common_name, named_in, values};
@@ -8,12 +8,12 @@ use super::run::Run;
 use super::strangers::REMEMBERED_MAX;
 use std::collections::HashSet;
 
-/// The pairs of words for which the network was searched.
+/// The word pairs that have already been searched for in the cluster.
 #[derive(Default)]
 pub(super) struct Searched(HashSet<String>);
 
 impl Run<'_> {
-    /// Corrects patient, service and status of an event. One that names nobody becomes a block.
+    /// Corrects the patient, service and status of an event. An event that names no patient becomes a block.
     pub(super) async fn read_title(
         &mut self,
         searched: &mut Searched,
@@ -52,7 +52,7 @@ impl Run<'_> {
         if values::is_premature(booking.status, booking.start) { Err(Fault::FutureStatus.into()) } else { Ok(()) }
     }
 
-    /// Learns the names of the network's patients that begin as a name in the title may.
+    /// Searches the cluster for each word pair in the title that may begin a name, and remembers the names that it finds.
     async fn search_pairs(&mut self, searched: &mut Searched, title: &str, guess: Option<&Who>) -> Result<(), Trouble> {
         let (title, guess) = (values::key(title), guess.map(|who| values::key(&who.name)).unwrap_or_default());
         let words: Vec<&str> = title.split(' ').filter(|word| !names::has_loose_link(word)).collect();

@@ -1,4 +1,4 @@
-//! Undoes an import. The node does the work in parts; this adds them up.
+//! Undoes an import. The node does the work in steps, and this module adds up their counts.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -6,7 +6,7 @@ use crate::id::Id;
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 
-/// As many ids as a node gives for one count.
+/// The most ids that a node returns for one count.
 const IDS_MAX: usize = 20;
 
 /// Whether to write.
@@ -14,14 +14,14 @@ const IDS_MAX: usize = 20;
 pub enum UndoMode {
     /// Only count what would happen.
     Count,
-    /// Do it.
+    /// Undo the import.
     Apply,
 }
 
 /// Withdraws the new items of an import and restores those that it changed. `on_progress` gets the number of items so far.
 ///
 /// # Errors
-/// As every call. What was undone until then stays undone, and the same call goes on.
+/// The errors of any call. The work done so far stays undone, and repeating the call continues it.
 pub fn undo_import<'a>(
     cluster: &'a Cluster,
     import: Id,

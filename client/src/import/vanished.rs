@@ -1,5 +1,5 @@
-//! Coming bookings that the source has brought before, and that tonight's export lacks. Most programs delete a booking instead of
-//! cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
+//! Finds future bookings that the source imported earlier, and that its current export lacks. Most programs delete a booking
+//! instead of cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
 
 use super::MissingBookings;
 use super::bookings::{self, Agenda};
@@ -16,16 +16,16 @@ use plantao_proto::public::v1::{self, list_appointments_request::Of};
 use std::collections::{BTreeSet, HashSet};
 use std::time::SystemTime;
 
-/// Which part of the agenda an export covers.
+/// The part of the agenda that an export covers.
 #[derive(Default)]
 pub(super) struct Coverage {
     pub(super) units: BTreeSet<Id>,
-    /// A source may export each professional's calendar by itself.
+    /// The professionals in the export. A source may export each professional's calendar separately.
     practitioners: HashSet<Bytes>,
-    /// The ids and the starts of rows that are there, and stayed out.
+    /// The ids and the starts of rows that are in the export, but were not imported.
     held_ids: HashSet<Id>,
     held_starts: HashSet<i64>,
-    /// A row could not be read, so any booking may be that row's, or lie behind the place where the export broke off.
+    /// A row could not be read, so any missing booking may be that row, or come after the point where the export was truncated.
     pub(super) has_holes: bool,
 }
 
@@ -35,7 +35,7 @@ impl Coverage {
         self.practitioners.insert(practitioner.to_wire());
     }
 
-    /// The start counts also for a row with an id, because its booking has another id if that one was taken.
+    /// Notes a held row. Its start counts even if it has an id, because its booking gets another id if that id was taken.
     pub(super) fn add_held(&mut self, id: Option<Id>, start_ms: i64) {
         self.held_ids.extend(id);
         self.held_starts.insert(start_ms);
@@ -65,7 +65,7 @@ impl Run<'_> {
             let absent =
                 network.cluster.appointments(request).try_filter(|booking| std::future::ready(is_absent(booking)));
             let absent: Vec<v1::Appointment> = match Box::pin(absent).try_collect().await {
-                // Its rows were refused, one by one.
+                // The unit's rows were already refused individually.
                 Err(Error::Denied(_)) => continue,
                 absent => absent?,
             };
@@ -94,7 +94,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// The first file of the agenda, if this import can tell what has vanished from it.
+    /// Returns the first file of the agenda, if this import can tell which bookings have vanished.
     fn place_of_whole_agenda(&self) -> Option<Place> {
         let (options, outlines) = (&self.network.options, self.export.outlines());
         let may_be_agenda = |kind: Option<TableKind>| kind == Some(TableKind::Agenda);

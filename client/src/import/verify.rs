@@ -19,38 +19,38 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Files at a time.
+/// The number of files that are read concurrently.
 const FILES_AT_ONCE: usize = 4;
-/// Versions of a record that are tried, the newest first and then the first. Staff may have amended it since the import.
+/// Limit on the versions of a record that are tried: the newest ones, then the first. Staff may have amended it since the import.
 const VERSIONS_MAX: usize = 16;
 
-/// What was read back.
+/// The result of a read-back.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct ReadBackReport {
-    /// Documents in the file, consents included; lines that an import passes over are not counted.
+    /// The number of documents in the files, including consents. Lines that an import skips are not counted.
     pub expected: u64,
-    /// Read, and equal to the bit.
+    /// Documents that were read and are bit-identical.
     pub identical: u64,
-    /// Of those, consents.
+    /// The identical documents that are consents.
     pub consents: u64,
-    /// Read, and not equal.
+    /// Documents that were read and differ.
     pub different: u64,
-    /// The node does not have it.
+    /// Documents that the node does not have.
     pub missing: u64,
-    /// No answer.
+    /// Reads that got no response.
     pub failed: u64,
-    /// Lines that an import passes over.
+    /// Lines that an import skips.
     pub skipped: u64,
     /// Bytes of the identical documents.
     pub bytes: u64,
-    /// The first [`ISSUES_MAX`].
+    /// The first [`ISSUES_MAX`] issues.
     pub issues: Vec<Issue>,
-    /// How long it took.
+    /// The duration of the read-back.
     pub elapsed_ms: u64,
 }
 
 impl ReadBackReport {
-    /// Whether every document was there, to the bit, and there was at least one.
+    /// Whether there was at least one document, and all were bit-identical.
     pub fn holds(&self) -> bool {
         self.expected > 0 && self.identical == self.expected
     }
@@ -83,12 +83,12 @@ impl ReadBackReport {
     }
 }
 
-/// What the network should have.
+/// An object that the cluster should have.
 pub(super) struct Expected {
     kind: Kind,
     place: Place,
     id: Id,
-    /// The current one; 0 if the node does not say.
+    /// The current version, or 0 if the node does not say.
     version: u32,
     sha256: [u8; 32],
     bytes: u64,
@@ -140,11 +140,11 @@ impl Expected {
 }
 
 impl Importer {
-    /// Reads every record and consent of an export back, and then every file. Give the importer [`Cluster::only`] of the node to
-    /// prove, and the options of the import. Each read is audited, as any other.
+    /// Reads back every record and consent of an export, and then every file. Create the importer with [`Cluster::only`] for the
+    /// node to verify, and with the options of the import. Each read is audited like any other.
     ///
     /// # Errors
-    /// When there is nothing to begin with; what is missing or different is in the reports.
+    /// Only if the read-back cannot begin. Missing and different items are in the reports.
     pub fn read_back<'a>(
         &'a self,
         export: Arc<Export>,
@@ -222,7 +222,7 @@ impl Run<'_> {
 /// Reads every record and consent of `directory` back: see [`Importer::read_back`].
 ///
 /// # Errors
-/// As there.
+/// Only if the read-back cannot begin.
 pub async fn read_back(
     cluster: &Cluster,
     directory: &Path,
@@ -232,10 +232,10 @@ pub async fn read_back(
     read_back_of(cluster, directory, None, read, on_progress).await
 }
 
-/// As [`read_back`], of what was imported as the source `name`.
+/// Like [`read_back`], for data that was imported as the source `name`.
 ///
 /// # Errors
-/// As there.
+/// Only if the read-back cannot begin.
 pub fn read_back_of<'a>(
     cluster: &'a Cluster,
     directory: &'a Path,
@@ -248,10 +248,10 @@ pub fn read_back_of<'a>(
     })
 }
 
-/// As [`read_back`], of images and documents.
+/// Like [`read_back`], for images and documents.
 ///
 /// # Errors
-/// As there.
+/// Only if the read-back cannot begin.
 pub async fn read_back_images(
     cluster: &Cluster,
     directory: &Path,
@@ -261,10 +261,10 @@ pub async fn read_back_images(
     read_back_images_of(cluster, directory, None, read, on_progress).await
 }
 
-/// As [`read_back_images`], of what was imported as the source `name`.
+/// Like [`read_back_images`], for data that was imported as the source `name`.
 ///
 /// # Errors
-/// As there.
+/// Only if the read-back cannot begin.
 pub fn read_back_images_of<'a>(
     cluster: &'a Cluster,
     directory: &'a Path,

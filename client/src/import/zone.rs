@@ -1,21 +1,21 @@
-//! Times on a clinic's clock. `2024-03-01` is that day where the patient was seen. In UTC it begins three hours earlier, and the
-//! clinic would see the day before.
+//! Converts a clinic's local times. `2024-03-01` is that day where the patient was seen. Read as UTC, it would begin three hours
+//! earlier, and the clinic would see the day before.
 
 use super::intake::Moment;
 use crate::time::{TIME_MS_MAX, TIME_MS_MIN, ZONE_DEFAULT, find_zone};
 use jiff::tz::TimeZone;
 
-/// The clock by which a source's times without an offset are read.
+/// The time zone in which a source's times without an offset are read.
 #[derive(Clone, Debug)]
 pub struct Zone(TimeZone);
 
 impl Zone {
-    /// An IANA name, such as `America/Manaus`; `None`: there is no such zone.
+    /// Looks up an IANA name, such as `America/Manaus`. Returns `None` if there is no such zone.
     pub fn named(name: &str) -> Option<Self> {
         find_zone(name).ok().map(Self)
     }
 
-    /// In milliseconds UTC, within the years that a node takes. Where the clocks skip a time, it lies after the gap.
+    /// Converts a moment to UTC milliseconds, clamped to the years that a node accepts. A skipped local time moves past the gap.
     pub fn instant(&self, moment: Moment) -> i64 {
         let ms = match moment {
             Moment::Instant(ms) => ms,

@@ -1,4 +1,4 @@
-//! One entry of a patient's trail: who did what, and when.
+//! Formats one entry of a patient's audit trail: who did what, and when.
 
 use super::moment;
 use crate::Id;
@@ -9,7 +9,7 @@ use plantao_text::{Lang, say};
 /// The titles of a table of accesses.
 pub const COLUMNS: [&str; 7] = ["Quando", "Quem", "Perfil", "Unidade", "O que fez", "Programa", "Resultado"];
 
-/// When the person did it. The work of a unit that was cut off enters the trail later.
+/// Returns when the action took place. The work of a cut-off unit enters the audit trail later than that.
 pub const fn done_ms(entry: &v1::AuditEntry) -> i64 {
     if entry.made_ms == 0 { entry.at_ms } else { entry.made_ms }
 }
@@ -35,7 +35,7 @@ pub fn row(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
     ]
 }
 
-/// The actor's name, or the id if the network never learnt one.
+/// Returns the actor's name, or the id if the cluster never learnt the name.
 pub fn who(access: &v1::Access, entry: &v1::AuditEntry) -> String {
     let id = || Id::from_wire(&entry.actor_id).map(|id| id.to_string()).unwrap_or_default();
     let mut name = if access.name.is_empty() { id() } else { access.name.clone() };
@@ -45,7 +45,7 @@ pub fn who(access: &v1::Access, entry: &v1::AuditEntry) -> String {
     if entry.asserted { say!(Lang::PtBr, "cli-asserted", name) } else { name }
 }
 
-/// "consultou: registro"
+/// Describes the action in Portuguese, as in "consultou: registro".
 pub fn deed(entry: &v1::AuditEntry) -> String {
     if let Some(deed) = privacy_deed(entry) {
         return deed.to_owned();
@@ -57,7 +57,7 @@ pub fn deed(entry: &v1::AuditEntry) -> String {
     format!("{}: {object}", told(&entry.action))
 }
 
-/// The usual words would mislead here: a request for an erasure would read "criou: paciente".
+/// Describes a privacy action, for which the usual words would mislead: a request for an erasure would read "criou: paciente".
 fn privacy_deed(entry: &v1::AuditEntry) -> Option<&'static str> {
     if entry.module() != v1::Module::Privacy {
         return None;

@@ -1,26 +1,26 @@
-//! What a chart, its printout and the patient's copy say where they list no allergy.
+//! The text that a chart, its printout and the patient's copy show when they list no allergy.
 
 use super::{author, civil};
 use jiff::tz::TimeZone;
 use plantao_proto::public::v1::AllergyDenial;
 
-/// A denial, or else a question.
+/// Either the patient's denial of allergies, or an open question.
 pub struct AllergyAnswer {
-    /// Only then does it reassure.
+    /// The patient has denied allergies. Only a denial is reassuring.
     pub is_denial: bool,
-    /// "Nega alergias"
+    /// The headline, such as "Nega alergias".
     pub title: &'static str,
-    /// Who recorded that and when, or why it is a question.
+    /// Who recorded the denial and when, or why the question is open.
     pub detail: String,
 }
 
 impl AllergyAnswer {
-    /// For a chart in which something may be an allergy.
+    /// Returns the answer for a chart that has a possible allergy.
     pub fn in_doubt() -> Self {
         Self::question("uma importação ou um cadastro parecido pode ter uma alergia")
     }
 
-    /// For any other chart.
+    /// Returns the answer for a chart without a possible allergy.
     pub fn of(denial: Option<&AllergyDenial>, zone: &TimeZone) -> Self {
         let Some(denial) = denial else {
             return Self {

@@ -1,9 +1,9 @@
-//! The sentences for the gaps of an answer.
+//! Describes the gaps of a response: the reasons why it may be incomplete.
 
 use plantao_proto::public::v1::{Gap, GapKind};
 use plantao_text::{Lang, say};
 
-/// One sentence for each gap. `moment` writes a time as the reader's clock shows it.
+/// Returns one sentence for each gap. `moment` formats a time in the reader's zone.
 pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) -> Vec<String> {
     let sentence = |gap: &Gap| match gap.kind() {
         GapKind::SilentUnit => say!(lang, "gap-silent-unit", unit = gap.unit_name, since = moment(gap.since_ms)),

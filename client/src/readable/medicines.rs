@@ -1,24 +1,24 @@
-//! What the records of a chart say about each medicine. The newest record decides.
+//! Derives the state of each medicine from a chart's records. The newest record decides.
 
 use super::Summary;
 use crate::import::intake::values::key;
 use plantao_proto::public::v1::RecordHead;
 use std::cmp::Reverse;
 
-/// The kinds of records that name a medicine, each with the word for one that has not ended.
+/// The kinds of record that name a medicine, each with the word shown while the medicine has not ended.
 pub const MEDICINE_KINDS: [(&str, &str); 2] = [("MedicationStatement", "Em uso"), ("MedicationRequest", "Prescrito")];
 
 const UNITS: [&str; 7] = ["mg", "g", "mcg", "ml", "ui", "gotas", "comprimidos"];
 
 /// A medicine that is in use, or whose records disagree about that.
 pub struct Medicine<T> {
-    /// The record that decides.
+    /// The newest record, which decides the state.
     pub newest: T,
     /// "Em uso", "Prescrito" or "Suspenso".
     pub word: &'static str,
     /// The newest record has ended, and an older one has not.
     pub is_stopped: bool,
-    /// What the other records say; empty if there are none.
+    /// A summary of the other records. Empty if there are none.
     pub remark: String,
 }
 
@@ -26,7 +26,7 @@ impl<T> Medicine<T> {
     /// Groups the records of [`MEDICINE_KINDS`] by name, the newest first, and drops all others.
     pub fn all(mut records: Vec<T>, of: impl Fn(&T) -> (&RecordHead, &Summary)) -> Vec<Self> {
         records.sort_by_key(|record| Reverse(of(record).0.authored_ms));
-        // The name, the word, the newest record, and whether each older one has ended.
+        // Each group has the name, the word, the newest record, and whether each older record has ended.
         let mut groups: Vec<(String, &str, T, Vec<bool>)> = Vec::new();
         for record in records {
             let (head, summary) = of(&record);
@@ -54,7 +54,7 @@ impl<T> Medicine<T> {
     }
 }
 
-/// "Sertralina 50 mg" is the medicine "sertralina". A number without a unit belongs to the name, as in "Ômega 3".
+/// Strips the dose, so "Sertralina 50 mg" becomes "sertralina". A number without a unit is part of the name, as in "Ômega 3".
 fn without_dose(title: &str) -> String {
     let (key, is_number) = (key(title), |word: &&str| word.starts_with(|c: char| c.is_ascii_digit()));
     let words = Vec::from_iter(key.split(' '));

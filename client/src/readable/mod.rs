@@ -1,4 +1,4 @@
-//! Stored values as plain Portuguese text, for the page and for the patient's copy. Nothing here writes or escapes HTML.
+//! Formats stored values as plain Portuguese text, for the web app and the patient's copy. Nothing here writes or escapes HTML.
 
 pub mod access;
 mod allergies;
@@ -24,7 +24,7 @@ use plantao_message::Phrase;
 use plantao_proto::public::v1::{AppointmentState, Purpose};
 use plantao_text::Lang;
 
-/// "04/12/2026 10:00"
+/// Formats a time as "04/12/2026 10:00".
 pub fn moment(ms: i64, zone: &TimeZone) -> String {
     civil(ms, zone).strftime("%d/%m/%Y %H:%M").to_string()
 }
@@ -66,7 +66,7 @@ pub fn day(iso: &str) -> String {
     iso.rsplit('-').collect::<Vec<_>>().join("/")
 }
 
-/// "(11) 91234-5678". A number of another form stays as it is.
+/// Formats a number as "(11) 91234-5678". A number of another form is unchanged.
 pub fn phone(digits: &str) -> String {
     match (digits.len(), digits.is_ascii() && !digits.starts_with('0')) {
         (length @ (10 | 11), true) => {
@@ -79,7 +79,7 @@ pub fn phone(digits: &str) -> String {
     }
 }
 
-/// "529.982.247-25"
+/// Formats a CPF as "529.982.247-25".
 pub fn cpf(digits: &str) -> String {
     if digits.len() != 11 || !digits.is_ascii() {
         return digits.to_owned();
@@ -96,7 +96,7 @@ pub fn author(name: &str) -> String {
     }
 }
 
-/// Messengers wrap names and phone numbers in direction marks, which nobody can see or delete and the node refuses.
+/// Drops invisible characters. Messaging apps wrap names and phone numbers in direction marks, which a node refuses.
 pub fn visible(c: char) -> Option<char> {
     match c {
         '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}' => None,

@@ -1,14 +1,14 @@
-//! What a patient's document says besides the fields of the registration: sex, address, contacts, and the columns that an import kept.
+//! Reads the extra data in a patient's document: sex, address, contacts, and the columns that an import kept.
 
 use super::{Fact, joined, visible, words};
 use plantao_client_words::columns::column;
 use serde_json::Value;
 
 const TITLE_CHARS_MAX: usize = 79;
-/// As many as a node takes.
+/// The longest column key that a node accepts.
 const KEY_BYTES_MAX: usize = 200;
 
-/// The facts in the document of a registration; none if it is no FHIR resource.
+/// Returns the facts in a registration's document, or none if the document is not a FHIR resource.
 pub fn other_data(document: &[u8]) -> Vec<Fact> {
     let patient: Value = serde_json::from_slice(document).unwrap_or_default();
     let sex = patient["gender"].as_str().map(|code| ("Sexo", words::code("gender", code).unwrap_or(code).to_owned()));
@@ -23,13 +23,13 @@ pub fn other_data(document: &[u8]) -> Vec<Fact> {
     facts.map(|(label, value)| Fact { label: label.chars().filter_map(visible).collect(), value }).collect()
 }
 
-/// Whom to call for this patient, such as "Maria Reis · mãe · (11) 91234-5678".
+/// Returns the patient's contact persons, such as "Maria Reis · mãe · (11) 91234-5678".
 pub fn contacts(document: &[u8]) -> Vec<String> {
     let patient: Value = serde_json::from_slice(document).unwrap_or_default();
     all(&patient["contact"]).map(contact).filter(|text| !text.is_empty()).collect()
 }
 
-/// "Óbito em 01/03/2026"
+/// Describes the patient's death, as in "Óbito em 01/03/2026".
 pub fn death(who: &plantao_proto::public::v1::Demographics) -> Option<String> {
     crate::patients::death(who).map(|day| match day.as_str() {
         crate::clinical::UNKNOWN_DAY => "Óbito registrado".to_owned(),
@@ -37,7 +37,7 @@ pub fn death(who: &plantao_proto::public::v1::Demographics) -> Option<String> {
     })
 }
 
-/// How the network knows the title of a kept column. A report has only the beginning of a long one.
+/// Returns the cluster's key for the title of a kept column. A long title is cut first, because a report has only its beginning.
 pub fn column_key(title: &str) -> String {
     let mut key = crate::import::intake::values::key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
     key.truncate(key.floor_char_boundary(KEY_BYTES_MAX));

@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
-/// Bookkeeping at any depth.
+/// Technical fields, which are omitted at any depth.
 const TECHNICAL: [&str; 14] = [
     "resourceType",
     "id",
@@ -28,10 +28,10 @@ const TECHNICAL: [&str; 14] = [
     "sequence",
     "system",
 ];
-/// The first of them that a resource has is its title.
+/// The first of these fields that a resource has is its title.
 const TITLES: [&str; 6] = ["code", "medicationCodeableConcept", "medicationReference", "vaccineCode", "title", "type"];
 const STATE_FIELDS: [&str; 4] = ["status", "docStatus", "clinicalStatus", "verificationStatus"];
-/// A state can reverse what a title says, so every other one is shown.
+/// States that are not shown. Every other state is, because a state can reverse what a title says.
 const ORDINARY_STATES: [&str; 6] = ["final", "finished", "completed", "current", "confirmed", "active"];
 const ENDED_STATES: [&str; 8] =
     ["inactive", "resolved", "refuted", "entered-in-error", "stopped", "cancelled", "not-taken", "completed"];
@@ -50,39 +50,39 @@ const CODED_FIELDS: [&str; 11] = [
     "durationUnit",
 ];
 
-/// What a record says.
+/// A readable summary of a record.
 #[derive(Default)]
 pub struct Summary {
-    /// "Alergia"
+    /// The kind of record in Portuguese, such as "Alergia".
     pub kind: String,
-    /// "Lidocaína"; may be empty.
+    /// The record's title, such as "Lidocaína". It may be empty.
     pub title: String,
-    /// The professional who wrote it in another program. Empty unless the document names one.
+    /// The professional who wrote the record in another program. Empty unless the document names one.
     pub author: String,
     /// The states that are not the ordinary ones, such as "registrado por engano".
     pub states: Vec<String>,
-    /// Everything else that is text.
+    /// All other fields that are text.
     pub facts: Vec<Fact>,
-    /// The attachments that are no text.
+    /// The attachments that are not text.
     pub files: Vec<File>,
-    /// It is an allergy or a medicine that no longer applies. In doubt, it applies.
+    /// The record is an allergy or a medicine that no longer applies. In case of doubt, this is `false`.
     pub has_ended: bool,
-    /// What a record of that kind says.
+    /// The meaning of the record, if it is an allergy record.
     pub allergy: Option<Allergy>,
-    /// The indented JSON; empty for other documents.
+    /// The indented JSON. Empty if the document is not JSON.
     pub source: String,
 }
 
 /// One field of a document.
 #[derive(Clone)]
 pub struct Fact {
-    /// Empty for running text.
+    /// The field's label. Empty for running text.
     pub label: String,
-    /// Never empty.
+    /// The field's text, never empty.
     pub value: String,
 }
 
-/// What cannot be shown as text.
+/// An attachment that cannot be shown as text.
 pub struct File {
     /// The sender's title, or a general word.
     pub title: String,
@@ -91,17 +91,17 @@ pub struct File {
 }
 
 impl File {
-    /// Whether its first bytes are those of a PDF.
+    /// Whether the file begins like a PDF.
     pub fn is_pdf(&self) -> bool {
         self.bytes.starts_with(b"%PDF-")
     }
 
-    /// "PDF, 12 kB"
+    /// Describes the file, as in "PDF, 12 kB".
     pub fn about(&self) -> String {
         format!("{}, {} kB", if self.is_pdf() { "PDF" } else { "arquivo" }, self.bytes.len().div_ceil(1_000))
     }
 
-    /// The media type and the ending under which it is safe to save.
+    /// Returns the media type and the extension under which the file is safe to save.
     pub fn format(&self) -> (&'static str, &'static str) {
         match self.bytes[..] {
             _ if self.is_pdf() => ("application/pdf", "pdf"),
@@ -113,7 +113,7 @@ impl File {
 }
 
 impl Fact {
-    /// "Reação: anafilaxia", or "Está grávida? não"
+    /// Returns the label with its separator, as it precedes the value in "Reação: anafilaxia" or "Está grávida? não".
     pub fn lead(&self) -> String {
         match self.label.chars().next_back() {
             None => String::new(),
@@ -124,7 +124,7 @@ impl Fact {
 }
 
 impl Summary {
-    /// `authored_ms` stands above the summary, so the summary does not repeat it.
+    /// Summarises a document. `authored_ms` is displayed above the summary, so the summary does not repeat it.
     pub fn of(kind: &str, document: &[u8], authored_ms: i64, zone: &TimeZone) -> Self {
         let summary = Self { kind: words::kind(kind).to_owned(), ..Self::default() };
         let mut reader = Reader { summary, zone };
@@ -138,7 +138,7 @@ impl Summary {
         summary.has_ended = summary.allergy.map_or(summary.has_ended, |says| says == Allergy::Ended);
         if let Some(says @ (Allergy::Denied | Allergy::Remark)) = summary.allergy {
             "Pergunta sobre alergias".clone_into(&mut summary.kind);
-            // Only the top of a chart knows whether it still counts.
+            // The title states only the past denial. Whether it still holds is shown at the top of the chart.
             if says == Allergy::Denied {
                 "Negou alergias nesta data".clone_into(&mut summary.title);
             }
@@ -170,7 +170,7 @@ fn is_number(value: &Value) -> bool {
     value.is_number() || value.as_str().is_some_and(|digits| digits.replace(',', ".").parse::<f64>().is_ok())
 }
 
-/// Programs on Windows begin with a byte order mark, or write Latin-1. An allergy must be readable all the same.
+/// Decodes a document. Windows programs add a byte order mark or write Latin-1, and an allergy must be readable anyway.
 fn decoded(document: &[u8]) -> String {
     match std::str::from_utf8(document) {
         Ok(text) => text.trim_start_matches('\u{feff}').to_owned(),
@@ -178,7 +178,7 @@ fn decoded(document: &[u8]) -> String {
     }
 }
 
-/// The document, if a person can read it as it is.
+/// Returns the document as text, if a person can read it as it is.
 pub fn as_text(bytes: &[u8]) -> Option<&str> {
     let is_binary = |c: char| c.is_control() && !c.is_whitespace();
     std::str::from_utf8(bytes).ok().filter(|text| !text.starts_with("%PDF-") && !text.contains(is_binary))
@@ -231,7 +231,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Takes the author whom another network has stated. Its date and unit are the record's own now.
+    /// Extracts the author that another cluster recorded. The extension's date and unit are dropped, because the record has them.
     fn read_writer(&mut self, resource: &mut Map<String, Value>) {
         let Some(Value::Array(extensions)) = resource.get_mut("extension") else { return };
         let Some(at) = extensions.iter().position(|it| it["url"] == crate::import::intake::WRITTEN_URL) else { return };
@@ -267,7 +267,7 @@ impl Reader<'_> {
             last_day.is_some_and(|day: jiff::civil::Date| day < self.zone.to_datetime(Timestamp::now()).date());
     }
 
-    /// A question with its answers, and then the questions below it.
+    /// Adds a question with its answers, and then its nested questions.
     fn read_question(&mut self, item: &Value) {
         let (mut item, mut below) = (item.clone(), Vec::new());
         below.extend(take_items(&mut item));
@@ -281,7 +281,7 @@ impl Reader<'_> {
         below.iter().for_each(|item| self.read_question(item));
     }
 
-    /// A part that brings its own label in the field `by`.
+    /// Adds a part whose label is in its own field `by`.
     fn read_labelled(&mut self, part: &Value, by: &str) {
         let mut rest = part.clone();
         let label = rest.as_object_mut().and_then(|fields| fields.remove(by)).unwrap_or_default();
@@ -295,7 +295,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Any value of FHIR as running text. The parser has bounded the depth.
+    /// Formats any FHIR value as running text. The recursion is bounded, because the parser limits the depth.
     fn describe(&mut self, field: &str, value: &Value) -> String {
         match value {
             Value::Null => String::new(),
@@ -328,12 +328,12 @@ impl Reader<'_> {
         }
     }
 
-    /// Removes and describes the fields that read as one: a concept, a quantity, an attachment, the name of an extension.
+    /// Removes and describes the fields that form one value: a concept, a quantity, an attachment, or the name of an extension.
     fn take_data_type(&mut self, field: &str, fields: &mut Map<String, Value>) -> String {
         if fields.get("value").is_some_and(is_number) {
             let amount = self.describe("value", &fields.remove("value").unwrap_or_default());
             let [comparator, unit, code] = ["comparator", "unit", "code"].map(|name| take_text(fields, name));
-            // `code` is the unit once more, for programs.
+            // `code` repeats the unit in machine-readable form.
             let unit = if unit.is_empty() { code } else { unit };
             return format!("{comparator}{amount} {unit}").trim_end().to_owned();
         }
@@ -363,7 +363,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The text of these bytes. If they are no text, they become a file and the result is empty.
+    /// Returns the bytes as text. If they are not text, adds them as a file and returns the empty string.
     fn text_or_file(&mut self, title: &str, bytes: Vec<u8>) -> String {
         if let Some(text) = as_text(&bytes) {
             return text.trim().to_owned();
@@ -373,7 +373,7 @@ impl Reader<'_> {
     }
 }
 
-/// Gives a reference to a medicine the name of the contained one, or else whatever tells it from others.
+/// Names a medicine reference after the contained medicine, or else after any value that identifies it.
 fn name_medicine(resource: &mut Map<String, Value>) {
     let Some(asked) =
         resource.get("medicationReference").filter(|it| it.is_object() && it["display"].is_null()).cloned()
@@ -398,7 +398,7 @@ fn in_order(fields: &Map<String, Value>) -> Vec<(&str, &Value)> {
     shown
 }
 
-/// Empty, and nothing is removed, unless the field is a text.
+/// Removes and returns a string field. Any other field stays, and the result is empty.
 fn take_text(fields: &mut Map<String, Value>, name: &str) -> String {
     let text = fields.get(name).and_then(Value::as_str).map(str::to_owned);
     text.inspect(|_| drop(fields.remove(name))).unwrap_or_default()
@@ -412,7 +412,7 @@ fn instant_ms(value: &Value) -> Option<i64> {
     value.as_str()?.parse().ok().map(Timestamp::as_millisecond)
 }
 
-/// The words of a narrative. The caller escapes them like any other text.
+/// Returns the text of a narrative without its tags. The caller escapes it like any other text.
 fn without_tags(xhtml: &str) -> String {
     let pieces = xhtml.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
     let text = joined(pieces.map(|piece| piece.trim().to_owned()), " ");

@@ -1,4 +1,4 @@
-//! Summaries of usual resources, and of drawn ones.
+//! Summaries of typical resources, and of randomly generated ones.
 
 use super::Summary;
 use crate::time::find_zone;
@@ -80,7 +80,7 @@ fn an_allergy_or_medicine_applies_unless_it_says_otherwise() {
     }
 }
 
-/// Draws resources in which the usual fields stand in unusual places, and numbers each text.
+/// Generates random resources with the usual fields in unusual places, and numbers each text.
 struct Draw {
     state: u64,
     texts: u32,
@@ -138,7 +138,7 @@ fn a_result_keeps_its_digits() {
 }
 
 #[test]
-fn the_newest_record_of_a_medicine_decides_and_a_disagreement_is_said() {
+fn the_newest_record_of_a_medicine_decides_and_a_disagreement_is_shown() {
     let decided = |ended_oldest_first: &[bool]| {
         let records = (0..).zip(ended_oldest_first).map(|(authored_ms, has_ended)| {
             let head = plantao_proto::public::v1::RecordHead {

@@ -1,9 +1,9 @@
-//! Looks up the Portuguese of `words.txt`.
+//! Looks up Portuguese words in `words.txt`.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-/// By key: the line, and the words.
+/// Maps a key to its line number and its Portuguese text.
 type Section = HashMap<&'static str, (usize, &'static str)>;
 
 static WORDS: LazyLock<HashMap<&str, Section>> = LazyLock::new(|| {
@@ -30,7 +30,7 @@ pub(super) fn code(field: &str, key: &str) -> Option<&'static str> {
     find(if field == "interpretation" { "interpretations" } else { "codes" }, key).map(|(_, told)| told)
 }
 
-/// The place of a field in a summary, and its label. Unknown fields come last, under their own name.
+/// Returns a field's sort position in a summary, and its label. Unknown fields come last, under their own name.
 pub(super) fn field(key: &str) -> (usize, &str) {
     let without_type = || key.rmatch_indices(char::is_uppercase).find_map(|(at, _)| find("fields", &key[..at]));
     find("fields", key).or_else(without_type).unwrap_or((usize::MAX, key))

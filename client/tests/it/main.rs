@@ -1,5 +1,5 @@
 //! The client against a node of its own over real sockets and mutual TLS: retries, failover, import, load.
-#![allow(clippy::unwrap_used, missing_docs, unreachable_pub)]
+#![allow(clippy::unwrap_used, unreachable_pub)]
 
 mod clinic;
 mod gallery;

@@ -13,19 +13,17 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Eighty characters of four bytes, padded and sealed.
+/// Fits 80 four-byte characters after padding and encryption.
 pub(super) const SERVICE_BYTES_MAX: usize = 1_024;
 
 /// Gives a booking a new version that differs in one detail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AmendAppointment {
-    /// The booking.
     #[n(0)]
     pub appointment: AppointmentId,
     /// The version that the caller saw.
     #[n(1)]
     pub seen_version: u32,
-    /// What changes.
     #[n(2)]
     pub amendment: Amendment,
 }
@@ -33,13 +31,14 @@ pub struct AmendAppointment {
 /// The detail that changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Amendment {
-    /// What the patient comes for, sealed for the new version; empty for none. A booking that is over can be corrected too.
+    /// The service that the patient is booked for, encrypted for the new version; empty for none. A finished booking can be
+    /// corrected too.
     #[n(0)]
     Service(#[n(0)] Sealed),
-    /// Whether the patient has promised to come. Only a booking that still waits for its patient takes it.
+    /// Whether the patient has confirmed the booking. This can change only in the state `Booked`.
     #[n(1)]
     Confirmed(#[n(0)] bool),
-    /// The sender's bytes, sealed for the new version, and the tokens of their identifiers.
+    /// The sender's document, encrypted for the new version, and the search tokens of its identifiers.
     #[n(2)]
     Document(#[n(0)] Sealed, #[n(1)] Tokens),
 }

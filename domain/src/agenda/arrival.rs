@@ -6,8 +6,8 @@ use crate::terms::AppointmentState::{Arrived, Closed};
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
-/// The version with which the patient arrived. `None` if the patient has not, if the check-in was undone, or if that version
-/// was not kept.
+/// Returns the booking version that recorded the check-in. `None` if the patient has not arrived, the check-in was undone, or
+/// that version is not stored.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -27,7 +27,7 @@ pub fn check_in(
     Ok(None)
 }
 
-/// Whether a patient who has arrived for one of these times is still waiting at the other.
+/// Whether two times are close enough (under 12 hours) that a check-in for one also counts for the other.
 pub const fn is_same_visit(one: ClusterTime, other: ClusterTime) -> bool {
     one.millis().abs_diff(other.millis()) < 12 * 3_600_000
 }

@@ -1,5 +1,5 @@
-//! Time without bookings: a break, a holiday, a repair. All blocks of one professional or room share a row, so a booking reads two rows
-//! more and scans nothing. An *encaixe* ignores them.
+//! Blocked time, such as a break, a holiday or a repair. All blocks of one professional or room share a row, so checking a
+//! booking costs two extra reads and no scan. An *encaixe* (deliberate overbooking) ignores blocks.
 
 use super::vacancy::first_overlap;
 use crate::bounds::hold;
@@ -20,22 +20,21 @@ pub(super) const BLOCKS_MAX: usize = 400;
 const REASON_BYTES_MAX: usize = 1_024;
 const KEPT_MS: i64 = 31 * 86_400_000;
 
-/// Blocked time.
+/// An interval in which a professional or a room cannot be booked.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Block {
-    /// A conflict names it as the holder of the slot.
+    /// A slot conflict reports this id as the holder, in place of a booking's id.
     #[n(0)]
     pub id: AppointmentId,
-    /// When.
     #[n(1)]
     pub during: Interval,
-    /// Sealed under the unit's key.
+    /// Encrypted under the unit's key.
     #[n(2)]
     pub reason: Sealed,
 }
 
 impl Block {
-    /// The next change of its row drops a block that ended a month ago.
+    /// Whether the block ended at least 31 days ago. The next change to its row drops such a block.
     pub(crate) const fn is_outdated(&self, now: ClusterTime) -> bool {
         self.during.end.millis() <= now.millis() - KEPT_MS
     }
@@ -47,14 +46,14 @@ pub struct BlockTime {
     /// A professional or a room.
     #[n(0)]
     pub resource: Resource,
-    /// To remove one, only its id counts.
+    /// A removal finds the block by its id alone.
     #[n(1)]
     pub block: Block,
-    /// Gives the time back.
+    /// Removes the block instead of adding it.
     #[n(2)]
     pub remove: bool,
-    /// With `Some(true)`, bookings in that time do not refuse the block. They stay until somebody moves them: a professional
-    /// who falls ill must get no new patients while reception calls the booked ones.
+    /// With `Some(true)`, the block is accepted even if bookings overlap it. Those bookings stay until somebody moves them: a
+    /// professional who falls ill must get no new patients while reception calls the booked ones.
     #[n(3)]
     pub keep_bookings: Option<bool>,
 }
@@ -86,7 +85,7 @@ fn all_blocks(view: &dyn View, resource: Resource) -> Result<Vec<Block>, ViewFau
 }
 
 impl BlockTime {
-    /// The unit whose key seals the reason.
+    /// Returns the unit whose key encrypts the block's reason.
     pub fn unit(&self, view: &dyn View) -> Result<Option<UnitId>, ViewFault> {
         Ok(match self.resource {
             Resource::Practitioner(id) => directory::rows::practitioner(view, id)?.map(|row| row.unit),

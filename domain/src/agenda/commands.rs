@@ -1,4 +1,4 @@
-//! Booking, moving and what becomes of a booking.
+//! Rules that create a booking, move it and change its state.
 
 use super::rows::{self, AppointmentRow, Occupancy};
 use super::slot::{self, Overlap, Slot};
@@ -15,8 +15,8 @@ use crate::terms::{AppointmentState, Sealed};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 
-/// A new booking. The same one again (patient, slot, kind) changes nothing while it holds its slot; contents are sealed
-/// anew each time, so they never compare.
+/// Creates a booking. Repeating the command with the same patient, slot and overlap kind changes nothing while the booking holds
+/// its slot. Contents are not compared, because their ciphertext differs each time.
 pub(crate) struct Book<'a> {
     pub(crate) appointment: &'a AppointmentId,
     pub(crate) patient: &'a PatientId,
@@ -80,7 +80,7 @@ impl Rule for Book<'_> {
     }
 }
 
-/// Another place or time for a booking that is not over. Its own former slot never stands in its way.
+/// Moves an unfinished booking to another place or time. The booking never conflicts with its own former slot.
 pub(crate) struct MoveAppointment<'a> {
     pub(crate) appointment: &'a AppointmentId,
     pub(crate) seen_version: &'a u32,
@@ -130,7 +130,6 @@ impl Rule for MoveAppointment<'_> {
     }
 }
 
-/// The next state of a booking.
 pub(crate) struct ChangeAppointmentState<'a> {
     pub(crate) appointment: &'a AppointmentId,
     pub(crate) seen_version: &'a u32,
@@ -166,7 +165,7 @@ impl Rule for ChangeAppointmentState<'_> {
             }
             _ => false,
         };
-        // The reason of a cancelled encaixe was about those who held the time then.
+        // A cancelled encaixe loses its reason, which justified an overlap only with the bookings of that time.
         let encaixe = before.encaixe.clone().filter(|_| before.state != AppointmentState::Cancelled);
         if takes_slot_again {
             check_places(case.view, &before.slot)?;
@@ -204,7 +203,7 @@ fn encaixe_or(overlap: &Overlap, action: Action) -> Action {
     }
 }
 
-/// The booking, if nobody changed it since the caller saw it.
+/// Loads the booking, and rejects the command if the version differs from the one that the caller saw.
 pub(super) fn seen(view: &dyn View, id: AppointmentId, seen_version: u32) -> Result<AppointmentRow, Stop> {
     let row = rows::appointment(view, id)?.ok_or(Rejection::Unknown { what: What::Appointment })?;
     if row.version == seen_version || planted(Bug::StaleBooking) {

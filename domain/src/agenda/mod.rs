@@ -1,16 +1,16 @@
-//! Bookings: the overlap rule and the life cycle. Nothing here looks at clocks: a booking in the past is a caller's
-//! affair.
+//! Bookings: the overlap rule and the life cycle. The rules accept a booking in the past; refusing one is up to the caller.
 //!
 //! ```text
-//! booked ─► arrived ─► closed        closed, cancelled and no-show are final
+//! booked ─► arrived ─► closed        closed is final; cancelled and no-show can be booked again if the slot is free
 //!    │         │
 //!    └────┬────┘
 //!         ├─► cancelled              booked, arrived, closed hold the slot;
 //!         └─► no-show                cancelled and no-show free it
 //! ```
-//! Of a professional, a room and a patient no two held bookings share an instant, in whichever units. An *encaixe* may
-//! share its professional's and its room's time, never its patient's; it holds the slot like any booking, so what
-//! overlaps it later must be an encaixe too. A restore leaves final states, and brings back what shared its time before.
+//! Two held bookings of the same professional, room or patient never overlap, even across units. An *encaixe* (deliberate
+//! overbooking) may overlap for the professional and the room, but never for the patient. It holds its slot like any booking, so
+//! a later booking that overlaps it must be an encaixe too. A restore may leave a final state, and may bring back an earlier
+//! overlap.
 
 mod amend;
 mod arrival;

@@ -1,5 +1,5 @@
-//! Makes a booking as the source of an import has it: slot, state, confirmation, service and document in one version. The life
-//! cycle does not bind it, because the source went through the steps.
+//! Sets a booking to match the source of an import: slot, state, confirmation, service and document, all in one version. The life
+//! cycle is not enforced, because the source system already went through its steps.
 
 use super::amend::SERVICE_BYTES_MAX;
 use super::rows::{self, AppointmentRow, Correction, Occupancy};
@@ -17,45 +17,42 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A new booking, or a new version of one. Only an import sends it.
+/// Creates a booking or adds a version to it. Only imports send this command.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PutAppointment {
-    /// Its id.
     #[n(0)]
     pub appointment: AppointmentId,
     /// The version that the caller saw; 0 for a new booking.
     #[n(1)]
     pub seen_version: u32,
-    /// For whom. It never changes.
+    /// The patient of a booking never changes.
     #[n(2)]
     pub patient: PatientId,
-    /// Where and when.
     #[n(3)]
     pub slot: Slot,
-    /// Where it is in its life.
     #[n(4)]
     pub state: AppointmentState,
-    /// The patient has promised to come.
+    /// The patient has confirmed the booking.
     #[n(5)]
     pub is_confirmed: bool,
-    /// Sealed for the new version; `None` keeps the service that the booking or its document has.
+    /// Encrypted for the new version. `None` keeps the service of the booking or of its document.
     #[n(6)]
     pub service: Option<Sealed>,
-    /// Whether it may overlap. A booking that keeps its slot stays an *encaixe* if it was one.
+    /// Whether the booking may overlap others. An *encaixe* that keeps its slot remains an *encaixe*.
     #[n(7)]
     pub overlap: Overlap,
     /// The document of a new booking.
     #[n(8)]
     pub content: Sealed,
-    /// Of the identifiers in `content` or `document`.
+    /// Search tokens of the identifiers in `content` or `document`.
     #[n(9)]
     pub tokens: Tokens,
-    /// Sealed for the new version; `None` keeps the document that the booking has.
+    /// Encrypted for the new version. `None` keeps the booking's current document.
     #[n(10)]
     pub document: Option<Sealed>,
 }
 
-/// Whether a booking comes to hold a slot that it does not hold yet. Only then must the slot be free.
+/// Whether the change makes the booking hold a slot that it does not hold yet. Only then must the slot be free.
 pub fn takes_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
     let holds_it = before.is_some_and(|row| row.slot == *slot && Occupancy::of(row.state) == Occupancy::Held);
     Occupancy::of(state) == Occupancy::Held && !holds_it
@@ -125,7 +122,7 @@ impl PutAppointment {
         before.filter(|row| row.slot == self.slot)?.encaixe.as_ref()
     }
 
-    /// Sealed texts never compare, so a repeated creation is the same whatever its service is.
+    /// Ciphertexts cannot be compared, so a repeated creation counts as unchanged whatever its service is.
     fn changes_nothing(&self, before: &AppointmentRow, after: &AppointmentRow) -> bool {
         let shape = |row: &AppointmentRow| (row.patient, row.slot, row.state, row.confirmed_at, row.encaixe.is_some());
         let has_no_text = self.service.is_none() && self.document.is_none();

@@ -1,12 +1,12 @@
-//! Bringing bookings back to how they were (docs/decisions/storage.md).
+//! Restores bookings to earlier versions (docs/decisions/storage.md).
 //!
 //! ```text
 //! A: 9 h, was 10 h      both present slots are freed first, then the old ones are taken in the order of the list:
 //! B: 10 h, was 9 h      one after the other, neither could go first
 //! ```
 //!
-//! A booking's document never changes, so the bytes that a program stored stay as they were. A corrected service is a text beside
-//! it. Each version holds that text and the patient's confirmation, and an undo brings both back.
+//! A booking's original document is never rewritten, so the bytes that a client stored stay intact. Corrections are stored beside
+//! it. Each version holds those corrections and the patient's confirmation, and a restore brings both back.
 
 use super::commands::seen;
 use super::rights::scope;
@@ -28,58 +28,53 @@ use crate::view::{Changes, Overlay, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// Bookings that one command returns at most.
+/// The most bookings that one command can restore.
 pub const RETURNED_MAX: usize = 512;
 
-/// One booking that goes back.
+/// One booking to restore.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Returned {
-    /// Which.
     #[n(0)]
     pub appointment: AppointmentId,
     /// The version that the caller saw.
     #[n(1)]
     pub seen_version: u32,
-    /// What it goes back to.
     #[n(2)]
     pub to: Earlier,
 }
 
-/// How a booking was.
+/// The earlier state to which a booking is restored.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Earlier {
-    /// As in this version, which has a row.
+    /// A version that is stored as a row.
     #[n(0)]
     Version(#[n(0)] u32),
     /// As in a version that has no row, because it was replaced below format level 3.
     #[n(1)]
     Given(#[n(0)] Box<GivenBooking>),
-    /// It was not there: it is cancelled.
+    /// The booking did not exist yet, so the restore cancels it.
     #[n(2)]
     Cancelled,
 }
 
-/// What a version without a row held; a node reads it from its archive.
+/// The content of a booking version that has no row. A node reads it from its archive.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct GivenBooking {
-    /// Which version.
     #[n(0)]
     pub version: u32,
-    /// Where and when.
     #[n(1)]
     pub slot: Slot,
-    /// Where it was in its life.
     #[n(2)]
     pub state: AppointmentState,
-    /// The reason, if it was an *encaixe*.
+    /// The overbooking reason, if the booking was an *encaixe*.
     #[n(3)]
     pub encaixe: Option<Sealed>,
-    /// Reason of the last change of state up to then.
+    /// The reason for the last state change up to this version.
     #[n(4)]
     pub reason: Option<Sealed>,
 }
 
-/// Bookings go back to how they were, all of them or none.
+/// Restores a list of bookings to earlier versions, all or none.
 pub(crate) struct ReturnAppointments<'a> {
     pub(crate) restore: &'a RestoreId,
     pub(crate) unit: &'a UnitId,
@@ -88,7 +83,7 @@ pub(crate) struct ReturnAppointments<'a> {
     pub(crate) items: &'a [Returned],
 }
 
-/// A booking that has left its slot, and what it comes back as.
+/// A booking whose current slot has been freed, with the version that it will be restored to.
 struct Leaving {
     id: AppointmentId,
     before: AppointmentRow,
@@ -96,7 +91,7 @@ struct Leaving {
 }
 
 impl Rule for ReturnAppointments<'_> {
-    /// The right in the units of the bookings is asked in [`Self::decide`].
+    /// Checks only the command's unit. [`Self::decide`] checks the right in each booking's units.
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right { unit: Some(*self.unit), ..Right::new(Module::Agenda, Action::Restore, Object::Many) })
     }
@@ -173,7 +168,7 @@ impl Rule for ReturnAppointments<'_> {
                 AppointmentVersionRow { at: case.at, by: case.actor.id, restore: Some(*self.restore), ..then };
             put(&mut versions, rows::appointment_version_key(id, row.version), &version);
             after.write(versions);
-            // Both units' screens must learn of a booking that left the one for the other.
+            // When a booking moves between units, the screens of both units must be notified.
             for unit in BTreeSet::from([before.slot.unit, row.slot.unit]) {
                 let (object, patient) = (Object::Appointment(id), Some(row.patient));
                 about.push(About { object, patient, unit: Some(unit), version: Some(row.version) });
@@ -188,7 +183,8 @@ impl Rule for ReturnAppointments<'_> {
 }
 
 impl ReturnAppointments<'_> {
-    /// The row of a restore that begins; `None` if it goes on. Nobody else can add to it.
+    /// Returns the row to store for a new restore, or `None` if this command continues one. Only the actor who began a restore
+    /// can continue it.
     fn check_restore(&self, case: &Case<'_>) -> Result<Option<RestoreRow>, Stop> {
         let (by, to, unit) = (case.actor.id, *self.at, *self.unit);
         match rows::restore(case.view, *self.restore)? {
@@ -202,7 +198,7 @@ impl ReturnAppointments<'_> {
     }
 }
 
-/// What a booking comes back as; names the version that it comes from.
+/// Builds the version to restore, and records in `from_version` which version it copies.
 fn earlier(
     view: &dyn View,
     id: AppointmentId,

@@ -1,5 +1,5 @@
-//! Who may do what with bookings. An *encaixe* is a right of its own, which no program has for itself. Who may change a
-//! booking may restore it, also one that was an encaixe.
+//! Access rights for bookings. An *encaixe* needs a separate right, which the integration role lacks. A role that may change a
+//! booking may also restore it, even if the booking was an encaixe.
 
 use crate::rule::Scope;
 use crate::terms::Role;

@@ -1,4 +1,4 @@
-//! Rows of the agenda: bookings, and where to find them by time.
+//! Rows of the agenda: bookings, and their index by time.
 //!
 //! ```text
 //! 40 appointment[16]                                             AppointmentRow
@@ -29,58 +29,51 @@ pub use versions::{
     AppointmentVersionRow, RestoreRow, appointment_version, appointment_version_key, restore, restore_key,
 };
 
-/// Rows of one step of a search: more than a day of a busy professional.
+/// Rows fetched per scan: more than a busy professional has in a day.
 const SCAN_ROWS: usize = 64;
 
-/// A booking.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AppointmentRow {
-    /// For whom.
     #[n(0)]
     pub patient: PatientId,
-    /// Where and when.
     #[n(1)]
     pub slot: Slot,
-    /// The reason, if it is an *encaixe*; sealed under the unit's key.
+    /// The overbooking reason, if the booking is an *encaixe*. Encrypted under the unit's key.
     #[n(2)]
     pub encaixe: Option<Sealed>,
-    /// Where it is in its life.
     #[n(3)]
     pub state: AppointmentState,
-    /// From 1; each change adds one.
+    /// Starts at 1 and grows by one with each change.
     #[n(4)]
     pub version: u32,
-    /// When it was booked.
     #[n(5)]
     pub booked_at: ClusterTime,
-    /// By whom.
     #[n(6)]
     pub booked_by: ActorId,
-    /// When it last changed.
     #[n(7)]
     pub changed_at: ClusterTime,
-    /// By whom.
     #[n(8)]
     pub changed_by: ActorId,
-    /// Service, remarks; sealed under the patient's key.
+    /// The service and remarks, encrypted under the patient's key.
     #[n(9)]
     pub content: Sealed,
-    /// Reason of the last change of state, sealed under the patient's key; `None` if none was given.
+    /// The reason for the last state change, encrypted under the patient's key. `None` if no reason was given.
     #[n(10)]
     pub state_reason: Option<Sealed>,
-    /// A corrected service, which overrules that of `content`.
+    /// A corrected service, which overrides the service in `content`.
     #[n(11)]
     pub service: Option<Correction>,
-    /// When the patient promised to come. A move to another time ends the promise.
+    /// When the patient confirmed the booking. Moving it to another time clears the confirmation.
     #[n(12)]
     pub confirmed_at: Option<ClusterTime>,
-    /// A corrected document, which overrules `content` in all but the service.
+    /// A corrected document, which overrides everything in `content` except the service.
     #[n(13)]
     pub document: Option<Correction>,
 }
 
 impl AppointmentRow {
-    /// The frame of a document, after the version that it is bound to. `corrected` is that of the wanted version.
+    /// Returns the version that a document's ciphertext is bound to, and the ciphertext. `corrected` is the wanted version's
+    /// correction.
     pub fn document_frame<'a>(&'a self, corrected: Option<&'a Correction>) -> (u32, &'a Sealed) {
         corrected.map_or((1, &self.content), |it| (it.version, &it.text))
     }
@@ -89,10 +82,10 @@ impl AppointmentRow {
 /// The service or the document of a booking, as somebody corrected it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Correction {
-    /// The version of the booking that wrote the text: its frame is bound to that version.
+    /// The booking version that wrote the text. The ciphertext is bound to that version.
     #[n(0)]
     pub version: u32,
-    /// Sealed under the patient's key.
+    /// Encrypted under the patient's key.
     #[n(1)]
     pub text: Sealed,
 }
@@ -107,7 +100,6 @@ pub enum Occupancy {
 }
 
 impl Occupancy {
-    /// What a state means for the slot.
     pub fn of(state: AppointmentState) -> Self {
         match state {
             AppointmentState::Cancelled if planted(Bug::CancelledHolds) => Self::Held,
@@ -124,16 +116,15 @@ impl Occupancy {
     }
 }
 
-/// Whose agenda.
+/// The owner of an agenda.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum AgendaOf {
-    /// All that takes place in a unit.
+    /// All bookings of a unit.
     Unit(UnitId),
-    /// One professional's, in all units.
+    /// A professional's bookings in all units.
     Practitioner(PractitionerId),
-    /// One room's.
     Room(RoomId),
-    /// One patient's, in all units.
+    /// A patient's bookings in all units.
     Patient(PatientId),
 }
 
@@ -158,8 +149,8 @@ impl From<Resource> for AgendaOf {
     }
 }
 
-/// How long a booking may be: part of an agenda's key, so that a search for overlaps passes over few rows that have
-/// ended. Nearly all bookings are short; without classes each search would read a whole day of them.
+/// Groups bookings by duration. The class is part of the index key, so an overlap search looks back only by the class's longest
+/// duration. Nearly all bookings are short; without classes, each search would read a whole day of them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum LengthClass {
     /// At most an hour.
@@ -171,10 +162,9 @@ pub enum LengthClass {
 }
 
 impl LengthClass {
-    /// All of them, from short to long.
+    /// Ordered from short to long.
     pub const ALL: [Self; 3] = [Self::Hour, Self::FourHours, Self::Day];
 
-    /// That of a booking.
     pub const fn of(interval: Interval) -> Self {
         let length = interval.length_ms();
         if length <= Self::Hour.length_ms_max() {
@@ -195,7 +185,8 @@ impl LengthClass {
         }
     }
 
-    /// Whether bookings of the class are counted ([`long_bookings`]): there are few, and most searches need not look.
+    /// Whether bookings of this class are counted ([`long_bookings`]). They are rare, so a count of zero saves most searches a
+    /// scan.
     pub const fn is_long(self) -> bool {
         !matches!(self, Self::Hour)
     }
@@ -209,17 +200,15 @@ impl LengthClass {
     }
 }
 
-/// Key of a booking's row.
 pub fn appointment_key(id: AppointmentId) -> Vec<u8> {
     key(prefix::APPOINTMENT, &[id.as_bytes()])
 }
 
-/// A booking.
 pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<AppointmentRow>, ViewFault> {
     read(view, &appointment_key(id))
 }
 
-/// First part of the keys of an agenda's bookings of one occupancy, length class and start. It has room for the rest.
+/// Builds an agenda index key up to the start time, with spare capacity for the rest of the key.
 fn agenda_prefix(of: AgendaOf, occupancy: Occupancy, class: LengthClass, start: ClusterTime) -> Vec<u8> {
     let ((kind, owner), mut key) = (of.parts(), Vec::with_capacity(AGENDA_KEY_BYTES));
     key.extend([prefix::AGENDA.byte(), kind]);
@@ -229,7 +218,7 @@ fn agenda_prefix(of: AgendaOf, occupancy: Occupancy, class: LengthClass, start: 
     key
 }
 
-/// Key of a booking in an agenda; says everything about it that a search for overlaps asks.
+/// Builds a booking's agenda index key. The key holds everything that an overlap search needs.
 pub fn agenda_key(of: AgendaOf, occupancy: Occupancy, interval: Interval, id: AppointmentId) -> Vec<u8> {
     let mut key = agenda_prefix(of, occupancy, LengthClass::of(interval), interval.start);
     key.extend(id.as_bytes());
@@ -243,35 +232,35 @@ pub fn long_bookings_key(of: AgendaOf, class: LengthClass) -> Vec<u8> {
     key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class.byte()]])
 }
 
-/// How many held bookings of a long class are in an agenda. The row is asked for at each search, so it is read from
-/// memory, where a range would cost the engine as much as many rows.
+/// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
+/// an empty range scan would cost the storage engine as much as many row reads.
 pub fn long_bookings(view: &dyn View, of: AgendaOf, class: LengthClass) -> Result<u64, ViewFault> {
     Ok(read(view, &long_bookings_key(of, class))?.unwrap_or(0))
 }
 
-/// Keys of all bookings in an agenda and a length class that may overlap `interval`: one that starts earlier than the
-/// length of its class before it has ended.
+/// Returns the index range of the bookings in one agenda and length class that may overlap `interval`. The range looks back by
+/// the class's longest duration, because any booking that starts earlier has already ended.
 pub fn agenda_range(of: AgendaOf, occupancy: Occupancy, class: LengthClass, interval: Interval) -> KeyRange {
     let start = interval.start.millis().saturating_sub(class.length_ms_max()).saturating_add(1);
     let bound = |at| agenda_prefix(of, occupancy, class, at);
     KeyRange { from: bound(ClusterTime::saturating_from_millis(start)), to: bound(interval.end) }
 }
 
-/// Prefix, whose agenda, occupancy, length class, start, booking, end.
+/// The key's parts are prefix, owner, occupancy, length class, start, booking id and end.
 const AGENDA_KEY_BYTES: usize = 1 + 17 + 1 + 1 + 8 + 16 + 8;
 
-/// First bytes of such a key that bookings near each other share: up to the start's fifth byte, some four and a half hours.
+/// Length of the key prefix that nearby bookings share. It ends with the start time's fifth byte, and spans about 4.5 hours.
 const WINDOW_BYTES: usize = 1 + 17 + 1 + 1 + 5;
 
-/// How many first bytes of a key name the window of marks that a search for neighbours comes back to again and again, so
-/// that a store may keep it at hand; `None` for rows that are not searched so. Keys with the same first bytes of that
-/// number are in one window, and every row in a window is a mark.
+/// Returns the length of the prefix that identifies the key's *window*: a group of index rows that overlap searches read
+/// repeatedly, and that a store may therefore cache. `None` for rows that are not searched that way. Keys that share the prefix
+/// are in one window, and every row in a window is a mark (a key without a value).
 pub fn window_bytes(key: &[u8]) -> Option<usize> {
     (prefix_of(key) == prefix::AGENDA.byte() && key.len() >= WINDOW_BYTES).then_some(WINDOW_BYTES)
 }
 
-/// Key of the row without which there is none under `key`: a mark in an agenda needs its booking, so that a store that knows of
-/// no such booking need not look for its marks. `None` for rows that need no other.
+/// Returns the key of the row that must exist for `key` to exist. An agenda index row needs its booking, so a store that lacks
+/// the booking can skip the look-up of its index rows. `None` for rows that depend on no other row.
 pub fn owner_key(key: &[u8]) -> Option<Vec<u8>> {
     if prefix_of(key) != prefix::AGENDA.byte() {
         return None;
@@ -279,22 +268,19 @@ pub fn owner_key(key: &[u8]) -> Option<Vec<u8>> {
     AgendaEntry::from_key(key).ok().map(|entry| appointment_key(entry.appointment))
 }
 
-/// One booking in an agenda.
+/// One booking in an agenda's index.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct AgendaEntry {
-    /// When it starts.
     pub start: ClusterTime,
-    /// Which it is.
     pub appointment: AppointmentId,
-    /// When it ends.
     pub end: ClusterTime,
 }
 
 impl AgendaEntry {
-    /// Reads the key of a row of an agenda.
+    /// Parses an agenda index key.
     ///
     /// # Errors
-    /// It is not such a row's.
+    /// The key is not an agenda index key.
     pub fn from_key(key: &[u8]) -> Result<Self, ViewFault> {
         let fault = || ViewFault::Row { prefix: prefix_of(key) };
         if key.len() != AGENDA_KEY_BYTES {
@@ -308,28 +294,25 @@ impl AgendaEntry {
     }
 }
 
-/// A place in an agenda: the last booking of a page.
+/// A pagination cursor: the last booking of the previous page.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct AgendaCursor {
-    /// When that booking starts.
     pub start: ClusterTime,
-    /// That booking.
     pub appointment: AppointmentId,
 }
 
-/// Which bookings of an agenda to show.
+/// Selects the bookings that an agenda query returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AgendaShow {
-    /// Those that hold their slot.
+    /// Bookings that hold their slot.
     Held,
-    /// Cancelled ones and no-shows.
+    /// Cancelled bookings and no-shows.
     Freed,
-    /// Both.
     All,
 }
 
-/// Bookings that overlap `interval`, by start and then by id, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-/// The page is the last one when it is shorter than that.
+/// Returns the bookings that overlap `interval`, ordered by start and id, from the cursor `after` on. A page has at most `limit`
+/// (and [`PAGE_ROWS_MAX`]) bookings, and a shorter page is the last one.
 pub fn agenda(
     view: &dyn View,
     of: AgendaOf,
@@ -363,7 +346,7 @@ pub fn each_booking_of(
     })
 }
 
-/// As [`agenda`], of one occupancy and without the bookings' rows.
+/// Like [`agenda`], but for one occupancy and without loading the bookings' rows.
 pub fn agenda_entries(
     view: &dyn View,
     of: AgendaOf,
@@ -374,7 +357,7 @@ pub fn agenda_entries(
 ) -> Result<Vec<AgendaEntry>, ViewFault> {
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut entries = Vec::new();
-    // The first of each class are more than enough for the first of all.
+    // The first `limit` entries overall are among the first `limit` entries of each class.
     for class in LengthClass::ALL {
         if occupancy == Occupancy::Held && class.is_long() && long_bookings(view, of, class)? == 0 {
             continue;
@@ -427,14 +410,14 @@ fn index_keys(id: AppointmentId, row: &AppointmentRow) -> [Vec<u8>; 4] {
     agendas(row).map(|of| agenda_key(of, Occupancy::of(row.state), row.slot.interval, id))
 }
 
-/// Where a booking counts as a long one.
+/// Returns the long-booking counters that include this booking.
 fn counted(row: &AppointmentRow) -> BTreeSet<(AgendaOf, LengthClass)> {
     let class = LengthClass::of(row.slot.interval);
     let counts = class.is_long() && Occupancy::of(row.state) == Occupancy::Held;
     agendas(row).into_iter().filter(|_| counts).map(|of| (of, class)).collect()
 }
 
-/// Keeps the numbers of long bookings that a search relies on.
+/// Updates the long-booking counters that searches rely on.
 fn count_long(
     view: &dyn View,
     changes: &mut Changes,
@@ -453,7 +436,7 @@ fn count_long(
     Ok(())
 }
 
-/// What changes when a booking is written: its row, and where it is found.
+/// Returns the changes that write a booking: its row, its index rows and its version.
 pub(super) fn write(
     case: &Case<'_>,
     id: AppointmentId,
@@ -477,7 +460,7 @@ pub(super) fn write(
     Ok(changes)
 }
 
-/// What changes when a booking leaves its slot, before it takes another one ([`take`]).
+/// Returns the changes that free a booking's slot, before the booking takes another one ([`take`]).
 pub(super) fn free(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     for key in index_keys(id, row) {
@@ -495,8 +478,8 @@ pub(crate) fn erase(view: &dyn View, id: AppointmentId, row: &AppointmentRow) ->
     Ok(changes)
 }
 
-/// Takes a cancelled booking out of the agendas of its unit, professional and room. Its patient's agenda keeps it, because the
-/// trail finds there who has seen the patient's name.
+/// Removes a cancelled booking from the agendas of its unit, professional and room. It stays in the patient's agenda, which the
+/// audit trail uses to find out who has seen the patient's name.
 pub(crate) fn unlist(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if let Some(row) = appointment(view, id)? {
@@ -507,7 +490,7 @@ pub(crate) fn unlist(view: &dyn View, id: AppointmentId) -> Result<Changes, View
     Ok(changes)
 }
 
-/// What changes when a booking takes a slot after it left its own ([`free`]). Its version is the caller's to add.
+/// Returns the changes that give a booking a slot after [`free`]. The caller must add the version row.
 pub(super) fn take(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     for key in index_keys(id, row) {

@@ -13,42 +13,38 @@ pub const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 /// Where and when an appointment takes place.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Slot {
-    /// Where it is administered.
+    /// The unit that manages the booking.
     #[n(0)]
     pub unit: UnitId,
-    /// Who attends.
     #[n(1)]
     pub practitioner: PractitionerId,
-    /// In which room.
     #[n(2)]
     pub room: RoomId,
-    /// When.
     #[n(3)]
     pub interval: Interval,
 }
 
-/// How a booking may share its time with others.
+/// Whether a booking may overlap others.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Overlap {
-    /// Refused if the professional, the room or the patient is occupied.
+    /// The booking is rejected if the professional, the room or the patient is busy.
     #[n(0)]
     Refuse,
     /// *Encaixe*: deliberate overlap of professional or room, never of the patient. Needs the right and a reason.
     #[n(1)]
     Encaixe {
-        /// Why, sealed under the unit's key. Must not be empty.
+        /// Encrypted under the unit's key. Must not be empty.
         #[n(0)]
         reason: Sealed,
     },
 }
 
 impl Overlap {
-    /// That of a booking, by the reason that it has as an encaixe.
+    /// Returns `Encaixe` if the booking has an overbooking reason, and `Refuse` otherwise.
     pub(super) fn with(reason: Option<Sealed>) -> Self {
         reason.map_or(Self::Refuse, |reason| Self::Encaixe { reason })
     }
 
-    /// The reason, if it is an encaixe.
     pub(super) fn reason(&self) -> Option<&Sealed> {
         match self {
             Self::Refuse => None,
@@ -57,7 +53,7 @@ impl Overlap {
     }
 }
 
-/// Refuses an interval that no booking may have, and an encaixe without a reason.
+/// Rejects an out-of-range, empty or overlong interval, and an encaixe without a reason.
 pub(super) fn check(slot: &Slot, overlap: &Overlap) -> Result<(), Rejection> {
     let Interval { start, end } = slot.interval;
     if !start.is_valid() || !end.is_valid() {

@@ -11,7 +11,7 @@ use crate::rule::{Case, Right, Rule, Ruling};
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, View, ViewFault};
 
-/// The directory's rule, and the unit's blocks for the new room.
+/// Registers a room with the directory's rule, and copies the unit-wide blocks to the new room.
 pub(crate) struct OpenRoom<'a>(pub(crate) directory::RegisterRoom<'a>);
 
 impl Rule for OpenRoom<'_> {
@@ -32,7 +32,7 @@ impl Rule for OpenRoom<'_> {
     }
 }
 
-/// Gives `room`, which is not in use yet, the coming blocks that all other rooms have.
+/// Copies to `room`, which is not in use yet, the current and future blocks that all other rooms share.
 pub(crate) fn join_unit_blocks(
     case: &Case<'_>,
     unit: UnitId,

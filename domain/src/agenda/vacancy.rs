@@ -1,4 +1,4 @@
-//! Whether a slot is there and free.
+//! Checks that a slot's unit, professional and room exist and are free.
 
 use super::rows::{self, AgendaCursor, AgendaEntry, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
@@ -16,19 +16,17 @@ use crate::view::{View, ViewFault};
 const STEP_MS: i64 = 30 * MINUTE_MS;
 const MINUTE_MS: i64 = 60_000;
 
-/// The booking or the block that stands in the way of a slot.
+/// The booking or block that conflicts with a slot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Obstacle {
-    /// Whose time it holds.
+    /// The professional, room or patient that is busy.
     pub resource: Resource,
-    /// Its id.
+    /// The id of the booking or block.
     pub holder: AppointmentId,
-    /// When it ends.
     pub until: ClusterTime,
 }
 
-/// The earliest held booking of a resource that overlaps an interval, other than `except`. Of two that start together,
-/// that with the smaller id.
+/// Returns the resource's earliest held booking that overlaps `interval`, ignoring `except`. Ties go to the smaller id.
 pub fn first_overlap(
     view: &dyn View,
     resource: Resource,
@@ -39,7 +37,7 @@ pub fn first_overlap(
         true => Interval { end: ClusterTime::saturating_from_millis(interval.end.millis() + 1), ..interval },
         false => interval,
     };
-    // `except` may be the first of them.
+    // Two entries are fetched, because the first may be `except`.
     let first = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, None, 2)?;
     Ok(first.into_iter().find(|entry| Some(entry.appointment) != except))
 }
@@ -50,7 +48,7 @@ pub fn is_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
     Ok(entries.iter().flatten().any(|entry| is_retired_during(entry, slot)))
 }
 
-/// Refuses a unit, professional or room that is not known or retired, and a room of another unit.
+/// Rejects an unknown or retired unit, professional or room, and a room of another unit.
 pub(super) fn check_places(view: &dyn View, slot: &Slot) -> Result<(), Stop> {
     for (place, entry) in places(view, slot)? {
         let entry = entry.ok_or(Rejection::Unknown { what: place.what() })?;
@@ -64,7 +62,7 @@ pub(super) fn check_places(view: &dyn View, slot: &Slot) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Earlier slots stay possible, so that the past can still be imported and corrected.
+/// Slots that end before the retirement stay valid, so that the past can still be imported and corrected.
 fn is_retired_during(entry: &Entry, slot: &Slot) -> bool {
     entry.retired_at.is_some_and(|at| at < slot.interval.end)
 }
@@ -91,7 +89,8 @@ pub(super) fn check_vacancy(
     }
 }
 
-/// What refuses a booking. The professional is asked first, then the room, then the patient, so that every replica names the same holder.
+/// Finds the first conflict with `slot`. The order is fixed (professional, room, patient), so every replica reports the same
+/// holder.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -123,7 +122,7 @@ pub fn obstacle(
     Ok(None)
 }
 
-/// When a booking like `slot`, in its room and of its length, could begin and end within `hours`.
+/// Lists the free start times within `hours` for a booking with the professional, room and length of `slot`.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -153,14 +152,14 @@ pub fn free_starts(
     Ok(free)
 }
 
-/// Bookings that one search for holders reads at a time.
+/// Bookings read per page while searching for conflicts.
 const HOLDERS_PAGE: usize = 64;
 
-/// The bookings that stand in the way of an earlier version of booking `id`: none of them may hold its slot when it comes
-/// back. Professional first, then room, then patient, each by start.
+/// Lists the bookings that prevent restoring booking `id` to the version `then`. The order is professional, room, patient, and by
+/// start time within each.
 ///
-/// An *encaixe* stands in the way of its patient alone. It was allowed to share that time, perhaps with this very booking.
-/// From level 8 on, blocks and the patient's other registrations count too, unless the booking has that slot already.
+/// An *encaixe* conflicts only for its patient: it was allowed to overlap, perhaps with this very booking. From format level 8
+/// on, blocks and the patient's other registrations count too, unless the booking already holds that slot.
 ///
 /// # Errors
 /// The rows cannot be read.

@@ -27,7 +27,7 @@ pub(super) fn decide(
     for part in &batch.parts {
         let Decided { answer, is_last } = run.decide(part)?;
         if let (PartOutcome::Rejected(rejection), Grouping::AllOrNothing) = (&answer, batch.grouping) {
-            // The trail gets only this refusal, because nothing else has happened.
+            // The audit trail gets only this rejection, because the rest of the batch is discarded.
             if let Some(refused) = run.envelope_of(part) {
                 trail.add(changes, entry(&refused.command.right(&run.rows)?, &refused, at, Err(rejection)));
             }
@@ -47,7 +47,7 @@ pub(super) fn decide(
     Ok(Outcome::Batch(run.answers))
 }
 
-/// A batch up to some part.
+/// The state of a batch while its parts are decided.
 struct Run<'a> {
     rows: Overlay<'a, dyn View + 'a>,
     trail: Trail,
@@ -58,7 +58,7 @@ struct Run<'a> {
 
 struct Decided {
     answer: PartOutcome,
-    /// The request did not reach its rule and will come again, so no later one may overtake it.
+    /// The request was rejected before its rule and will be retried, so the batch stops here: no later part may overtake it.
     is_last: bool,
 }
 
@@ -98,7 +98,7 @@ impl Run<'_> {
         let answer = match outcome {
             Outcome::Confirmed { version, changed, .. } => PartOutcome::Confirmed { version, changed },
             Outcome::Rejected(rejection) => PartOutcome::Rejected(rejection),
-            // Only the kept answer of another request can be one of these.
+            // These outcomes occur only when the request id matches the stored outcome of a different request.
             Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => {
                 PartOutcome::Rejected(Rejection::Invalid { field: Field::Id })
             }
@@ -110,7 +110,7 @@ impl Run<'_> {
         matches!(self.answers.get(usize::from(part)), Some(PartOutcome::Confirmed { changed: true, .. }))
     }
 
-    /// The envelope that the part would have alone.
+    /// Builds the envelope that the part would have as a separate command.
     fn envelope_of(&self, part: &Part) -> Option<Envelope> {
         let outer = self.outer;
         match *part {

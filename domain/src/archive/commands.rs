@@ -1,4 +1,4 @@
-//! Commands that record copies and drills.
+//! Commands that record backup copies and restore drills.
 
 use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, Scenario};
 use crate::bounds::{hold, ids, times};
@@ -18,13 +18,12 @@ pub const PLACE_BYTES_MAX: usize = 1024;
 pub const FINDING_BYTES_MAX: usize = 600;
 const MEASURES_MAX: usize = 8;
 
-/// An operator brought a copy up to date, or took it out of use.
+/// Records that an operator updated a backup copy or took it out of use.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteCopy {
-    /// Which copy.
     #[n(0)]
     pub copy: CopyId,
-    /// `None`: the network forgets it.
+    /// `None` takes the copy out of use.
     #[n(1)]
     pub content: Option<CopyContent>,
 }
@@ -72,10 +71,9 @@ pub(super) fn check_path(path: &str) -> Result<(), Rejection> {
     hold(path.len() <= PLACE_BYTES_MAX && !path.contains(char::is_control), Field::Content)
 }
 
-/// The node that proposes this begins a drill, unless one runs. The version of the outcome is the drill's number.
+/// Starts a drill on the proposing node, unless a drill is running. The outcome's version is the drill's number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BeginDrill {
-    /// What it plays.
     #[n(0)]
     pub scenario: Scenario,
 }
@@ -108,13 +106,11 @@ impl Rule for BeginDrill {
     }
 }
 
-/// The node that ran a drill records its result. The first result stays.
+/// Records a drill's result. Only the node that ran the drill may send it, and a later result is ignored.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct EndDrill {
-    /// Which drill.
     #[n(0)]
     pub number: u32,
-    /// What it found.
     #[n(1)]
     pub result: DrillResult,
 }

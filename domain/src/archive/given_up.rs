@@ -1,6 +1,7 @@
-//! Images that no node and no copy has. Once an operator has accepted that, they fail no later backup, check or restore.
+//! Image chunks that no node and no backup copy has. Once an operator accepts the loss, they no longer fail a backup, check or
+//! restore.
 //!
-//! Their rows stay, so a chart still shows that they existed, and a copy that turns up can bring them back.
+//! The images' rows stay, so a chart still shows that they existed, and a copy that turns up later can bring them back.
 
 use super::rows::given_up_key;
 use crate::bounds::hold;
@@ -13,10 +14,10 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Chunks of one entry.
+/// The most chunks in one command.
 pub const GIVEN_UP_MAX: usize = 256;
 
-/// Gives chunks up in restored rows. Rows below format level 6 stay as they are.
+/// Marks chunks as lost, for example in restored rows. Does nothing below format level 6.
 ///
 /// # Errors
 /// The rows cannot be read.

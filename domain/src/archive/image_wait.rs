@@ -1,5 +1,5 @@
-//! A restore may leave the images and the computers' backups on the copy, so that the clinic works sooner. Until an operator
-//! has brought them, a chunk that no node has is not lost.
+//! A restore may leave the images and the computers' backups on the backup copy, so that the clinic can resume work sooner. Until
+//! an operator has restored those too, a chunk that no node has does not count as lost.
 
 use super::rows::{awaits_images, image_wait_key};
 use crate::level::{LEVEL_5, level};
@@ -10,7 +10,8 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Begins the wait in restored rows. A network below format level 5 must not get this row, and has no computers' backups.
+/// Marks restored rows as waiting for images. A cluster below format level 5 must not get this row, and has no computers'
+/// backups.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -22,13 +23,13 @@ pub fn begin_image_wait(view: &dyn View) -> Result<Changes, ViewFault> {
     Ok(changes)
 }
 
-/// Ends the wait in restored rows: the network that wrote the archive may have been waiting itself.
+/// Clears the wait for images. Restored rows need this too, because the cluster that wrote the archive may have been waiting.
 #[must_use]
 pub fn without_image_wait() -> Changes {
     Changes::from([(image_wait_key(), None)])
 }
 
-/// An operator has brought all chunks, or has given the missing ones up.
+/// Ends the wait for images: an operator has restored all chunks, or has accepted the loss of the missing ones.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct EndImageWait;
 

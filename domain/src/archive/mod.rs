@@ -1,5 +1,5 @@
-//! What the network remembers about its archives: the copies on disks and in buckets, and the drills that restored them.
-//! The files themselves are the node's subject, and no command removes one.
+//! Replicated state about backups: the copies on disks and in buckets, and the drills that restored them. The node crates handle
+//! the files themselves, and no command deletes a file.
 
 mod commands;
 mod given_up;

@@ -1,4 +1,4 @@
-//! What happens to a copy: it is brought up to date or checked, its backup fails, or its disk is plugged in and unplugged.
+//! Events of a backup copy: an update, a check, a failed backup, or its disk being plugged in or unplugged.
 
 use super::commands::{check_content, check_path};
 use super::rows::{self, COPIES_MAX, CopyChecks, CopyContent, CopyMedium, CopyRow};
@@ -14,68 +14,64 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// It must fit on a sticker.
+/// A copy's name must fit on a sticker.
 pub const COPY_NAME_BYTES_MAX: usize = 64;
 
-/// An operator, or the backup service of a node's computer, reports about a copy.
+/// Reports an event of a backup copy. The sender is an operator or the backup service on a node's server.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReportCopy {
-    /// Which copy.
     #[n(0)]
     pub copy: CopyId,
-    /// What happened.
     #[n(1)]
     pub event: CopyEvent,
-    /// The node reports for its backup service, which cannot make a disk known or confirm one.
+    /// Set when a node reports for its backup service, which may neither register nor confirm a disk.
     #[n(2)]
     pub is_unattended: bool,
 }
 
-/// What happened to a copy.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum CopyEvent {
-    /// It is up to date.
+    /// A backup has brought the copy up to date.
     #[n(0)]
     Attached(#[n(0)] CopyContent, #[n(1)] CopyMedium),
-    /// Its backup ended with this error code. The message is not kept, because a server may have written it.
+    /// The backup failed with this error code. The message is not stored, because a remote server may have written it.
     #[n(1)]
     Failed(#[n(0)] u32),
-    /// Its disk is plugged into the computer of the node that proposes this.
+    /// The copy's disk was plugged into the proposing node's server.
     #[n(2)]
     PluggedIn,
-    /// Its disk has left that computer.
+    /// The copy's disk was unplugged from the proposing node's server.
     #[n(3)]
     Unplugged,
-    /// A backup or a check has left no damage.
+    /// A backup or a check has finished, and no damage remains.
     #[n(4)]
     Checked(#[n(0)] Check),
-    /// An operator's computer has its disk plugged in again.
+    /// The copy's disk is plugged into an operator's computer again.
     #[n(5)]
     Returned,
 }
 
-/// What a backup or a check has shown.
+/// The result of verifying a copy during a backup or a check.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Check {
-    /// Every file was read within so many milliseconds.
+    /// Every file was read at most this many milliseconds ago.
     #[n(0)]
     pub oldest_read_age_ms: u64,
-    /// Set if it has restored from the copy.
+    /// Set if the check included a trial restore from the copy.
     #[n(1)]
     pub trial: Option<Trial>,
-    /// It found damaged files, and replaced them.
+    /// The check found damaged files and replaced them.
     #[n(2)]
     pub has_repaired: bool,
 }
 
-/// What opened a copy in a trial restore.
+/// The key that decrypted a copy in a trial restore.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Trial {
-    /// The root key of a node, which does not prove the printed key.
+    /// A node's root key. Such a trial does not prove that the printed recovery key works.
     #[n(0)]
     RootKey,
-    /// The recovery key.
     #[n(1)]
     RecoveryKey,
 }
@@ -90,7 +86,7 @@ pub fn records_checks(view: &dyn View) -> Result<bool, ViewFault> {
 
 impl Rule for ReportCopy {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        // Only nodes have the first right, and only operators the second.
+        // Only nodes have the right `ChangeState`, and only operators have `NoteCopies`.
         let action = if self.is_unattended { Action::ChangeState } else { Action::NoteCopies };
         Ok(Right::new(Module::Cluster, action, Object::Cluster))
     }
@@ -123,7 +119,7 @@ impl Rule for ReportCopy {
             (CopyEvent::Attached(content, medium), _) => {
                 let incarnation = cluster(case.view)?.map_or(0, |row| row.incarnation());
                 let allows = |row: &CopyRow| row.automatic_volume(incarnation) == Some(medium.volume.as_str());
-                // A new id is a clone of a confirmed disk, which has the same file system.
+                // An unknown copy id is accepted on a clone of a confirmed disk, which has the same file system UUID.
                 if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
                     return Err(Rejection::Denied.into());
                 }
@@ -131,9 +127,9 @@ impl Rule for ReportCopy {
                 let has_stayed =
                     (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
                 let stayed = before.filter(|_| has_stayed);
-                // A report may carry no name.
+                // A report without a name keeps the stored name.
                 let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
-                // A trial says nothing about data of another timeline, or under another recovery key.
+                // An earlier trial restore proves nothing about data of another timeline, or under another recovery key.
                 let is_continued = |row: &CopyRow| {
                     row.confirmed_in == Some(incarnation)
                         && row.medium.as_ref().is_some_and(|it| it.paper == medium.paper)

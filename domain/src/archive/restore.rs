@@ -1,5 +1,5 @@
-//! What changes in rows from an archive before one new machine carries the whole network. This is no command: no other node
-//! exists yet, and those that join get the rows as a snapshot. A `Recovery` follows, which drops all other members.
+//! Adjusts rows restored from an archive, so that one new server can run the whole cluster. This is not a command: no other node
+//! exists yet, and nodes that join get the rows in a snapshot. A `Recovery` follows, which drops all other members.
 
 use crate::id::NodeId;
 use crate::lead::rows::{handover_key, lead_policy_key};
@@ -10,20 +10,20 @@ use crate::time::ClusterTime;
 use crate::todo::{Decision, Remark, done_at, remark_key};
 use crate::view::{Changes, View, ViewFault};
 
-/// The machine with which a restored network begins.
+/// The node with which a restored cluster starts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FirstNode {
-    /// The number in its certificate. It takes that number over, whatever became of the node that had it.
+    /// The id in the node's certificate. The node takes over that id, whatever became of its previous owner.
     pub node: NodeId,
-    /// What its configuration says.
+    /// Taken from the node's configuration.
     pub description: NodeDescription,
-    /// The first number that the network never gave, also after the time that is restored.
+    /// The lowest node id that the cluster never assigned, even after the restored point in time.
     pub next_node: NodeId,
     /// The time of the restore.
     pub at: ClusterTime,
 }
 
-/// Makes `first` a voter with the root key, and ends all plans for machines that are gone: join tokens, staged changes, pauses.
+/// Makes `first` a voter with the root key, and drops pending state for the lost servers: join tokens, staged changes and pauses.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -49,7 +49,7 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNod
 
 /// The item of `plantao todo` with which the operator says that a restored cluster is the real one.
 pub const REAL_CLUSTER: &str = "real-cluster";
-/// The restore records this step. Clusters that 0.4.0 restored lack it, and go on sending.
+/// The restore records this checklist item. Clusters restored by 0.4.0 lack it, and keep sending e-mail.
 const MAIL_HELD: &str = "mail-held";
 
 /// Keeps restored rows from sending e-mail, because the restore may be a rehearsal.
@@ -73,7 +73,7 @@ pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(done_at(view, MAIL_HELD)?.is_some() && done_at(view, REAL_CLUSTER)?.is_none())
 }
 
-/// The mail settings by which nodes send. They name no server and no monitor while the mail is held.
+/// Returns the mail settings that nodes use. While mail is held, they name no mail server and no monitor.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -82,15 +82,15 @@ pub fn active_mail(view: &dyn View) -> Result<Mail, ViewFault> {
     Ok(if is_mail_held(view)? { Mail { contact: stored.contact, ..Mail::default() } } else { stored })
 }
 
-/// Ends e-mail in restored rows and drops the messages that wait. `SetMail` would announce that to the real recipients, who
-/// must not hear from a rehearsal.
+/// Turns e-mail off in restored rows and drops the queued messages. `SetMail` would announce the change to the real recipients,
+/// who must not hear from a rehearsal.
 ///
 /// # Errors
 /// The rows cannot be read.
 pub fn without_mail(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     let Mail { server, contact, monitor, .. } = mail(view)?;
-    // A network below format level 4 must not get this row.
+    // A cluster below format level 4 must not get this row.
     if !server.is_empty() || monitor.is_some() {
         put(&mut changes, mail_key(), &Mail { contact, ..Mail::default() });
     }

@@ -6,18 +6,18 @@ use crate::terms::Tag;
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
-/// The first half of the reason of every restore. Stored rows have it, so it never changes.
+/// The first half of every restore's reason tag. Stored rows contain it, so it must never change.
 fn mark() -> [u8; 16] {
     *digest::of_bytes(b"restored from an archive").first_chunk().expect("a digest has 32 bytes")
 }
 
-/// The reason of the `Recovery` with which a restored network begins. `random` makes it differ from that of any other restore.
+/// Builds the reason tag of the `Recovery` that starts a restored cluster. `random` makes the tag unique to this restore.
 #[must_use]
 pub fn reason_of_restore(random: [u8; 16]) -> Tag {
     Tag([mark(), random].as_flattened().try_into().expect("two halves make 32 bytes"))
 }
 
-/// When the network was last restored from an archive.
+/// Returns when the cluster was last restored from an archive.
 ///
 /// # Errors
 /// The rows cannot be read.

@@ -1,4 +1,4 @@
-//! Rows of copies and drills.
+//! Rows of backup copies and restore drills.
 //!
 //! ```text
 //! 1c copy[16]                         CopyRow
@@ -15,16 +15,16 @@ use crate::trail::Module;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A disk for each of 50 units, twice over.
+/// Allows two disks for each of 50 units.
 pub(super) const COPIES_MAX: usize = 100;
-/// After this time a drill counts as stopped, so that a node that burned during one does not block the next.
+/// After this time a drill counts as stopped, so that a node lost during a drill does not block the next drill.
 pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
 
 pub(super) fn image_wait_key() -> Vec<u8> {
     key(prefix::IMAGE_WAIT, &[])
 }
 
-/// Whether a restore has left the images on the copy, and no operator has brought them yet.
+/// Whether a restore has left the images on the backup copy, and no operator has restored them yet.
 pub fn awaits_images(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(view.get(&image_wait_key())?.is_some())
 }
@@ -33,67 +33,66 @@ pub(super) fn given_up_key(chunk: ChunkId) -> Vec<u8> {
     key(prefix::GIVEN_UP, &[chunk.as_bytes()])
 }
 
-/// Whether an operator has accepted that this chunk is lost. A copy without it is whole all the same.
+/// Whether an operator has accepted that this chunk is lost. A backup copy without such a chunk still counts as complete.
 pub fn is_given_up(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
     Ok(view.get(&given_up_key(chunk))?.is_some())
 }
 
-/// What a disk or a bucket holds.
+/// Describes the backup on a disk or in a bucket.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CopyContent {
     /// The directory or bucket, as the operator's computer names it.
     #[n(0)]
     pub place: String,
-    /// The newest time without a gap.
+    /// The most recent period that the copy covers without a gap.
     #[n(1)]
     pub period: Interval,
-    /// Images included.
+    /// The copy's size, including images.
     #[n(2)]
     pub bytes: u64,
-    /// Chunks of images that no node could give.
+    /// The number of image chunks that no node could supply.
     #[n(3)]
     pub missing_chunks: u64,
 }
 
-/// A copy as it was attached last.
+/// The state of a backup copy as of its last backup.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CopyRow {
-    /// What it held afterwards.
     #[n(0)]
     pub content: CopyContent,
-    /// When.
+    /// The time of the last backup.
     #[n(1)]
     pub seen_at: ClusterTime,
-    /// `None` if a program or a network before format level 5 recorded the copy. The fields below need that level too.
+    /// `None` if a release or a cluster before format level 5 recorded the copy. The fields below need that level too.
     #[n(2)]
     pub medium: Option<CopyMedium>,
-    /// The incarnation in which an operator last attached it. In any other one, nothing writes to it unattended.
+    /// The cluster incarnation in which an operator last backed up to this copy. Unattended backups run only in that incarnation.
     #[n(3)]
     pub confirmed_in: Option<u32>,
-    /// Since when its disk is connected. `None` once it was seen to leave.
+    /// When the copy's disk was connected. `None` once the disk was reported as unplugged.
     #[n(4)]
     pub connected_since: Option<ClusterTime>,
-    /// The node whose computer has the disk plugged in, and will report when it is unplugged.
+    /// The node whose server has the disk plugged in. That node reports when the disk is unplugged.
     #[n(5)]
     pub plugged_into: Option<NodeId>,
     /// The error code of the last backup, if that failed.
     #[n(6)]
     pub failure: Option<u32>,
-    /// What checks have shown; from format level 8 on.
+    /// The results of the copy's checks, from format level 8 on.
     #[n(7)]
     pub checks: Option<CopyChecks>,
 }
 
-/// The checks of a copy that left no damage.
+/// Sums up those checks of a copy after which no damage remained.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CopyChecks {
-    /// Every file has been read from the medium since then.
+    /// Every file has been read from the medium since this time.
     #[n(0)]
     pub read_since: ClusterTime,
-    /// When it was last restored on trial.
+    /// The time of the last trial restore.
     #[n(1)]
     pub tried_at: Option<ClusterTime>,
-    /// When the recovery key last opened it in such a trial.
+    /// The time of the last trial restore that used the recovery key.
     #[n(2)]
     pub tried_with_key_at: Option<ClusterTime>,
     /// How many backups had to replace damaged files.
@@ -102,7 +101,7 @@ pub struct CopyChecks {
 }
 
 impl CopyRow {
-    /// A copy of which only the content is known.
+    /// Creates the row of a copy of which only the content is known.
     pub const fn new(content: CopyContent, seen_at: ClusterTime) -> Self {
         Self {
             content,
@@ -116,29 +115,29 @@ impl CopyRow {
         }
     }
 
-    /// What is written on its disk, if it has a name.
+    /// Returns the name written on the copy's disk, if there is one.
     pub fn name(&self) -> Option<&str> {
         self.medium.as_ref()?.name.as_deref()
     }
 
-    /// What messages call it: its name or else its place, and the start of its id.
+    /// Names the copy in messages: its name or else its location, followed by the start of its id.
     pub fn label(&self, id: CopyId) -> String {
         let place = self.content.place.strip_suffix("/.").unwrap_or(&self.content.place);
         format!("{} ({:.8})", self.name().unwrap_or(place), id.to_string())
     }
 
-    /// The UUID of its file system, if plugging in its disk starts a backup in this incarnation.
+    /// Returns the file system's UUID, if plugging in the copy's disk starts a backup in this incarnation.
     pub fn automatic_volume(&self, incarnation: u32) -> Option<&str> {
         let medium = self.medium.as_ref().filter(|_| self.confirmed_in == Some(incarnation))?;
         Some(medium.volume.as_str()).filter(|volume| !volume.is_empty())
     }
 }
 
-/// What kind of place holds a copy.
+/// The kind of storage that holds a copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum CopyKind {
-    /// A disk that is not one of the computer's own.
+    /// An external disk.
     #[n(0)]
     Disk,
     /// A folder on the computer's own disk.
@@ -152,10 +151,9 @@ pub enum CopyKind {
     Bucket,
 }
 
-/// Where a copy lies, as the computer that wrote to it saw it. A text that does not apply is empty.
+/// The location of a copy, as seen by the computer that wrote it. Strings that do not apply are empty.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CopyMedium {
-    /// What it is.
     #[n(0)]
     pub kind: CopyKind,
     /// Where the disk or the share was mounted.
@@ -170,18 +168,18 @@ pub struct CopyMedium {
     /// Differs each time the disk is plugged in; 0 if the computer cannot tell.
     #[n(4)]
     pub connection: u64,
-    /// The time of the oldest file with patients' keys that the copy holds. It has no key that was erased before then.
+    /// The time of the copy's oldest file of patients' keys. The copy holds no key that was erased before this time.
     #[n(5)]
     pub keys_from: Option<ClusterTime>,
-    /// What is written on the disk. This and the next field need format level 6.
+    /// The name written on the disk. This field and the next need format level 6.
     #[n(6)]
     pub name: Option<String>,
-    /// The number of the paper that opens its newest data.
+    /// The number of the recovery key that decrypts the copy's newest data.
     #[n(7)]
     pub paper: Option<u32>,
 }
 
-/// The disaster that a drill plays.
+/// The disaster that a drill simulates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Scenario {
@@ -203,16 +201,16 @@ pub enum Scenario {
 }
 
 impl Scenario {
-    /// Each of them.
     pub const ALL: [Self; 5] =
         [Self::Deletion, Self::Corruption, Self::Ransomware, Self::NetworkLoss, Self::StorageFailure];
 
-    /// Whether it restores from a disk or a bucket. The others read the archive of a node, and prove no backup.
+    /// Whether the scenario restores from a disk or a bucket. The other scenarios read a node's archive, and so do not test a
+    /// backup.
     pub const fn reads_a_backup(self) -> bool {
         matches!(self, Self::Ransomware)
     }
 
-    /// As commands and reports name it.
+    /// Returns the name used in commands and reports.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Deletion => "deletion",
@@ -228,39 +226,38 @@ impl Scenario {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Verdict {
-    /// The data came back within the goals.
+    /// The data was restored within the RPO and RTO goals.
     #[n(0)]
     Passed,
-    /// The data came back, but too late or too old.
+    /// The data was restored, but the RPO or RTO goal was missed.
     #[n(1)]
     GoalMissed,
-    /// The data did not come back, or differs.
+    /// The data could not be restored, or differs from the live data.
     #[n(2)]
     Failed,
-    /// It did not get to its end, and shows nothing about the archive.
+    /// The drill did not finish, and proves nothing about the archive.
     #[n(3)]
     Stopped,
 }
 
-/// What a drill measured for the agenda, the records or the images.
+/// A drill's measurements for one module: the agenda, the records or the images.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Measure {
-    /// Which of them.
     #[n(0)]
     pub module: Module,
-    /// Items of the restored node.
+    /// The number of items on the restored node.
     #[n(1)]
     pub restored: u64,
-    /// Items of the network.
+    /// The number of items in the live cluster.
     #[n(2)]
     pub live: u64,
-    /// Items that the restored node served as the network has them.
+    /// The number of items that the restored node served and that matched the live cluster.
     #[n(3)]
     pub compared: u64,
     /// The age of the oldest change that the restore lacked when the drill began.
     #[n(4)]
     pub rpo_ms: u64,
-    /// From the beginning until the restored node served them.
+    /// The time from the drill's start until the restored node served the items.
     #[n(5)]
     pub rto_ms: u64,
     /// Whether `rto_ms` is extrapolated from a sample.
@@ -268,13 +265,11 @@ pub struct Measure {
     pub is_estimated: bool,
 }
 
-/// What a drill found.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DrillResult {
-    /// In a word.
     #[n(0)]
     pub verdict: Verdict,
-    /// Why it failed or stopped.
+    /// Why the drill failed or stopped.
     #[n(1)]
     pub finding: String,
     /// The goal for each `rpo_ms`.
@@ -283,40 +278,36 @@ pub struct DrillResult {
     /// The goal for each `rto_ms`.
     #[n(3)]
     pub rto_goal_ms: u64,
-    /// Empty if it failed or stopped.
+    /// Empty if the drill failed or stopped.
     #[n(4)]
     pub measures: Vec<Measure>,
 }
 
-/// One drill.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DrillRow {
-    /// Counts the drills of the network, from 1.
+    /// The cluster's drills are numbered from 1.
     #[n(0)]
     pub number: u32,
-    /// What it plays.
     #[n(1)]
     pub scenario: Scenario,
-    /// Where.
+    /// The node that runs the drill.
     #[n(2)]
     pub node: NodeId,
-    /// Since when.
     #[n(3)]
     pub started_at: ClusterTime,
-    /// When and how it ended. Once set, it never changes.
+    /// The drill's end time and result. Once set, the field never changes.
     #[n(4)]
     pub end: Option<(ClusterTime, DrillResult)>,
 }
 
 impl DrillRow {
-    /// `None` while it runs.
+    /// Returns `None` while the drill runs.
     pub fn verdict(&self, now: ClusterTime) -> Option<Verdict> {
         let is_abandoned = now.millis().saturating_sub(self.started_at.millis()) > DRILL_MS_MAX;
         self.end.as_ref().map(|(_, result)| result.verdict).or(is_abandoned.then_some(Verdict::Stopped))
     }
 }
 
-/// Key of a copy's row.
 pub fn archive_copy_key(id: CopyId) -> Vec<u8> {
     key(prefix::ARCHIVE_COPY, &[id.as_bytes()])
 }
@@ -337,17 +328,15 @@ pub fn forgotten_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewF
     found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-/// Key of a drill's row.
 pub fn drill_key(number: u32) -> Vec<u8> {
     key(prefix::DRILL, &[&number.to_be_bytes()])
 }
 
-/// One drill.
 pub fn drill(view: &dyn View, number: u32) -> Result<Option<DrillRow>, ViewFault> {
     read(view, &drill_key(number))
 }
 
-/// The newest drills first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) drills, newest first.
 pub fn drills(view: &dyn View, limit: usize) -> Result<Vec<DrillRow>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::DRILL, &[]));
     let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;

@@ -1,4 +1,4 @@
-//! The chain: how an entry is added, and how a reader proves that none is missing or changed.
+//! The audit trail's hash chain: appending an entry, and verifying that no entry is missing or changed.
 
 use super::rows::{self, AuditPlace, TrailHead};
 use super::run::{HashedRun, RUN_ENTRIES_MAX};
@@ -10,13 +10,13 @@ use crate::view::{Changes, View, ViewFault};
 use crate::{cbor, digest};
 use plantao_message::text;
 
-/// The digest by which the next entry names this one.
+/// Computes the digest that the next entry stores in `previous`.
 pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
     digest::of_bytes(&cbor::encode_row(entry))
 }
 
-/// The digest of the trail after the log entry `index`, which these rows must have applied. `None` if the rows around that
-/// index do not fit together, so that a missing row never looks like another history.
+/// Returns the audit trail's digest after log entry `index`, which `view` must have applied. `None` if the entries around that
+/// index do not chain, so that a missing row is never mistaken for another timeline.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -31,30 +31,22 @@ pub fn chain_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFau
     Ok(before.filter(|digest| after.is_some_and(|(_, entry)| entry.previous == *digest)))
 }
 
-/// Where a trail does not fit together.
+/// The first inconsistency in an audit trail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ChainFault {
     /// An entry is missing, or there is one too many.
     #[error("{}", text!("rule-chain-sequence", expected, found))]
-    Sequence {
-        /// What should come.
-        expected: u64,
-        /// What came.
-        found: u64,
-    },
-    /// The entry before was changed, or this one.
+    Sequence { expected: u64, found: u64 },
+    /// This entry's `previous` does not match: either the preceding entry or this one was changed.
     #[error("entry {sequence} of the audit trail does not follow from the one before")]
-    Broken {
-        /// Which.
-        sequence: u64,
-    },
+    Broken { sequence: u64 },
 }
 
-/// Checks that `entries` follow the entry with `sequence` and `digest` (0 and zeros at the start of the trail) without a
-/// gap or a change, and returns sequence and digest of the last one, to go on or to compare with the trail's head.
+/// Checks that `entries` follow the entry with `sequence` and `digest` (0 and zeros at the start of the trail) without a gap or a
+/// change. Returns the last entry's sequence and digest, to continue with or to compare with the trail's head.
 ///
 /// # Errors
-/// The first entry that does not fit.
+/// Reports the first entry that breaks the chain.
 pub fn verify_chain<'a>(
     entries: impl IntoIterator<Item = &'a AuditEntry>,
     sequence: u64,
@@ -72,13 +64,13 @@ pub fn verify_chain<'a>(
     })
 }
 
-/// The trail while one log entry is applied.
+/// Collects the audit entries of the log entry that is being applied.
 #[derive(Clone)]
 pub(crate) struct Trail {
     head: TrailHead,
     index: u64,
     entries: Vec<AuditEntry>,
-    /// One for each of `entries`.
+    /// Holds the digest of each element of `entries`.
     digests: Vec<[u8; 32]>,
 }
 
@@ -91,9 +83,9 @@ impl Trail {
         &mut self.head
     }
 
-    /// Adds an entry; its place in the chain is filled in here.
+    /// Appends an entry, and fills in its sequence, log index and previous digest.
     pub(crate) fn add(&mut self, changes: &mut Changes, mut entry: AuditEntry) {
-        // Bounded by the reads of one command.
+        // The count fits, because one command reports a limited number of reads.
         let ordinal = u16::try_from(self.entries.len()).unwrap_or(u16::MAX);
         let place = AuditPlace { index: self.index, ordinal };
         entry.sequence = self.head.sequence.saturating_add(1);
@@ -119,7 +111,7 @@ impl Trail {
         self.digests.push(self.head.digest);
     }
 
-    /// Writes the entries and the head, and gives the entries. `view` has the rows before this log entry.
+    /// Writes the entries and the head, and returns the entries. `view` must show the rows from before this log entry.
     pub(crate) fn finish(self, view: &dyn View, changes: &mut Changes) -> Result<Vec<AuditEntry>, ViewFault> {
         let is_shared = self.entries.len() > 1 && level(view)? >= LEVEL_6;
         let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };

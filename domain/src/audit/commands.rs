@@ -1,4 +1,4 @@
-//! Reads that nodes served and report.
+//! The command with which a node adds the reads that it served to the audit trail.
 
 use super::rows;
 use crate::bounds::{hold, ids, times};
@@ -13,37 +13,35 @@ use crate::trail::{Action, AuditEntry, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Reads that one command reports.
+/// The most reads that one command reports.
 pub const READS_MAX: usize = 256;
 
 /// A read of content, reported by the node that served it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReadNote {
-    /// 1-based place in the journal, without gaps.
+    /// The position in the node's read journal, from 1 and without gaps.
     #[n(0)]
     pub sequence: u64,
-    /// Who read.
     #[n(1)]
     pub actor: Actor,
-    /// When, by the serving node's clock.
+    /// The time of the read, by the serving node's clock.
     #[n(2)]
     pub at: ClusterTime,
-    /// What was read.
     #[n(3)]
     pub object: Object,
-    /// Whose content it was.
+    /// The patient whose data was read.
     #[n(4)]
     pub patient: Option<PatientId>,
-    /// `false`: the read was refused.
+    /// `false` if the read was denied.
     #[n(5)]
     pub allowed: bool,
-    /// Which version was shown; `None` where nothing was, and in notes of before it was kept.
+    /// The version that was shown. `None` if nothing was shown, and in old notes that lack this field.
     #[n(6)]
     pub version: Option<u32>,
 }
 
 impl ReadNote {
-    /// What the trail says of it; its place in the chain is filled in there.
+    /// Builds the read's audit entry. `Trail::add` fills in its position in the chain.
     fn entry(&self, via: NodeId) -> AuditEntry {
         AuditEntry {
             sequence: 0,
@@ -65,7 +63,7 @@ impl ReadNote {
     }
 }
 
-/// The area that what was read belongs to.
+/// Returns the module that the object belongs to.
 fn module_of(object: Object, patient: Option<PatientId>) -> Module {
     match object {
         Object::Cluster | Object::Node(_) => Module::Cluster,
@@ -87,8 +85,8 @@ fn module_of(object: Object, patient: Option<PatientId>) -> Module {
     }
 }
 
-/// Reads that a node served. What the trail has is skipped; the rest is kept as long as it follows without a gap, so the
-/// node goes on from the last sequence that the state knows.
+/// Adds reads that a node served to the audit trail. Reads that are already there are skipped, and the rest are added up to the
+/// first gap in their sequence. The node then resumes from the last recorded sequence.
 pub(crate) struct NoteReads<'a> {
     pub(crate) node: &'a NodeId,
     pub(crate) journal: &'a JournalId,

@@ -3,8 +3,8 @@
 //! ```text
 //! entry n+1 . previous = BLAKE3(encode_row(entry n))
 //! ```
-//! Entries stand under (log index, ordinal), so a watcher goes on exactly where it was; `sequence` proves that none is
-//! missing. A repeated request, answered from its stored outcome, leaves no entry.
+//! Entries are keyed by (log index, ordinal), so a watcher can resume exactly where it stopped. `sequence` proves that no entry
+//! is missing. A retried request that gets its stored outcome leaves no entry.
 
 pub(crate) mod chain;
 mod commands;

@@ -1,4 +1,5 @@
-//! A patient's trail. Opening an agenda is one entry, which names no patient: the versions of bookings say whose names it showed.
+//! Assembles one patient's audit trail. Opening an agenda is a single entry that names no patient, so the bookings' versions are
+//! used to work out whose names it showed.
 //!
 //! ```text
 //! marks by patient ─────────────────┐
@@ -16,13 +17,13 @@ use crate::view::{Order, View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-/// A week, and an hour for a change of clocks.
+/// The longest period that one opened agenda covers: a week, plus an hour for daylight saving time.
 pub const OPENED_MS_MAX: i64 = (7 * 24 + 1) * 3_600_000;
 const END: AuditPlace = AuditPlace { index: u64::MAX, ordinal: u16::MAX };
-/// Marks that are read at a time from each range.
+/// Index rows read at a time from each range.
 const MARKS_AT_ONCE: usize = 64;
 
-/// Visits the entries about one person in their order, from the place `first` on, with each opened agenda that showed them.
+/// Visits the audit entries about one person in order, from `first` on, including each opened agenda that showed the person.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -34,7 +35,7 @@ pub fn trail_of(
 ) -> Result<(), ViewFault> {
     let slots = slots_of(view, registrations)?;
     let own = registrations.iter().map(|id| [first, END].map(|place| audit_by_patient_key(*id, place)));
-    // Each place, with the ranges that go on after it.
+    // Maps each pending position to the index ranges that continue after it.
     let mut next = BTreeMap::new();
     for [from, to] in own.chain(opened_ranges(view, &slots, first)?) {
         read_marks(view, KeyRange { from, to }, &mut next)?;
@@ -74,7 +75,7 @@ fn read_marks(
     Ok(())
 }
 
-/// Each slot that a booking of this person has had, and when it had it.
+/// Lists each slot that this person's bookings have had, with the period during which the booking had that slot.
 fn slots_of(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, Interval)>, ViewFault> {
     let (ever, mut slots) = (Interval { start: ClusterTime::MIN, end: ClusterTime::MAX }, Vec::new());
     for patient in registrations {
@@ -96,7 +97,7 @@ fn slots_of(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, I
     Ok(slots)
 }
 
-/// One range of marks for each first day from which somebody has opened an agenda that may show one of the slots.
+/// Returns one index range for each start day of an opened agenda that may have shown one of the slots.
 fn opened_ranges(
     view: &dyn View,
     slots: &[(Slot, Interval)],

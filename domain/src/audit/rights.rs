@@ -1,4 +1,4 @@
-//! Who may read the trail, and report reads.
+//! Access rights for reading the audit trail and for reporting reads.
 
 use crate::rule::Scope;
 use crate::terms::Role;

@@ -16,7 +16,7 @@ use crate::trail::AuditEntry;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The end of the trail, and what else changes with every entry, so that it costs one row.
+/// The end of the audit trail. Other state that changes with every log entry shares this row, to save a write.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TrailHead {
     /// Sequence of the last entry; 0 if there is none.
@@ -29,42 +29,41 @@ pub struct TrailHead {
     /// Log index of the last entry.
     #[n(2)]
     pub index: u64,
-    /// The latest time that an entry was applied at; time never goes back behind it.
+    /// The latest time at which a log entry was applied. Cluster time never goes back past it.
     #[n(3)]
     pub last_time: Option<ClusterTime>,
-    /// All stored answers up to this place of the expiry rows are deleted.
+    /// With `purged_request`, the purge cursor: all stored outcomes up to this position in the expiry index are deleted.
     #[n(4)]
     pub purged_time: Option<ClusterTime>,
-    /// The second half of that place.
+    /// The request id of the purge cursor.
     #[n(5)]
     pub purged_request: Option<RequestId>,
 }
 
-/// Key of the trail's head.
 pub fn trail_head_key() -> Vec<u8> {
     key(prefix::TRAIL_HEAD, &[])
 }
 
-/// The end of the trail; empty if there is none yet.
+/// Returns the audit trail's head, or the default for an empty trail.
 pub fn trail_head(view: &dyn View) -> Result<TrailHead, ViewFault> {
     Ok(read(view, &trail_head_key())?.unwrap_or_default())
 }
 
-/// A place in the trail.
+/// The position of an entry in the audit trail.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct AuditPlace {
-    /// Log index of the entry that caused it.
+    /// The index of the log entry that caused the audit entry.
     pub index: u64,
-    /// 0-based place among those of one log entry.
+    /// The position among the audit entries of that log entry, from 0.
     pub ordinal: u16,
 }
 
-/// Key of the row whose first entry has this place.
+/// Key of the row whose first audit entry is at `place`.
 pub fn audit_key(place: AuditPlace) -> Vec<u8> {
     key(prefix::AUDIT, &[&place.index.to_be_bytes(), &place.ordinal.to_be_bytes()])
 }
 
-/// Key of the mark of an entry at its patient.
+/// Key of an audit entry's row in the index by patient.
 pub fn audit_by_patient_key(patient: PatientId, place: AuditPlace) -> Vec<u8> {
     key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes(), &place.index.to_be_bytes(), &place.ordinal.to_be_bytes()])
 }
@@ -92,13 +91,13 @@ pub enum AuditFrom {
     After(AuditPlace),
 }
 
-/// Rows that one read takes. Each may hold many entries.
+/// The most rows that one scan fetches. Each row may hold many entries.
 const RUNS_READ_MAX: usize = 128;
 
 type Placed = (AuditPlace, AuditEntry);
 
 impl AuditPlace {
-    /// No row before this place holds the entry.
+    /// Returns the earliest position at which the row that holds this entry can start.
     const fn run_start(self) -> Self {
         Self { ordinal: self.ordinal - self.ordinal % RUN_ENTRIES_MAX, ..self }
     }
@@ -109,7 +108,7 @@ fn entries_of(key: &[u8], value: &[u8]) -> Result<Vec<Placed>, ViewFault> {
     Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPlace { ordinal, ..first }).zip(entries).collect())
 }
 
-/// The entries in a range of rows whose places are wanted, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns the entries in `range` whose position passes `is_wanted`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 fn entries_in(
     view: &dyn View,
     mut range: KeyRange,
@@ -141,21 +140,21 @@ fn entries_in(
     Ok(found)
 }
 
-/// The entries from `first` on, of log indexes below `index_end`.
+/// Returns the entries from `first` on whose log index is below `index_end`.
 fn entries_from(view: &dyn View, first: AuditPlace, index_end: u64, limit: usize) -> Result<Vec<Placed>, ViewFault> {
     let range =
         KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPlace { index: index_end, ordinal: 0 }) };
     entries_in(view, range, Order::Ascending, limit, &|place| place >= first)
 }
 
-/// The entry whose place ends the key of a mark.
+/// Loads the entry that an index key points to. The key ends with the entry's position.
 fn marked_entry(view: &dyn View, mark: &[u8]) -> Result<Placed, ViewFault> {
     let wanted = place_of(mark)?;
     let found = run_with(view, wanted)?.into_iter().find(|(place, _)| *place == wanted);
     found.ok_or(ViewFault::Row { prefix: prefix_of(mark) })
 }
 
-/// All entries of the row that has this place.
+/// Returns all entries of the row that contains the position `wanted`.
 pub(super) fn run_with(view: &dyn View, wanted: AuditPlace) -> Result<Vec<Placed>, ViewFault> {
     for key in [wanted, wanted.run_start()].map(audit_key) {
         let run = view.get(&key)?.map(|value| entries_of(&key, &value)).transpose()?.unwrap_or_default();
@@ -196,23 +195,23 @@ pub fn audit_newest(
     entries_in(view, range, Order::Descending, limit, &|place| before.is_none_or(|before| place < before))
 }
 
-/// Where the first entry with at least this sequence stands; `None` beyond the end. Both grow together, so this bisects
-/// the log's indexes: about two reads per doubling of the log.
+/// Returns the position of the first entry with at least this sequence, or `None` past the end. Sequence and log index grow
+/// together, so this is a binary search over log indexes: about two reads per doubling of the log.
 pub fn audit_place_of(view: &dyn View, sequence: u64) -> Result<Option<AuditPlace>, ViewFault> {
     let head = trail_head(view)?;
     if sequence > head.sequence {
         return Ok(None);
     }
-    // The first entry at or after `low` may be too early, that at or after `high` is not.
+    // Invariant: the first entry at or after `low` may be too early, but the first at or after `high` is not.
     let (mut low, mut high) = (0, head.index);
     while low < high {
         let middle = low + (high - low) / 2;
-        // The last entry up to `middle`: if that one is early, so is all before it.
+        // If the last entry up to `middle` is too early, so are all entries before it.
         let last = audit_newest(view, Some(AuditPlace { index: middle + 1, ordinal: 0 }), 1)?;
         let early = last.first().is_none_or(|(_, entry)| entry.sequence < sequence);
         if early { low = middle + 1 } else { high = middle }
     }
-    // All entries of one index follow each other in sequence.
+    // The entries of one log index have consecutive sequences.
     let first = audit(view, AuditFrom::Index(low), u64::MAX, 1)?;
     Ok(first.first().map(|(place, entry)| {
         let ordinal = u16::try_from(sequence.saturating_sub(entry.sequence)).unwrap_or(u16::MAX);
@@ -245,7 +244,7 @@ pub fn audit_of_patient(
     found.iter().map(|(mark, _)| marked_entry(view, mark)).collect()
 }
 
-/// As [`audit_of_patient`], but the newest first, and before `before`.
+/// Like [`audit_of_patient`], but newest first, and starting before `before`.
 pub(crate) fn latest_audit_of_patient(
     view: &dyn View,
     patient: PatientId,
@@ -265,15 +264,15 @@ pub fn journal_key(node: NodeId, journal: JournalId) -> Vec<u8> {
     key(prefix::JOURNAL, &[&node.0.to_be_bytes(), journal.as_bytes()])
 }
 
-/// The last read of a node's journal that reached the trail; 0 if none did.
+/// Returns the sequence of the journal's last read that reached the audit trail, or 0 if none has.
 pub fn journal_last(view: &dyn View, node: NodeId, journal: JournalId) -> Result<u64, ViewFault> {
     Ok(read(view, &journal_key(node, journal))?.unwrap_or_default())
 }
 
-/// A log index before which nothing changed at `since` or later. Changes are in the order of their times. Reads are not, because
-/// a node may bring them days later.
+/// Returns a log index below which no change has a time of `since` or later. The search relies on changes being ordered by time.
+/// It skips reads, because a node may report them days later.
 pub fn audit_index_at(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFault> {
-    /// After so many log entries of reads, the search settles for an earlier index.
+    /// After skipping this many log entries of reads, the search settles for an earlier index.
     const PASSED_MAX: usize = 5_000;
     let (mut low, mut high) = (0, trail_head(view)?.index.saturating_add(1));
     while low < high {

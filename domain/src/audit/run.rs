@@ -1,20 +1,20 @@
-//! A *run*: entries of the trail that one log entry caused, stored in one row. They mostly repeat actor, time and request, and
-//! their sequence and `previous` follow from the entry before. So a row stores only what differs from that.
+//! A *run* stores audit entries of one log entry in a single row. The entries mostly repeat the actor, time and request, and
+//! their sequence and `previous` follow from the preceding entry. So the row stores only the fields that differ.
 //!
 //! ```text
 //! count | first entry | (mask | the fields whose bits are set)*        each a CBOR item; bit n stands for the field n
 //! ```
-//! A run of one has no count. Below format level 6, each entry is such a run.
+//! A run of one entry has no count. Below format level 6, every run has one entry.
 
 use super::chain::entry_digest;
 use crate::trail::AuditEntry;
 use minicbor::data::Type;
 use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 
-/// A reader of one entry opens its whole row.
+/// Runs are kept short, because reading one entry decodes its whole row.
 pub(super) const RUN_ENTRIES_MAX: u16 = 32;
 
-/// The value of a row of the trail. It has at least one entry.
+/// The value of an audit trail row. It has at least one entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AuditRun(pub Vec<AuditEntry>);
 
@@ -40,7 +40,7 @@ impl Encode<()> for AuditRun {
     }
 }
 
-/// A run to be written. Its writer has computed the digest of each entry for the chain already.
+/// A run to encode, with the entry digests that the caller has already computed for the chain.
 pub(super) struct HashedRun<'a> {
     pub(super) entries: &'a [AuditEntry],
     pub(super) digests: &'a [[u8; 32]],

@@ -10,13 +10,13 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Certificates in one command.
+/// The most certificates in one command.
 pub const BATCH_MAX: usize = 100;
-/// RFC 5280 allows 20 bytes.
+/// RFC 5280 allows a serial number of 20 bytes, which is 40 hex digits.
 const SERIAL_DIGITS_MAX: usize = 40;
 const IDENTITY_BYTES_MAX: usize = 320;
 
-/// Starts a lease, or starts a lapsed one again.
+/// Starts a certificate's lease, or restarts a lapsed lease.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Admit(#[n(0)] pub Certificate);
 
@@ -48,7 +48,7 @@ impl Rule for Admit {
     }
 }
 
-/// Ends certificates for good, also those that the network has not seen yet.
+/// Revokes certificates permanently, including ones that the cluster has not seen yet.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Revoke(#[n(0)] pub Vec<Certificate>);
 
@@ -78,7 +78,7 @@ impl Rule for Revoke {
     }
 }
 
-/// Extends the valid leases among these certificates. The trail does not list it: it would, daily, for each node.
+/// Extends the leases of those certificates that are still valid. It writes no audit entry, because each node sends it daily.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteUse(#[n(0)] pub Vec<Certificate>);
 
@@ -98,7 +98,8 @@ impl Rule for NoteUse {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut table = Table::open(case)?;
         for certificate in &self.0 {
-            // The first node of a new or restored network has nobody to admit it. No other gets here without a row.
+            // The first node of a new or restored cluster has nobody to admit its certificate. No other node gets here without a
+            // row.
             let is_own = certificate.identity.ends_with(&format!("/node/{}", case.via));
             let row = match rows::certificate(case.view, &certificate.serial)? {
                 Some(row) => Some(row).filter(|row| row.validity(&table.before) == Validity::Valid),
@@ -123,7 +124,7 @@ fn check(certificates: &[Certificate]) -> Result<(), Rejection> {
     })
 }
 
-/// The changes of one command.
+/// Collects one command's changes to the certificate table.
 struct Table<'a> {
     case: &'a Case<'a>,
     before: LeaseClock,
@@ -138,7 +139,8 @@ impl<'a> Table<'a> {
         Ok(Self { case, before, clock: before.advanced(case.at), added: 0, changes: Changes::new() })
     }
 
-    /// `None` if the table is full. Expired predecessors make room, so monthly renewals do not fill it.
+    /// Builds a new row, or returns `None` if the table is full. Expired certificates of the same identity are deleted, so that
+    /// monthly renewals do not fill the table.
     fn new_row(&mut self, certificate: &Certificate) -> Result<Option<CertificateRow>, ViewFault> {
         let all = rows::certificates(self.case.view)?;
         if all.len() + self.added >= CERTIFICATES_MAX {

@@ -1,14 +1,14 @@
-//! Which certificates the network accepts.
+//! Decides which certificates the cluster accepts.
 //!
-//! A *leased* certificate is valid as long as its root, and nodes accept it only while its row says so. Other certificates
-//! expire by themselves; their rows give the trail a name and let an operator revoke them.
+//! A *leased* certificate expires only with its root, and nodes accept it only while its row says that it is valid. Other
+//! certificates expire on their own. Their rows give the audit trail a name, and let an operator revoke them.
 //!
 //! ```text
 //! Admit ──► valid ──► 90 lease days without NoteUse ──► lapsed ──► Admit (not for nodes) ──► valid
 //!             └──► Revoke ──► revoked, for good
 //! ```
-//! Leases count *lease days*, not dates. One entry advances that count by 31 at most, so neither a wrong clock nor a clinic
-//! that was closed for a year ends every lease at once.
+//! Leases are measured in *lease days*, not dates. One log entry advances the day counter by 31 at most, so neither a wrong clock
+//! nor a clinic that was closed for a year ends every lease at once.
 
 mod commands;
 pub(crate) mod rows;

@@ -1,4 +1,4 @@
-//! Hands each command to the area that has its rule.
+//! Dispatches each command to the module that implements its rule.
 
 use super::Command;
 use crate::outcome::Rejection;
@@ -9,7 +9,7 @@ use crate::{
 };
 
 impl Command {
-    /// Hands the command to its area.
+    /// Calls `ask` with this command's rule.
     fn ask<T>(&self, ask: impl FnOnce(&dyn Rule) -> T) -> T {
         match self {
             Self::CreateCluster {

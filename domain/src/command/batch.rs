@@ -16,7 +16,6 @@ use minicbor::{Decode, Decoder, Encode};
 /// Each part is decided and audited as if it had an entry of its own, and sees what the parts before it wrote.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Batch {
-    /// What the refusal of one part means for the others.
     #[n(0)]
     pub grouping: Grouping,
     /// At most [`Batch::PARTS_MAX`].
@@ -24,14 +23,14 @@ pub struct Batch {
     pub parts: Vec<Part>,
 }
 
-/// What the refusal of one part means for the others.
+/// How the rejection of one part affects the other parts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Grouping {
-    /// Nothing, unless they build on it.
+    /// The other parts are unaffected, unless they build on the rejected part.
     #[n(0)]
     Each,
-    /// None of them takes effect.
+    /// No part takes effect.
     #[n(1)]
     AllOrNothing,
 }
@@ -39,24 +38,23 @@ pub enum Grouping {
 /// One command of a batch.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Part {
-    /// A write of the batch's actor. The batch's request id makes it safe to repeat.
+    /// A write by the batch's actor. The batch's request id makes it safe to retry.
     #[n(0)]
     Write {
-        /// A person with several roles may need another one for each write.
+        /// A person with several roles may need a different role for each write.
         #[n(0)]
         role: Role,
-        /// An earlier part whose key or content the node used to seal this one. This part is refused unless that one has
-        /// changed its object: somebody else may have been faster, with another key.
+        /// The index of an earlier part whose key or content the node used to encrypt this part. This part is rejected unless the
+        /// earlier part changed its object, because somebody else may have created the object first with another key.
         #[n(1)]
         builds_on: Option<u16>,
-        /// What to do.
         #[cbor(n(2), decode_with = "decode_part")]
         command: Box<Command>,
     },
-    /// A write that the node could not seal. It keeps its place, so that a repetition gets the same answers.
+    /// A write that the node could not encrypt. It keeps its position, so that a retry gets the same outcomes.
     #[n(1)]
     Refused(#[n(0)] Rejection),
-    /// A request with an id and a kept answer of its own, because a copy of it may travel alone.
+    /// A request with its own id and stored outcome, because a retry of it may arrive outside the batch.
     #[n(2)]
     Request {
         /// As in an [`Envelope`].
@@ -71,16 +69,15 @@ pub enum Part {
         /// As in an [`Envelope`].
         #[n(3)]
         not_after: ClusterTime,
-        /// What to do.
         #[cbor(n(4), decode_with = "decode_part")]
         command: Box<Command>,
     },
 }
 
 impl Batch {
-    /// The size of an entry usually ends a batch sooner.
+    /// The size limit of a log entry usually ends a batch sooner.
     pub const PARTS_MAX: usize = 256;
-    /// The number of [`Command::Batch`].
+    /// The CBOR index of [`Command::Batch`].
     pub(super) const NUMBER: u32 = 160;
 
     fn commands(&self) -> impl Iterator<Item = &Command> {
@@ -90,19 +87,19 @@ impl Batch {
         })
     }
 
-    /// How many answers it keeps besides its own.
+    /// Counts the parts that store an outcome of their own.
     pub(crate) fn requests(&self) -> usize {
         self.parts.iter().filter(|part| matches!(part, Part::Request { .. })).count()
     }
 }
 
 impl Part {
-    /// The envelope's command, in the envelope's role.
+    /// Makes a `Write` part from the envelope's command and role.
     pub fn write(envelope: Envelope, builds_on: Option<u16>) -> Self {
         Self::Write { role: envelope.actor.role, builds_on, command: Box::new(envelope.command) }
     }
 
-    /// The whole envelope.
+    /// Makes a `Request` part, which keeps the envelope's request id and actor.
     pub fn request(envelope: Envelope) -> Self {
         let Envelope { request_id, content_tag, actor, not_after, command, .. } = envelope;
         Self::Request { request_id, content_tag, actor, not_after, command: Box::new(command) }
@@ -110,7 +107,8 @@ impl Part {
 }
 
 impl Rule for Batch {
-    /// Each part needs its own right. The first one stands for a batch that is refused as a whole.
+    /// Returns the first part's right, for the audit entry of a batch that is rejected as a whole. Each part is checked
+    /// separately.
     fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let of_none = || Ok(Right::new(Module::Patients, Action::Amend, Object::Many));
         self.commands().next().map_or_else(of_none, |first| first.right(view))
@@ -126,14 +124,14 @@ impl Rule for Batch {
         hold(self.grouping == Grouping::Each || self.requests() == 0, Field::Kind)
     }
 
-    /// Only `apply` can decide a batch, because each part writes to the trail.
+    /// Always rejects. Only `apply` can decide a batch, because each part writes to the audit trail.
     fn decide(&self, _: &Case<'_>) -> Ruling {
         Err(Rejection::Invalid { field: Field::Kind }.into())
     }
 }
 
 impl Command {
-    /// Every command that this one carries, through a batch, a delivery or an import; or else this one.
+    /// Returns the commands inside a batch, a delivery or an import. Any other command returns itself.
     pub fn all_carried_mut(&mut self) -> Vec<&mut Self> {
         let Self::Batch(batch) = self else { return vec![self.carried_mut()] };
         let carried = batch.parts.iter_mut().filter_map(|part| match part {
@@ -144,7 +142,7 @@ impl Command {
     }
 }
 
-/// Refuses a batch inside a batch, of which one entry could nest enough to overflow the stack.
+/// Rejects a batch inside a batch, because one entry could nest deeply enough to overflow the stack.
 fn decode_part<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
     let mut ahead = decoder.probe();
     ahead.array()?;

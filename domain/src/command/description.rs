@@ -1,7 +1,7 @@
-//! The one description of each command: what it writes, and whether batches, imports and outboxes take it.
+//! Describes each command in one place: what it writes, and whether batches, imports and outboxes accept it.
 //!
-//! The match has no default arm, so a new command does not compile until it is described. The rules read the description,
-//! so that of a released command may change only with a format level.
+//! The match has no default arm, so a new command does not compile until it is described. The rules read these descriptions, so a
+//! released command's description may change only with a new format level.
 
 use super::Command;
 use crate::agenda::{AmendAppointment, Amendment};
@@ -11,23 +11,24 @@ use crate::people::{Authenticate, Change, Manage, Step};
 use crate::provisional::Action;
 use crate::trail::Object;
 
-/// What batches, imports and outboxes know of a write without reading a row.
+/// The facts about a write that batches, imports and outboxes need without reading a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Description {
-    /// The object that the trail names. Batches and outboxes order the writes to one object by it, so every write that an
-    /// outbox takes has one.
+    /// The object that the audit entry names. Batches and outboxes use it to order writes to the same object, so it is set for
+    /// every write that an outbox accepts.
     pub object: Option<Object>,
-    /// The patient, if the write names one. Otherwise the object's row does.
+    /// The patient, if the command names one. Otherwise the patient is found in the object's row.
     pub patient: Option<PatientId>,
-    /// Whether it makes version 1 of its object.
+    /// Whether the write creates version 1 of its object.
     pub is_creation: bool,
-    /// The version of the object that its author saw.
+    /// The object's version that the write's author saw.
     pub seen_version: Option<u32>,
-    /// Nodes look for changes of members, keys and levels in whole entries, so a batch takes only the clinic's work.
+    /// Only the clinic's everyday writes fit a batch, because nodes do not look inside batches for changes of members, keys or
+    /// levels.
     pub fits_a_batch: bool,
-    /// The deeds for which an import may carry it.
+    /// The roles in which an import may wrap the command.
     pub deeds: &'static [Deed],
-    /// What it is in an outbox; `None` if it always needs a majority.
+    /// The command's action in an outbox. `None` if the command always needs a majority.
     pub outbox: Option<Action>,
 }
 
@@ -43,22 +44,22 @@ impl Description {
         outbox: None,
     };
 
-    /// The first version of an object of a patient. Batches and outboxes take it.
+    /// Describes a write that creates a patient's object. Batches and outboxes accept it.
     pub fn creation(action: Action, object: Object, patient: PatientId) -> Self {
         Self { patient: Some(patient), is_creation: true, fits_a_batch: true, ..Self::provisional(action, object) }
     }
 
-    /// The next version of an object of a patient. Batches and outboxes take it.
+    /// Describes a write that adds a version to a patient's object. Batches and outboxes accept it.
     pub fn change(action: Action, object: Object, seen_version: u32) -> Self {
         Self { seen_version: Some(seen_version), fits_a_batch: true, ..Self::provisional(action, object) }
     }
 
-    /// A write without versions that outboxes take.
+    /// Describes an unversioned write that outboxes accept.
     pub fn provisional(action: Action, object: Object) -> Self {
         Self { outbox: Some(action), ..Self::of(object) }
     }
 
-    /// Lets imports carry it for these deeds.
+    /// Lets imports wrap the command in these roles.
     #[must_use]
     pub fn imported(self, deeds: &'static [Deed]) -> Self {
         Self { deeds, ..self }
@@ -71,12 +72,12 @@ impl Description {
 }
 
 impl Command {
-    /// Describes this command, and not one that it carries.
+    /// Describes this command itself, not a command that it wraps.
     pub fn description(&self) -> Description {
         self.describe().0
     }
 
-    /// The description, and the objects that an import marks when it carries the command.
+    /// Returns the description, and the objects that an import marks when it wraps the command.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn describe(&self) -> (Description, Vec<Target>) {
         use Deed::{Retract, Undo, Write};

@@ -1,11 +1,11 @@
-//! How an import carries a command.
+//! Wraps commands in `Command::Import`.
 
 use super::Command;
 use crate::id::ImportId;
 use crate::imports::{Deed, Target};
 
 impl Command {
-    /// The command as a write of `import`. One that no import marks, such as a new room, stays as it is.
+    /// Wraps the command as a write of `import`. A command that imports do not track, such as a new room, is returned unchanged.
     #[must_use]
     pub fn within(self, import: Option<ImportId>) -> Self {
         match import {
@@ -14,13 +14,13 @@ impl Command {
         }
     }
 
-    /// The command inside an import.
+    /// Wraps the command in an import, in the role `deed`.
     #[must_use]
     pub fn for_import(self, import: ImportId, deed: Deed) -> Self {
         Self::Import { import, deed, command: Box::new(self) }
     }
 
-    /// Empty if the command does not fit the deed.
+    /// Returns the objects that the import marks, or none if an import may not wrap the command in the role `deed`.
     pub(super) fn targets(&self, deed: Deed) -> Vec<Target> {
         let (description, targets) = self.describe();
         if description.deeds.contains(&deed) { targets } else { Vec::new() }

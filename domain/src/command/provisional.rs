@@ -1,4 +1,4 @@
-//! How a delivery carries a command that a unit took while it was cut off.
+//! Support for `Command::Deliver`, which wraps a command that a unit accepted while it was cut off.
 
 use super::{Batch, Command};
 use crate::provisional::{Action, Manner};
@@ -6,16 +6,16 @@ use crate::time::ClusterTime;
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder};
 
-/// The numbers of [`Command::Deliver`], [`Command::Import`] and [`Command::Batch`].
+/// The CBOR indexes of [`Command::Deliver`], [`Command::Import`] and [`Command::Batch`].
 const CARRIERS: [u32; 3] = [95, 100, Batch::NUMBER];
 
 impl Command {
-    /// `None` for a command that always needs a majority.
+    /// Returns how an outbox treats the command, or `None` if the command always needs a majority.
     pub fn provisional_manner(&self) -> Option<Manner> {
         self.description().outbox.map(Action::manner)
     }
 
-    /// The command that a delivery or an import carries, or this one.
+    /// Returns the command inside a delivery or an import. Any other command returns itself.
     pub fn carried_mut(&mut self) -> &mut Self {
         match self {
             Self::Deliver { command, .. } | Self::Import { command, .. } => command,
@@ -23,7 +23,7 @@ impl Command {
         }
     }
 
-    /// When a unit took it, if it is a delivery.
+    /// For a delivery, returns when the cut-off unit accepted the command.
     pub(crate) fn made_at(&self) -> Option<ClusterTime> {
         match self {
             Self::Deliver { origin, .. } => Some(origin.made_at),
@@ -32,7 +32,7 @@ impl Command {
     }
 }
 
-/// Refuses a carrier inside a carrier, of which one entry could nest enough to overflow the stack.
+/// Rejects a wrapper command inside another, because one entry could nest deeply enough to overflow the stack.
 pub(super) fn decode_carried<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
     let mut ahead = decoder.probe();
     ahead.array()?;

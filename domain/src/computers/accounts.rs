@@ -1,4 +1,4 @@
-//! The life of a computer's account.
+//! Commands that create, change, renew and close a computer's backup account.
 
 use super::rights::{in_use, known, upon_computer};
 use super::rows::{self, Account, ComputerRow};
@@ -16,13 +16,13 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Ten for each of fifty units. They fit one page of rows.
+/// Allows ten computers for each of 50 units, which still fit one page of rows.
 pub const COMPUTERS_MAX: usize = 500;
-/// A smaller quota is a mistake about the unit of measure.
+/// A smaller quota almost certainly means that the operator used the wrong unit of measure.
 pub const QUOTA_BYTES_MIN: u64 = 1 << 20;
 const EVERY_MS_MAX: u64 = 366 * 24 * 60 * 60 * 1_000;
 
-/// Why a computer cannot use its account, whatever password it shows.
+/// Rejects a computer whose account is closed or was ended by a key rotation, whatever password it presents.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -41,7 +41,7 @@ pub(super) fn is_current(view: &dyn View, account: &Account) -> Result<bool, Vie
     Ok((safe_since(view, network.epoch)?..=network.epoch).contains(&account.epoch))
 }
 
-/// The computer that sends a command about its own repository.
+/// Loads the computer's row, and checks that the command comes from that computer and that its account works.
 pub(super) fn sender(case: &Case<'_>, computer: &str) -> Result<ComputerRow, Stop> {
     let row = known(case.view, computer)?;
     if case.actor != row.actor() {
@@ -51,8 +51,8 @@ pub(super) fn sender(case: &Case<'_>, computer: &str) -> Result<ComputerRow, Sto
     Ok(row)
 }
 
-/// The accounts of the newest rows, for rows that are restored to an earlier time. So a password that an operator has ended
-/// stays ended, and no handover or hour of pruning of that time is open.
+/// Copies the newest accounts into rows that were restored to an earlier time, and closes any open handover or pruning window. So
+/// a password that an operator has revoked stays revoked.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -61,7 +61,7 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View) -> Result<Changes, Vie
     for then in rows::computers(restored)? {
         let account = match rows::computer(newest, &then.name)?.filter(|now| now.id == then.id) {
             Some(now) if now.removed_at.is_none() => now.account,
-            // Its backups come back, and its account works only after a renewal.
+            // The computer was removed since. Its backups are restored, but its account works only after a renewal.
             _ => Account { epoch: 0, ..then.account.clone() },
         };
         edit.put(rows::computer_key(&then.name), &ComputerRow { account, handover: None, pruning_until: None, ..then });
@@ -69,7 +69,7 @@ pub fn carry_over(restored: &dyn View, newest: &dyn View) -> Result<Changes, Vie
     Ok(edit.into_changes())
 }
 
-/// Writes a computer's row, unless it is as before.
+/// Writes a computer's row, unless it is unchanged.
 pub(super) fn save(before: &ComputerRow, row: &ComputerRow) -> Done {
     if before == row { Done::unchanged(1) } else { Done::row(rows::computer_key(&row.name), row) }
 }
@@ -79,19 +79,17 @@ fn check_terms(quota_bytes: Option<u64>, every_ms: Option<u64>) -> Result<(), Re
     hold(every_ms.is_none_or(|ms| ms <= EVERY_MS_MAX), Field::Period)
 }
 
-/// A new computer. The same name in the same unit again changes nothing, so it keeps its passwords.
+/// Adds a computer. Adding the same name in the same unit again changes nothing, so the computer keeps its passwords.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Add {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// Random.
+    /// Chosen at random.
     #[n(1)]
     pub id: ComputerId,
-    /// Where it stands.
     #[n(2)]
     pub unit: UnitId,
-    /// Its first passwords.
     #[n(3)]
     pub account: Account,
     /// See [`ComputerRow::quota_bytes`].
@@ -143,16 +141,16 @@ impl Rule for Add {
     }
 }
 
-/// Another quota or period. A quota below what is used refuses new files, and deletes none.
+/// Changes a computer's quota or backup interval. A quota below the current usage rejects new files, but deletes none.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Change {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// `None` keeps it.
+    /// `None` keeps the current quota.
     #[n(1)]
     pub quota_bytes: Option<u64>,
-    /// `None` keeps it.
+    /// `None` keeps the current interval.
     #[n(2)]
     pub every_ms: Option<u64>,
 }
@@ -171,13 +169,13 @@ impl Rule for Change {
     }
 }
 
-/// Another password for the account.
+/// Gives a computer's account a new password.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Renew {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// The next version, with the same restic password.
+    /// The account's next version. The restic password stays the same.
     #[n(1)]
     pub account: Account,
 }
@@ -194,7 +192,7 @@ impl Rule for Renew {
         if self.account.version != row.account.version.saturating_add(1) {
             return Err(Rejection::StaleVersion { current: row.account.version }.into());
         }
-        // The former password has ended, and with it every installation.
+        // The old password no longer works, so no existing installation of the script does either.
         let (account, installation, second_writer_at) = (self.account.clone(), None, None);
         Ok(save(&row, &ComputerRow { account, installation, second_writer_at, ..row.clone() }))
     }

@@ -1,4 +1,4 @@
-//! Follows how far a repository is at two sites, and records files that no site has.
+//! Tracks how much of a repository is stored at two sites, and records files that no site has.
 
 use super::deletion::drop_file;
 use super::rights::{known, upon_computer};
@@ -13,19 +13,19 @@ use crate::rule::{Case, Done, Rule, Ruling};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Files whose receipts one entry counts.
+/// The most files whose receipts one log entry checks.
 const COUNTED_MAX: usize = 256;
-/// Files that one entry declares lost.
+/// The most files that one log entry declares lost.
 pub const LOST_MAX: usize = 64;
 
-/// How far the repository is at two sites. After the loss of a store the count begins again.
+/// Returns how far the repository is stored at two sites. After the loss of a store, the count starts again from zero.
 pub(super) fn copied(view: &dyn View, holders: &Holders, computer: ComputerId) -> Result<Copied, ViewFault> {
     let counts = |store: &StoreOf| holders.0.get(&store.node).is_some_and(|now| now.incarnation == store.incarnation);
     let row = read::<Copied>(view, &rows::copied_key(computer))?;
     Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
 }
 
-/// Every file with a lower number has reached two sites, though a store may have been lost since.
+/// Returns a file number below which every file has reached two sites, though a store may have been lost since.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -33,7 +33,7 @@ pub fn copied_below(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFa
     Ok(read::<Copied>(view, &rows::copied_key(computer))?.map_or(0, |row| row.below))
 }
 
-/// The files from the first one that is not known to be at two sites, at most `limit`.
+/// Lists up to `limit` files, starting with the first that is not known to be at two sites.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -46,7 +46,7 @@ pub fn waiting(
     rows::arrivals(view, computer, copied(view, holders, computer)?.below, limit)
 }
 
-/// Whether [`NoteCopied`] would pass this file.
+/// Whether the file is at two sites, so that [`NoteCopied`] would advance past it.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -54,7 +54,7 @@ pub fn can_advance(view: &dyn View, holders: &Holders, file: &Arrival) -> Result
     Ok(Copies::of(view, holders, file.upload)?.sites >= SITES_MIN)
 }
 
-/// The leader asks the rule to count the receipts of the next files.
+/// Advances the count of files that are at two sites, by checking the next files' receipts. The leader proposes it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteCopied {
     /// The computer's name.
@@ -88,14 +88,14 @@ impl Rule for NoteCopied {
     }
 }
 
-/// The leader has asked every member, and none has these files whole. They leave the repository, so that restic can see
-/// that they are missing.
+/// Declares files lost, after the leader has asked every member and none has them intact. The files are dropped from the
+/// repository, so that restic sees that they are missing.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteLost {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// Their numbers.
+    /// The lost files' arrival numbers.
     #[n(1)]
     pub numbers: Vec<u64>,
 }
@@ -114,7 +114,8 @@ impl Rule for NoteLost {
             let Some(Arrival { file, .. }) = read(&edit, &rows::arrival_key(computer.id, *number))? else { continue };
             drop_file(&mut edit, &mut computer, file)?;
             lost += 1;
-            // No other file names a snapshot. A deleted file counts, because an undo would bring back what names it.
+            // A lost snapshot is no damage, because no other file references it. A lost file that was already deleted does count,
+            // because an undo would bring back the files that reference it.
             if file.kind != FileKind::Snapshot {
                 let files = computer.damage.map_or(0, |damage| damage.files).saturating_add(1);
                 computer.damage = Some(Damage { files, replace_below: None });

@@ -1,4 +1,5 @@
-//! Deletes files in two steps. restic hides a file, in an hour that an operator allows. The leader drops it 30 days after that.
+//! Backup files are deleted in two steps. restic's deletion only hides a file, and needs a pruning window that an operator has
+//! opened. The leader drops the file 30 days later.
 //!
 //! The 30 days count from the deletion and not from the file's arrival, because a young snapshot needs old packs.
 
@@ -22,18 +23,18 @@ use minicbor::{Decode, Encode};
 
 /// The longest time for which one command allows pruning.
 pub const PRUNING_MS_MAX: u32 = 60 * 60 * 1_000;
-/// Files that one entry brings back. Bookings wait behind it.
+/// The most files that one log entry undeletes. It is limited because bookings wait behind that entry.
 const RESTORED_MAX: usize = 256;
-/// Files that one entry drops.
+/// The most files that one log entry drops.
 const EXPIRED_MAX: usize = 64;
 
-/// An operator lets restic delete.
+/// An operator opens a pruning window, in which restic may delete files.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AllowPruning {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// From now on; 0 ends it.
+    /// The window's length from now. 0 closes the window.
     #[n(1)]
     pub for_ms: u32,
 }
@@ -58,7 +59,7 @@ impl Rule for AllowPruning {
         row.pruning_by = (self.for_ms > 0 && level(case.view)? >= LEVEL_8).then_some(case.actor.id);
         let mut edit = Edit::new(case.view);
         if self.for_ms > 0 && level(case.view)? >= LEVEL_6 {
-            // Whatever restic deletes from now on, those packs stay missing.
+            // Record missing packs as damage before `deletions` is reset: they stay missing whatever restic deletes next.
             if row.missing_packs() > 0 {
                 row.damage.get_or_insert(Damage { files: row.missing_packs(), replace_below: None });
             }
@@ -83,7 +84,7 @@ pub(crate) fn end_pruning_by(case: &Case<'_>, edit: &mut Edit<'_>, author: Actor
     Ok(())
 }
 
-/// Ends the damage once restic has deleted every index file that may name a lost pack.
+/// Clears the damage once restic has deleted every index file that may reference a lost pack.
 fn end_repair(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
     if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
         && rows::in_use(view, (row.id, FileKind::Index), 0..below, 1)?.is_empty()
@@ -93,13 +94,12 @@ fn end_repair(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
     Ok(())
 }
 
-/// restic deletes a file. A lock goes for good, at any time.
+/// restic deletes a file. A lock file needs no pruning window, and is dropped at once.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DeleteFile {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// Its name.
     #[n(1)]
     pub file: FileName,
 }
@@ -143,7 +143,8 @@ impl Rule for DeleteFile {
     }
 }
 
-/// `restic forget --prune` would go on after the refusal, and delete the data of the snapshot that it could not delete.
+/// Rejects the deletion of the last complete snapshot, and undoes the pruning. `restic forget --prune` would continue after a
+/// plain rejection, and delete that snapshot's data.
 fn refuse_and_undo(case: &Case<'_>, mut computer: ComputerRow) -> Ruling {
     if level(case.view)? < LEVEL_7 {
         return Err(Rejection::AppendOnly.into());
@@ -154,7 +155,7 @@ fn refuse_and_undo(case: &Case<'_>, mut computer: ComputerRow) -> Ruling {
     Ok(Done { refusal: Some(Rejection::AppendOnly), ..go_on_undoing(edit, computer)? })
 }
 
-/// [`ExpireFiles`] continues with what one entry cannot bring back.
+/// Undeletes the next batch of files. [`ExpireFiles`] continues with the files that do not fit one log entry.
 fn go_on_undoing(mut edit: Edit<'_>, mut computer: ComputerRow) -> Ruling {
     if let Some(since) = computer.undoing_since
         && (bring_back(&mut edit, &mut computer, since)? as usize) < RESTORED_MAX
@@ -165,7 +166,7 @@ fn go_on_undoing(mut edit: Edit<'_>, mut computer: ComputerRow) -> Ruling {
     Ok(Done::changed(0, edit.into_changes()))
 }
 
-/// restic deletes snapshots, then the index, then packs. In the opposite order no snapshot is back before its data.
+/// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
 fn bring_back(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
     let mut restored = 0;
     for file in rows::deleted(edit, computer.id, (since..ClusterTime::MAX, Order::Descending), RESTORED_MAX)? {
@@ -186,11 +187,11 @@ pub(super) fn may_lack_data(view: &dyn View, row: &ComputerRow) -> Result<bool, 
     Ok(deleted.iter().any(|file| matches!(file.kind, FileKind::Index | FileKind::Pack)))
 }
 
-/// Follows whether the index may name a pack that is gone.
+/// Tracks whether restic's index may reference a deleted pack.
 fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> Result<(), ViewFault> {
     match kind {
         FileKind::Index => computer.deletions = Some(Deletions::Index),
-        // No index names a pack that came after the last index file.
+        // A pack that arrived after the last index file is not in any index.
         FileKind::Pack
             if computer.deletions != Some(Deletions::Index)
                 && !rows::in_use(view, (computer.id, FileKind::Index), number..u64::MAX, 1)?.is_empty() =>
@@ -215,7 +216,7 @@ fn take_out_of_deleted(edit: &mut Edit<'_>, computer: &mut ComputerRow, kind: Fi
     computer.deleted_bytes = computer.deleted_bytes.saturating_sub(charge(kind, row.bytes));
 }
 
-/// Lets restic see a deleted file again. An index file from before a repair brings the damage back with it.
+/// Makes a deleted file visible to restic again. An index file from before a repair marks the repository as damaged again.
 pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
     if file.kind == FileKind::Index && row.number < computer.whole_from {
         computer.damage.get_or_insert(Damage::default());
@@ -227,7 +228,7 @@ pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: F
     put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
 }
 
-/// Deletes a file's rows for good. `images` then buries its chunks.
+/// Deletes a file's rows permanently. The garbage collection in `images` then deletes its chunks.
 pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName) -> Result<(), ViewFault> {
     let Some(row) = rows::file(edit, computer.id, file)? else { return Ok(()) };
     if let Content::Chunks(upload) = row.content {
@@ -241,14 +242,14 @@ pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: F
     Ok(())
 }
 
-/// An operator undoes a removal, and some deletions. It also ends the time in which restic may delete.
-/// The version is the number of files.
+/// An operator undoes a computer's removal and recent deletions of its files. This also closes the pruning window. The outcome's
+/// version is the number of undeleted files.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RestoreDeleted {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// Only what was deleted at this time or later.
+    /// Only files that were deleted at this time or later are restored.
     #[n(1)]
     pub since: ClusterTime,
 }
@@ -276,14 +277,14 @@ impl Rule for RestoreDeleted {
     }
 }
 
-/// The time by which deletions age. It stands at zero for 30 days after a restore of the network, so that an old disk
-/// does not lose its deleted files before an operator can bring them back.
+/// Returns the time against which deleted files expire. It is zero for 30 days after a cluster restore, so that files restored
+/// from an old disk do not expire before an operator can undelete them.
 fn ageing(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
     let is_recent = archive::restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
     Ok(if is_recent { ClusterTime::default() } else { at })
 }
 
-/// What was deleted before this time cannot be restored at `at`.
+/// Returns the cut-off: files deleted before it can no longer be restored at `at`.
 fn expired_before(at: ClusterTime) -> ClusterTime {
     ClusterTime::saturating_from_millis(at.millis().saturating_sub(RESTORABLE_MS - 1))
 }
@@ -317,7 +318,7 @@ pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -
         || computer.deleted_files > 0 && !expired(view, computer, at, 1)?.is_empty())
 }
 
-/// Drops some files whose 30 days are over. A removed computer goes with its last file.
+/// Drops a batch of files that were deleted at least 30 days ago. A removed computer's row is deleted with its last file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ExpireFiles {
     /// The computer's name.

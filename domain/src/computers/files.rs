@@ -1,4 +1,5 @@
-//! Stores a file of a repository. The node has compared its bytes with its name, and has its chunks on disk.
+//! Stores a file of a restic repository. The node has already checked the file's digest against its name, and has its chunks on
+//! disk.
 
 use super::accounts::sender;
 use super::deletion::reinstate;
@@ -19,28 +20,29 @@ use minicbor::{Decode, Encode};
 pub const FILE_BYTES_MAX: u64 = 80 << 20;
 /// The config, a key and a lock have a few hundred bytes.
 pub const SMALL_FILE_BYTES_MAX: u64 = 4 << 10;
-/// Each file has rows on every node. So the quota limits their number too.
+/// The least that a file counts against the quota. Each file has rows on every node, so the quota must limit their number too.
 const CHARGE_BYTES_MIN: u64 = 64 << 10;
-/// restic tries 20 keys and then gives up, so more could hide the right one.
+/// restic tries 20 keys and then gives up, so more keys could hide the right one.
 const KEYS_MAX: usize = 16;
 /// Each backup that was killed leaves a lock.
 const LOCKS_MAX: usize = 256;
 
-/// What a file takes of the quota. A lock takes nothing, so that a computer with a full quota can still restore and prune.
+/// Returns the bytes that a file counts against the quota. Locks are free, so a computer with a full quota can still restore and
+/// prune.
 pub(super) fn charge(kind: FileKind, bytes: u64) -> u64 {
     if kind == FileKind::Lock { 0 } else { bytes.max(CHARGE_BYTES_MIN) }
 }
 
-/// What a repository makes of a file that is offered to it.
+/// The result of offering a file to a repository.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Admission {
-    /// It has room for it.
+    /// The file is new, and the repository has room for it.
     New,
-    /// It has a file of this name, deleted or not.
+    /// The repository already has a file of this name, which may be deleted.
     Known(FileRow),
 }
 
-/// Whether a repository takes a file of this name and size.
+/// Checks whether a repository accepts a file of this name and size.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -71,33 +73,31 @@ pub fn admit(
 /// The bytes of a new file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum NewContent {
-    /// For the kinds of [`FileKind::is_small`].
+    /// The bytes themselves, for the kinds of [`FileKind::is_small`].
     #[n(0)]
     Small(#[n(0)] Sealed),
-    /// For the others.
+    /// An upload of chunks, for all other kinds.
     #[n(1)]
     Chunks(#[n(0)] BackupUpload),
-    /// The node found the name among the deleted files.
+    /// No bytes are sent, because the node found the name among the deleted files.
     #[n(2)]
     Known,
 }
 
-/// Adds a file. A name is the digest of its bytes, so the same name again changes nothing, or brings a deleted file back.
+/// Adds a file. A file's name is the digest of its bytes, so storing a known name changes nothing, or undeletes the file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StoreFile {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// Its name.
     #[n(1)]
     pub file: FileName,
-    /// Its exact size.
+    /// The file's exact size.
     #[n(2)]
     pub bytes: u64,
-    /// Its bytes.
     #[n(3)]
     pub content: NewContent,
-    /// Set for a snapshot whose script will report it if it is complete.
+    /// Set for a snapshot that counts as incomplete until the backup script reports it complete.
     #[n(4)]
     pub flaw: Option<Flaw>,
 }
@@ -127,7 +127,7 @@ impl Rule for StoreFile {
         let (mut computer, mut edit) = (sender(case, &self.computer)?, Edit::new(case.view));
         let FileName { kind, .. } = self.file;
         match admit(case.view, &computer, self.file, self.bytes)?? {
-            // Its name says nothing about its bytes.
+            // The config's name is not a digest, so the offered bytes may differ from the stored ones.
             Admission::Known(_) if kind == FileKind::Config => return Err(Rejection::AppendOnly.into()),
             Admission::Known(row) if row.deleted_at.is_none() => return Ok(Done::unlisted(edit.into_changes())),
             _ if kind == FileKind::Key && !takes_keys(case, &computer)? => return Err(Rejection::AppendOnly.into()),
@@ -159,15 +159,15 @@ impl Rule for StoreFile {
     }
 }
 
-/// restic stops at the first key that it cannot parse, so one more key could hide every snapshot.
-/// `restic init` stores its key before the config. A later key needs an allowed hour.
+/// Whether a key file may be added. restic stops at the first key that it cannot parse, so one more key could hide every
+/// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
 fn takes_keys(case: &Case<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
     Ok(computer.may_prune(case.at)
         || rows::in_use(case.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
 }
 
-/// restic must see no key with a lower number. Such a key is of a `restic init` that was cut off before its config: it would keep
-/// the next one from starting, and it opens nothing.
+/// Returns the lowest file number of a key that restic may see. An older key is left from a `restic init` that was interrupted
+/// before it wrote the config. That key decrypts nothing, and would keep the next `restic init` from starting.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -185,7 +185,7 @@ pub(super) fn put_in_use(edit: &mut Edit<'_>, computer: &ComputerRow, file: File
     }
 }
 
-/// The trail lists snapshots and keys, and not the thousands of files that they consist of.
+/// Finishes a file command. Only configs, keys and snapshots get audit entries, not the thousands of other files.
 pub(super) fn done(kind: FileKind, edit: Edit<'_>) -> Done {
     match kind {
         FileKind::Config | FileKind::Key | FileKind::Snapshot => Done::changed(1, edit.into_changes()),

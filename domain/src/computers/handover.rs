@@ -1,5 +1,5 @@
-//! A computer's passwords open all that it has backed up. So an operator asks, a manager confirms, and the operator collects
-//! them once.
+//! Hands a computer's passwords to an operator. The passwords decrypt all of the computer's backups, so an operator requests
+//! them, a manager confirms, and the operator collects them once.
 
 use super::accounts::{check_account, save};
 use super::rights::{in_use, upon, upon_computer};
@@ -22,7 +22,7 @@ fn announced(case: &Case<'_>, row: &ComputerRow, kind: Sensitive, version: u32) 
     Ok(Done::changed(version, edit.into_changes()))
 }
 
-/// An operator asks for the passwords. This ends another operator's request. The version is the number of the handover.
+/// An operator requests the passwords, which cancels another operator's request. The outcome's version is the handover's number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AskHandover {
     /// The computer's name.
@@ -48,16 +48,15 @@ impl Rule for AskHandover {
     }
 }
 
-/// A manager confirms a handover, or somebody ends it.
+/// A manager confirms a handover, or a manager or operator declines it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DecideHandover {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// The handover that the person saw.
+    /// The number of the handover that the person saw.
     #[n(1)]
     pub number: u32,
-    /// The answer.
     #[n(2)]
     pub is_confirmed: bool,
 }
@@ -96,13 +95,14 @@ pub(crate) fn end_handovers_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorI
     Ok(())
 }
 
-/// The node is about to give the passwords to the operator who asked. The version is that of the account.
+/// Records that the node is about to give the passwords to the requesting operator. The outcome's version is the account's
+/// version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CollectSecrets {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// The node found that this network is a demo, which needs no manager.
+    /// The node found that this cluster is a demo, which needs no manager's confirmation.
     #[n(1)]
     pub is_trial: bool,
 }

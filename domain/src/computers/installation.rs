@@ -1,5 +1,5 @@
-//! Which installation of a computer's script makes its backups. After a move to a new computer, the old one may go on under
-//! the same name, and a restore must not give its files.
+//! Tracks which installation of the backup script makes a computer's backups. After a move to a new computer, the old one may
+//! keep backing up under the same name, and a restore must not return the old computer's files.
 
 use super::accounts::{save, sender};
 use super::rights::upon;
@@ -11,13 +11,13 @@ use crate::trail::Action;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A script was installed, or one that is not the newest installation has reported a backup.
+/// Records a new installation of the script, or that another installation has reported a backup.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteInstallation {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// The installation whose backups count from now on. `None` notes a second writer.
+    /// The installation whose backups count from now on. `None` records that a second installation is writing.
     #[n(1)]
     pub installation: Option<u64>,
 }

@@ -6,8 +6,8 @@
 //!     └► DeleteFile, in an allowed hour ─► deleted ─► RestoreDeleted, or after 30 days ExpireFiles
 //! ```
 //! Only a [complete](snapshots) snapshot counts as protected.
-//! A large file is a committed upload without an image, so `images` keeps its copies and no list of images shows it.
-//! No rule can read restic's index. So each assumes that a snapshot needs every file that arrived before it.
+//! A large file is stored as a committed upload without an image, so `images` maintains its copies but never lists it. The rules
+//! cannot read restic's index, so they assume that a snapshot needs every file that arrived before it.
 
 mod accounts;
 mod copies;

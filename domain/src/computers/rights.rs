@@ -1,4 +1,5 @@
-//! Who may do what with computers. A computer acts as a program of its unit, and the rules hold it to its own repository.
+//! Access rights for computers' backups. A computer acts in its unit's integration role, and the rules confine it to its own
+//! repository.
 
 use super::rows::{self, ComputerRow};
 use crate::outcome::{Rejection, What};
@@ -36,13 +37,13 @@ pub(super) fn known(view: &dyn View, computer: &str) -> Result<ComputerRow, Stop
     Ok(rows::computer(view, computer)?.ok_or(Rejection::Unknown { what: What::Computer })?)
 }
 
-/// A computer that was not removed.
+/// Loads a computer's row, and rejects the command if the computer was removed.
 pub(super) fn in_use(view: &dyn View, computer: &str) -> Result<ComputerRow, Stop> {
     let row = known(view, computer)?;
     if row.removed_at.is_some() { Err(Rejection::ComputerRemoved.into()) } else { Ok(row) }
 }
 
-/// The parts of a [`Rule`](crate::rule::Rule) that only differ by the action, for a command with the field `computer`.
+/// Implements `right` and `level` of [`Rule`](crate::rule::Rule) for a command with a `computer` field, given its action.
 macro_rules! upon_computer {
     ($action:ident) => {
         fn right(&self, view: &dyn crate::view::View) -> Result<crate::rule::Right, crate::view::ViewFault> {

@@ -20,25 +20,24 @@ use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
 
-/// A request for the passwords ends after a day, confirmed or not.
+/// A request for a computer's passwords expires after a day, confirmed or not.
 const HANDOVER_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// A computer with its account, and the sums of its repository.
+/// A computer's account, and the totals of its repository.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ComputerRow {
-    /// Another one each time that a name is used again.
+    /// A computer that reuses a name gets a new id.
     #[n(0)]
     pub id: ComputerId,
     /// Lowercase letters, digits and hyphens, 1 to 32.
     #[n(1)]
     pub name: String,
-    /// The unit whose key seals its files.
+    /// The unit whose key encrypts the computer's files.
     #[n(2)]
     pub unit: UnitId,
-    /// Its first backup is due from then on.
+    /// The computer's first backup is due from this time on.
     #[n(3)]
     pub added_at: ClusterTime,
-    /// Its passwords.
     #[n(4)]
     pub account: Account,
     /// The most that `used_bytes` may reach.
@@ -47,55 +46,55 @@ pub struct ComputerRow {
     /// How often a backup is expected; 0 for never.
     #[n(6)]
     pub every_ms: u64,
-    /// Deleted files count too, because they are still on the disks.
+    /// Includes deleted files, because they are still on the disks.
     #[n(7)]
     pub used_bytes: u64,
-    /// Files that can be restored.
+    /// The number of deleted files that can still be restored.
     #[n(8)]
     pub deleted_files: u64,
-    /// Their share of `used_bytes`.
+    /// The deleted files' share of `used_bytes`.
     #[n(9)]
     pub deleted_bytes: u64,
     /// The number of the next file.
     #[n(10)]
     pub next_number: u64,
-    /// The bytes of all files with chunks that ever arrived.
+    /// The total size of all chunked files that ever arrived.
     #[n(11)]
     pub arrived_bytes: u64,
     /// Set from the loss of a file until the index is repaired.
     #[n(12)]
     pub damage: Option<Damage>,
-    /// An index file with a lower number may name a lost pack.
+    /// An index file with a lower number may reference a lost pack.
     #[n(13)]
     pub whole_from: u64,
-    /// The end of the last time in which restic was allowed to delete.
+    /// The end of the latest pruning window, in which restic may delete files.
     #[n(14)]
     pub pruning_until: Option<ClusterTime>,
-    /// Set while its account is closed.
+    /// Set while the computer's account is closed.
     #[n(15)]
     pub removed_at: Option<ClusterTime>,
-    /// When its script reported a failure. The next complete snapshot clears it.
+    /// When the backup script reported a failure. The next complete snapshot clears it.
     #[n(16)]
     pub failed_at: Option<ClusterTime>,
-    /// How many handovers were asked for, which is the number of the last one.
+    /// The count of password handovers requested so far, which is also the latest handover's number.
     #[n(17)]
     pub handovers: u32,
-    /// The last one, unless it was collected or declined.
+    /// The latest password handover, unless it was collected or declined.
     #[n(18)]
     pub handover: Option<Handover>,
     /// A snapshot with a lower number arrived before the last repair ended, so it may need a lost file.
     #[n(19)]
     pub repaired_from: u64,
-    /// What restic has deleted since an operator last allowed pruning; from format level 6 on.
+    /// Sums up restic's deletions since an operator last allowed pruning. Set from format level 6 on.
     #[n(20)]
     pub deletions: Option<Deletions>,
     /// When an operator last allowed pruning; from format level 7 on.
     #[n(21)]
     pub pruning_since: Option<ClusterTime>,
-    /// Set while the files come back that restic has deleted since this time.
+    /// Set while a pruning is being undone: files that restic deleted since this time are being restored.
     #[n(22)]
     pub undoing_since: Option<ClusterTime>,
-    /// The digest of the one installation of its script whose backups count; from format level 8 on.
+    /// The digest of the one script installation whose backups count. Set from format level 8 on.
     #[n(23)]
     pub installation: Option<u64>,
     /// When another installation last reported a backup under this name.
@@ -106,19 +105,20 @@ pub struct ComputerRow {
     pub pruning_by: Option<ActorId>,
 }
 
-/// restic takes a pack out of its index before it deletes that pack. So packs that go while every index file stays may be needed.
+/// restic removes a pack from its index before deleting it. So if packs are deleted but no index file is, they may still be
+/// needed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Deletions {
-    /// This many packs, and no index file.
+    /// restic has deleted this many packs, and no index file.
     #[n(0)]
     OnlyPacks(#[n(0)] u64),
-    /// An index file, as in an ordinary pruning.
+    /// restic has deleted an index file, as it does in ordinary pruning.
     #[n(1)]
     Index,
 }
 
 impl ComputerRow {
-    /// How the computer appears in requests and in the trail.
+    /// Returns the actor that represents the computer in requests and in the audit trail.
     pub const fn actor(&self) -> Actor {
         let id = ActorId::from_bytes(*self.id.as_bytes());
         Actor { id, role: Role::Integration, unit: Some(self.unit), through: None }
@@ -129,7 +129,7 @@ impl ComputerRow {
         self.pruning_until.is_some_and(|until| at < until)
     }
 
-    /// How many packs are deleted that the index may still name.
+    /// Returns the number of deleted packs that the index may still reference.
     pub const fn missing_packs(&self) -> u64 {
         if let Some(Deletions::OnlyPacks(count)) = self.deletions { count } else { 0 }
     }
@@ -152,28 +152,28 @@ pub(super) fn restorable_until(deleted_at: ClusterTime) -> ClusterTime {
 /// The passwords of a computer.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Account {
-    /// From 1 on. The frame of `secrets` is bound to it.
+    /// Starts at 1. The ciphertext of `secrets` is bound to this version.
     #[n(0)]
     pub version: u32,
-    /// The key epoch in which it was made. A rotation after an exposure or a loss ends it.
+    /// The key epoch in which the account was created. A rotation after a key exposure or loss ends the account.
     #[n(1)]
     pub epoch: u32,
-    /// Of the account's password, which is random and too long to guess.
+    /// The digest of the account's password, which is random and too long to guess.
     #[n(2)]
     pub digest: Tag,
-    /// That password and restic's, sealed under the unit's key.
+    /// The account's password and restic's password, encrypted under the unit's key.
     #[n(3)]
     pub secrets: Sealed,
 }
 
-/// Files were lost that restic's index may still name.
+/// Records that files were lost which restic's index may still reference.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Damage {
-    /// How many.
+    /// The number of lost files.
     #[n(0)]
     pub files: u64,
-    /// The index is repaired once no index file below this number is in use. Allowing pruning sets it, and not the
-    /// loss: a backup that ran during the loss writes further index files that name lost packs.
+    /// The index is repaired once no index file below this number is in use. The field is set when pruning is allowed, not at the
+    /// loss, because a backup that ran during the loss writes more index files that reference lost packs.
     #[n(1)]
     pub replace_below: Option<u64>,
 }
@@ -181,13 +181,13 @@ pub struct Damage {
 /// An operator's request for the passwords.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Handover {
-    /// Only this operator can collect them.
+    /// Only this operator can collect the passwords.
     #[n(0)]
     pub asked_by: ActorId,
-    /// It ends a day later.
+    /// The request expires a day after this time.
     #[n(1)]
     pub asked_at: ClusterTime,
-    /// A manager.
+    /// The manager who confirmed the request.
     #[n(2)]
     pub confirmed_by: Option<ActorId>,
 }
@@ -195,7 +195,6 @@ pub struct Handover {
 /// The directories of a restic repository.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "restic's names")]
 pub enum FileKind {
     #[n(0)]
     Config = 0,
@@ -212,10 +211,10 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// All of them.
     pub const ALL: [Self; 6] = [Self::Config, Self::Key, Self::Lock, Self::Snapshot, Self::Index, Self::Pack];
 
-    /// Whether its bytes are in its row. So no lost disk takes a key with it, and locks leave no chunks to delete.
+    /// Whether such a file's bytes are stored in its row. That way a lost disk cannot lose a key, and locks leave no chunks to
+    /// delete.
     pub const fn is_small(self) -> bool {
         matches!(self, Self::Config | Self::Key | Self::Lock)
     }
@@ -224,10 +223,9 @@ impl FileKind {
 /// Names a file within its repository.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct FileName {
-    /// Its directory.
     #[n(0)]
     pub kind: FileKind,
-    /// Of its bytes, which restic has encrypted. All zero for the config.
+    /// The digest of the file's bytes as restic encrypted them. All zeros for the config.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub sha256: [u8; 32],
 }
@@ -235,22 +233,20 @@ pub struct FileName {
 /// A file of a repository. Only `deleted_at` and `flaw` ever change.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FileRow {
-    /// Its place in the order of arrival.
+    /// The file's position in the order of arrival.
     #[n(0)]
     pub number: u64,
-    /// Its exact size.
+    /// The file's exact size.
     #[n(1)]
     pub bytes: u64,
-    /// When it arrived.
     #[n(2)]
     pub stored_at: ClusterTime,
-    /// Where its bytes are.
     #[n(3)]
     pub content: Content,
-    /// Set while restic does not see it.
+    /// Set while the file is deleted, which hides it from restic.
     #[n(4)]
     pub deleted_at: Option<ClusterTime>,
-    /// Why a snapshot does not count; from format level 6 on.
+    /// Set for a snapshot that counts as incomplete, from format level 6 on.
     #[n(5)]
     pub flaw: Option<Flaw>,
 }
@@ -259,16 +255,16 @@ pub struct FileRow {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Flaw {
-    /// Its script reports each complete snapshot, and has not reported this one.
+    /// The backup script reports each complete snapshot, and has not reported this one.
     #[n(0)]
     Unreported,
-    /// The run that made it has failed.
+    /// The backup run that wrote the snapshot failed.
     #[n(1)]
     Failed,
 }
 
 impl FileRow {
-    /// Whether restic sees the file: today, or in the repository as it was at a time.
+    /// Whether restic sees the file, either currently or in the repository as it was at `as_of`.
     pub fn is_seen(&self, as_of: Option<ClusterTime>) -> bool {
         match as_of {
             None => self.deleted_at.is_none(),
@@ -277,55 +273,52 @@ impl FileRow {
     }
 }
 
-/// Where the bytes of a file are. They are sealed under the unit's key.
+/// The location of a file's bytes, which are encrypted under the unit's key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Content {
-    /// Here.
+    /// The bytes are stored in the row.
     #[n(0)]
     Small(#[n(0)] Sealed),
-    /// In the chunks of this upload.
+    /// The bytes are in the chunks of this upload.
     #[n(1)]
     Chunks(#[n(0)] UploadId),
 }
 
-/// A file with chunks, in the order of arrival.
+/// A chunked file's entry in the index by order of arrival.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Arrival {
-    /// Its place in that order.
     #[n(0)]
     pub number: u64,
-    /// Its name.
     #[n(1)]
     pub file: FileName,
-    /// Its chunks.
     #[n(2)]
     pub upload: UploadId,
-    /// [`ComputerRow::arrived_bytes`] with this file.
+    /// The value of [`ComputerRow::arrived_bytes`] after this file arrived.
     #[n(3)]
     pub arrived_bytes: u64,
 }
 
-/// How far a repository is at two sites.
+/// Records how much of a repository is stored at two sites.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Copied {
-    /// Every file with a lower number is.
+    /// Every file with a lower number is at two sites.
     #[n(0)]
     pub(super) below: u64,
-    /// [`Arrival::arrived_bytes`] of the last of them.
+    /// [`Arrival::arrived_bytes`] of the last file that is at two sites.
     #[n(1)]
     pub(super) arrived_bytes: u64,
-    /// The stores that counted. Once one of them is gone, this row says nothing.
+    /// The stores that existed at the count. The row is void once any of them is gone.
     #[n(2)]
     pub(super) stores: Vec<StoreOf>,
 }
 
-/// Where restic reaches the page of a node.
+/// The address at which restic reaches a node's web app.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ServerRow {
     /// As `host:port`.
     #[n(0)]
     pub address: String,
-    /// The root of the page's certificate; empty for a certificate of the clinic's own.
+    /// The root of the web app's certificate. Empty if the clinic supplies its own certificate.
     #[n(1)]
     pub ca_pem: String,
 }
@@ -334,7 +327,7 @@ pub(super) fn computer_key(name: &str) -> Vec<u8> {
     key(prefix::COMPUTER, &[name.as_bytes()])
 }
 
-/// A computer, removed or not.
+/// Returns a computer's row, even if the computer was removed.
 pub fn computer(view: &dyn View, name: &str) -> Result<Option<ComputerRow>, ViewFault> {
     read(view, &computer_key(name))
 }
@@ -348,7 +341,7 @@ pub(super) fn file_key(computer: ComputerId, file: FileName) -> Vec<u8> {
     key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[file.kind as u8], &file.sha256])
 }
 
-/// A file, deleted or not.
+/// Returns a file's row, even if the file is deleted.
 pub fn file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Option<FileRow>, ViewFault> {
     read(view, &file_key(computer, file))
 }
@@ -376,7 +369,7 @@ pub(super) fn arrival_key(computer: ComputerId, number: u64) -> Vec<u8> {
     key(prefix::REPOSITORY_ARRIVAL, &[computer.as_bytes(), &number.to_be_bytes()])
 }
 
-/// Files with chunks from a number on, deleted ones too, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Lists chunked files from number `from` on, including deleted ones, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn arrivals(view: &dyn View, computer: ComputerId, from: u64, limit: usize) -> Result<Vec<Arrival>, ViewFault> {
     let range = KeyRange { from: arrival_key(computer, from), to: arrival_key(computer, u64::MAX) };
     all(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
@@ -386,7 +379,7 @@ pub(super) fn deleted_key(computer: ComputerId, at: ClusterTime, number: u64) ->
     key(prefix::REPOSITORY_DELETED, &[computer.as_bytes(), &at.to_key(), &number.to_be_bytes()])
 }
 
-/// Files that were deleted within a time, by that time.
+/// Lists the files that were deleted in the period `during`, ordered by deletion time.
 pub(super) fn deleted(
     view: &dyn View,
     computer: ComputerId,
@@ -401,7 +394,7 @@ pub(super) fn in_use_key(computer: ComputerId, kind: FileKind, number: u64) -> V
     key(prefix::REPOSITORY_IN_USE, &[computer.as_bytes(), &[kind as u8], &number.to_be_bytes()])
 }
 
-/// When the files arrived that restic sees, of one kind and with these numbers, the newest first. Packs have no such rows.
+/// Returns the arrival times of the undeleted files of one kind within `numbers`, newest first. Packs are not in this index.
 pub(super) fn in_use(
     view: &dyn View,
     (computer, kind): (ComputerId, FileKind),
@@ -415,7 +408,7 @@ pub(super) fn in_use(
     all(view, KeyRange { from, to }, Order::Descending, limit)
 }
 
-/// As [`in_use`], with the files that have chunks instead of their times.
+/// Like [`in_use`], but returns each file's `Arrival` instead of its time. Works only for chunked kinds.
 pub(super) fn arrivals_in_use(
     view: &dyn View,
     (computer, kind): (ComputerId, FileKind),
@@ -442,7 +435,7 @@ pub(super) fn server_key(node: NodeId) -> Vec<u8> {
     key(prefix::REPOSITORY_SERVER, &[&node.0.to_be_bytes()])
 }
 
-/// The page that last called each node, also of nodes that have left.
+/// Returns the address of the web app that last connected to each node, including nodes that have left.
 pub fn servers(view: &dyn View) -> Result<Vec<(NodeId, ServerRow)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::REPOSITORY_SERVER, &[]));
     let found = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;

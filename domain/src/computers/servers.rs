@@ -1,4 +1,4 @@
-//! Records where restic reaches each node's page, so that any node can tell an operator.
+//! Records where restic reaches each node's web app, so that any node can give an operator the address.
 
 use super::rows::{self, ServerRow};
 use crate::bounds::hold;
@@ -13,7 +13,7 @@ use minicbor::{Decode, Encode};
 const ADDRESS_BYTES_MAX: usize = 260;
 const PEM_BYTES_MAX: usize = 4 << 10;
 
-/// The page of the node that sends this.
+/// Records the web app's address for the node that sends this command.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteServer(#[n(0)] pub ServerRow);
 
@@ -26,7 +26,7 @@ impl Rule for NoteServer {
         LEVEL_5
     }
 
-    /// Both values end up in scripts that run as root, so neither may hold a quote or another sign of a shell.
+    /// Both values end up in scripts that run as root, so neither may contain a quote or another shell metacharacter.
     fn check_limits(&self) -> Result<(), Rejection> {
         let only = |text: &str, signs: &str| text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c));
         let ServerRow { address, ca_pem } = &self.0;

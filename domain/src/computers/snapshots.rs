@@ -1,5 +1,5 @@
-//! Which snapshots are complete. restic writes a snapshot also when it has left files out, and dates it by the computer's clock.
-//! So the order of arrival counts, and the word of the script.
+//! Decides which restic snapshots are complete. restic writes a snapshot even if it skipped files, and dates it by the computer's
+//! clock. So the rules rely on the order of arrival and on the backup script's reports.
 //!
 //! | who made the snapshot | it is complete |
 //! |---|---|
@@ -19,21 +19,20 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
 
-/// Below [`LEVEL_6`] a failure names no snapshot. A script reports it this soon after a snapshot of the same run.
+/// Below [`LEVEL_6`] a failure report names no snapshot. It is attributed to a snapshot that arrived at most this long before.
 const SAME_RUN_MS: i64 = 60_000;
-/// The newest snapshot is usually complete.
+/// Few snapshots are read per scan, because the newest is usually complete.
 const READ_AT_ONCE: usize = 4;
 
 /// One backup.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Snapshot {
-    /// restic's id of it.
+    /// restic's snapshot id.
     pub id: [u8; 32],
-    /// Its place in the order of arrival.
+    /// The snapshot's position in the order of arrival.
     pub number: u64,
-    /// When it arrived.
     pub stored_at: ClusterTime,
-    /// See the module.
+    /// The module comment defines when a snapshot is complete.
     pub is_complete: bool,
 }
 
@@ -49,7 +48,7 @@ impl Snapshot {
     }
 }
 
-/// The snapshots that restic sees, today or as the repository was at a time. The one that arrived last comes first.
+/// Lists the snapshots that restic sees, currently or at `as_of`, latest arrival first.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -70,7 +69,7 @@ pub fn snapshots(
     Ok(all)
 }
 
-/// The last complete snapshot in use among those with these numbers. It reads no older one.
+/// Finds the newest complete, undeleted snapshot within `numbers`, without reading the rows of older snapshots.
 pub(super) fn last_complete(
     view: &dyn View,
     computer: &ComputerRow,
@@ -90,13 +89,12 @@ pub(super) fn last_complete(
     Ok(None)
 }
 
-/// The computer's script has made a snapshot without leaving anything out.
+/// A computer's backup script reports that a snapshot skipped no files.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReportComplete {
     /// The computer's name.
     #[n(0)]
     pub computer: String,
-    /// The snapshot.
     #[n(1)]
     pub snapshot: FileName,
 }
@@ -121,12 +119,12 @@ impl Rule for ReportComplete {
             edit.put(rows::file_key(computer.id, self.snapshot), &FileRow { flaw: None, ..row });
             edit.put(rows::computer_key(&computer.name), &ComputerRow { failed_at: None, ..computer.clone() });
         }
-        // The trail has the snapshot already.
+        // No audit entry is needed, because storing the snapshot already made one.
         Ok(Done::unlisted(edit.into_changes()))
     }
 }
 
-/// The computer's script could not make its backup.
+/// A computer's backup script reports that its run failed.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReportFailure {
     /// The computer's name.

@@ -1,4 +1,4 @@
-//! Judges the backups of one computer by the rows.
+//! Computes the backup status of one computer from its rows.
 
 use super::accounts::is_current;
 use super::copies::{copied, waiting};
@@ -16,28 +16,27 @@ pub enum State {
     NoBackup,
     /// The newest snapshot, and every file before it, is at two sites.
     Protected,
-    /// The newest snapshot still depends on one site.
+    /// The newest snapshot still needs files that only one site has.
     OnlyInUnit,
-    /// Files were lost or deleted, and restic's index may still name them.
+    /// Files were lost or deleted, and restic's index may still reference them.
     NeedsRepair,
     /// The account is closed.
     Removed,
 }
 
-/// What operators and managers learn of a computer.
+/// A computer's backup status, as shown to operators and managers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Standing {
-    /// Of the newest backup.
     pub state: State,
     /// When the newest snapshot arrived, complete or not.
     pub last_backup: Option<ClusterTime>,
-    /// When the newest protected one arrived.
+    /// When the newest protected snapshot arrived.
     pub last_protected: Option<ClusterTime>,
-    /// That is longer ago than one and a half periods. The half is for making the backup and for copying it.
+    /// The newest protected snapshot is older than 1.5 backup intervals. The extra half allows for making and copying the backup.
     pub is_late: bool,
     /// A key rotation has ended the account.
     pub is_expired: bool,
-    /// What is not yet known to be at two sites.
+    /// The bytes that are not yet known to be at two sites.
     pub waiting_bytes: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Giving a consent and taking it back.
+//! Rules that grant and revoke a consent.
 
 use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
 use crate::bounds::{contents, hold, ids, times};
@@ -14,10 +14,10 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use crate::{directory, patients};
 
-/// Purposes of one consent, besides those of later format levels.
+/// The most purposes in one consent, not counting the purposes that later format levels added.
 pub const PURPOSES_MAX: usize = 5;
 
-/// Whether a consent covers a purpose at an instant: `valid_until` and the revocation are no longer inside.
+/// Whether a consent covers a purpose at an instant. The instants `valid_until` and `revoked_at` are not covered.
 pub fn covers(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
     row.purposes.contains(&purpose)
         && row.valid_from <= at
@@ -25,8 +25,8 @@ pub fn covers(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
         && row.revoked_at.is_none_or(|revoked| at < revoked)
 }
 
-/// Whether a consent covers a purpose at the network time `at`. Its end is a day of the calendar, so the time of day decides.
-/// Its start may have been written by the clocks that were ahead, so network time decides that.
+/// Whether a consent covers a purpose at cluster time `at`. Its end is a calendar date, so it is compared with the time of day.
+/// Its start may have been written while the clocks were ahead, so it is compared with cluster time.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -35,7 +35,8 @@ pub fn covers_now(view: &dyn View, row: &ConsentRow, purpose: Purpose, at: Clust
         && covers(row, purpose, time_of_day(view, at)?.max(row.valid_from.min(at))))
 }
 
-/// A new consent. The same again (all but the sealed document) changes nothing, unless it was revoked since.
+/// Creates a consent. A repeat that differs only in the encrypted document changes nothing, and is rejected if the consent was
+/// revoked.
 pub(crate) struct GrantConsent<'a> {
     pub(crate) consent: &'a ConsentId,
     pub(crate) patient: &'a PatientId,
@@ -105,7 +106,8 @@ impl Rule for GrantConsent<'_> {
     }
 }
 
-/// Takes a consent back, in whichever unit the patient asks for that. Never undone: a new consent is a new one.
+/// Revokes a consent, in any unit that the patient asks. A revocation is final: to consent again, the patient gives a new
+/// consent.
 pub(crate) struct RevokeConsent<'a> {
     pub(crate) consent: &'a ConsentId,
     pub(crate) seen_version: &'a u32,

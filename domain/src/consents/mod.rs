@@ -1,4 +1,4 @@
-//! Consents: given once, taken back at most once, never undone; each step stays as it was written.
+//! Consents. Each is granted once and revoked at most once. A revocation is final, and stored versions never change.
 
 mod commands;
 mod objection;

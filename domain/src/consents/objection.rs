@@ -1,4 +1,5 @@
-//! That another program has a consent of a patient that is refused, withdrawn, limited or not understood. Nothing removes the note.
+//! An *objection* records that another system has a consent of the patient that is refused, withdrawn, limited or not understood.
+//! No command removes an objection.
 
 use super::rows::{self, ObjectionRow};
 use crate::id::{PatientId, UnitId};
@@ -10,13 +11,12 @@ use crate::view::{View, ViewFault};
 use crate::{directory, patients};
 use minicbor::{Decode, Encode};
 
-/// From now on, no photograph of the patient enters without a consent.
+/// Records an objection. From then on, no photograph of the patient is stored without a consent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteObjection {
-    /// Who objects.
     #[n(0)]
     pub patient: PatientId,
-    /// Who learnt of it.
+    /// The unit that learnt of the objection.
     #[n(1)]
     pub unit: UnitId,
 }

@@ -1,4 +1,4 @@
-//! Who may read, take and revoke consents.
+//! Access rights for reading, recording and revoking consents.
 
 use crate::level::{LEVEL_8, level};
 use crate::rule::Scope;
@@ -14,7 +14,8 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     }
 }
 
-/// A patient may withdraw a consent with anybody at the clinic. From level 8 on, these people record that without the chart.
+/// Whether the actor may record a revocation without access to the chart. Staff may from format level 8 on, because a patient may
+/// withdraw a consent with anybody at the clinic.
 ///
 /// # Errors
 /// The rows cannot be read.

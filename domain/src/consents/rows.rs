@@ -16,7 +16,7 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// What a consent covers.
+/// A purpose that a consent covers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Purpose {
@@ -26,7 +26,7 @@ pub enum Purpose {
     /// Clinical photographs and other images.
     #[n(1)]
     ClinicalImages,
-    /// Sharing within the network's units.
+    /// Sharing among the clinic's units.
     #[n(2)]
     Sharing,
     /// Research or teaching, pseudonymous.
@@ -38,30 +38,27 @@ pub enum Purpose {
     /// Showing the patient's photographs in public. Needs format level 6.
     #[n(5)]
     Publication,
-    /// Handling personal data, as a term under the LGPD. Needs format level 7.
+    /// Processing personal data, as agreed in an LGPD consent form. Needs format level 7.
     #[n(6)]
     Privacy,
 }
 
-/// A consent: structure only. The signed document is in the row of version 1.
+/// A consent's plaintext fields. The signed document is in the row of version 1.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ConsentRow {
-    /// Who agreed.
     #[n(0)]
     pub patient: PatientId,
-    /// Who asked.
+    /// The unit that obtained the consent.
     #[n(1)]
     pub unit: UnitId,
-    /// To what, as given.
     #[n(2)]
     pub purposes: Vec<Purpose>,
-    /// Since when.
     #[n(3)]
     pub valid_from: ClusterTime,
-    /// Until when, if limited; not itself inside.
+    /// Exclusive. `None` if the consent does not expire.
     #[n(4)]
     pub valid_until: Option<ClusterTime>,
-    /// When it was taken back; final.
+    /// Once set, it never changes.
     #[n(5)]
     pub revoked_at: Option<ClusterTime>,
     /// The current version, from 1; a revocation is version 2.
@@ -69,16 +66,15 @@ pub struct ConsentRow {
     pub version: u32,
 }
 
-/// One step of a consent; never written again.
+/// One version of a consent: its grant or its revocation. The row is immutable.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ConsentVersionRow {
-    /// When it happened.
     #[n(0)]
     pub at: ClusterTime,
-    /// Who wrote it down.
+    /// The actor who recorded the grant or revocation.
     #[n(1)]
     pub by: ActorId,
-    /// Whether this step took the consent back.
+    /// Whether this version is the revocation.
     #[n(2)]
     pub revokes: bool,
     /// The signed document, or the reason of the revocation, which may be empty.
@@ -86,27 +82,24 @@ pub struct ConsentVersionRow {
     pub content: Sealed,
 }
 
-/// Key of a consent's row.
 pub fn consent_key(id: ConsentId) -> Vec<u8> {
     key(prefix::CONSENT, &[id.as_bytes()])
 }
 
-/// A consent.
 pub fn consent(view: &dyn View, id: ConsentId) -> Result<Option<ConsentRow>, ViewFault> {
     read(view, &consent_key(id))
 }
 
-/// Key of one step of a consent.
 pub fn consent_version_key(id: ConsentId, version: u32) -> Vec<u8> {
     key(prefix::CONSENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
 }
 
-/// One step of a consent, from 1.
+/// Returns one version of a consent, counted from 1.
 pub fn consent_version(view: &dyn View, id: ConsentId, version: u32) -> Result<Option<ConsentVersionRow>, ViewFault> {
     read(view, &consent_version_key(id, version))
 }
 
-/// Key of the mark of a consent at its patient.
+/// Key of a consent's row in the index by patient.
 pub fn consent_by_patient_key(patient: PatientId, id: ConsentId) -> Vec<u8> {
     key(prefix::CONSENT_BY_PATIENT, &[patient.as_bytes(), id.as_bytes()])
 }
@@ -137,21 +130,18 @@ pub(crate) fn undone_key(id: ConsentId) -> Vec<u8> {
     key(prefix::CONSENT_UNDONE, &[id.as_bytes()])
 }
 
-/// Whether the undo of an import revoked this consent, and not the patient.
+/// Whether the consent was revoked by the undo of an import rather than by the patient.
 pub(crate) fn is_undone(view: &dyn View, id: ConsentId) -> Result<bool, ViewFault> {
     Ok(view.get(&undone_key(id))?.is_some())
 }
 
-/// That another program has a consent of the patient that is refused, withdrawn, limited or not understood.
+/// Records that another system has a consent of the patient that is refused, withdrawn, limited or not understood.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ObjectionRow {
-    /// When it was noted.
     #[n(0)]
     pub at: ClusterTime,
-    /// By whom.
     #[n(1)]
     pub by: ActorId,
-    /// In which unit.
     #[n(2)]
     pub unit: UnitId,
 }

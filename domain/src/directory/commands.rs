@@ -14,7 +14,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A clinic. A short name that another unit has is refused as existing.
+/// Registers a unit. A slug that another unit has is rejected with `Exists`.
 pub(crate) struct RegisterUnit<'a> {
     pub(crate) unit: &'a UnitId,
     pub(crate) slug: &'a str,
@@ -57,7 +57,6 @@ impl Rule for RegisterUnit<'_> {
     }
 }
 
-/// A professional.
 pub(crate) struct RegisterPractitioner<'a> {
     pub(crate) practitioner: &'a PractitionerId,
     pub(crate) unit: &'a UnitId,
@@ -92,7 +91,6 @@ impl Rule for RegisterPractitioner<'_> {
     }
 }
 
-/// A room.
 pub(crate) struct RegisterRoom<'a> {
     pub(crate) room: &'a RoomId,
     pub(crate) unit: &'a UnitId,

@@ -1,4 +1,5 @@
-//! What units, professionals and rooms have in common, and renaming one of them.
+//! A directory *entry* is a unit, a professional or a room. This module has their common fields and the command that renames
+//! them.
 
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
 use crate::bounds::contents;
@@ -14,7 +15,6 @@ use minicbor::{Decode, Encode};
 
 /// A unit, a professional or a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum EntryId {
     #[n(0)]
     Unit(#[n(0)] UnitId),
@@ -24,19 +24,19 @@ pub enum EntryId {
     Room(#[n(0)] RoomId),
 }
 
-/// The parts that the rows of all three kinds have.
+/// The fields that units, professionals and rooms have in common.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// The unit whose key seals the content. For a unit, it is the unit itself.
+    /// The unit whose key encrypts the content. For a unit, it is the unit itself.
     pub unit: UnitId,
-    /// The name, and what else describes it.
+    /// The name and other details.
     pub content: Sealed,
-    /// Since when it takes no bookings.
+    /// The entry takes no bookings after this time.
     pub retired_at: Option<ClusterTime>,
 }
 
 impl EntryId {
-    /// The id, to which the sealed content is bound.
+    /// Returns the id's bytes, to which the encrypted content is bound.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8; 16] {
         match self {
@@ -46,7 +46,7 @@ impl EntryId {
         }
     }
 
-    /// Its kind, for refusals.
+    /// Returns the entry's kind, for use in a rejection.
     #[must_use]
     pub const fn what(self) -> What {
         match self {
@@ -56,7 +56,7 @@ impl EntryId {
         }
     }
 
-    /// The entry, if it is registered.
+    /// Loads the entry, if it is registered.
     pub fn read(self, view: &dyn View) -> Result<Option<Entry>, ViewFault> {
         let entry = |unit, content, retired_at| Entry { unit, content, retired_at };
         Ok(match self {
@@ -68,7 +68,7 @@ impl EntryId {
         })
     }
 
-    /// Replaces the content and the retirement. An entry never changes its unit.
+    /// Replaces the content and the retirement time. An entry never changes its unit.
     pub(crate) fn write(self, view: &dyn View, Entry { content, retired_at, .. }: Entry) -> Ruling {
         let unknown = Rejection::Unknown { what: self.what() };
         Ok(match self {
@@ -97,13 +97,12 @@ impl EntryId {
     }
 }
 
-/// Gives an entry another name. Its id and its short name stay.
+/// Renames an entry. Its id and its slug stay.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Rename {
-    /// What gets the name.
     #[n(0)]
     pub entry: EntryId,
-    /// The whole new content. The node has carried the former names and the sender's document over into it.
+    /// The complete new content. The node has copied the former names and the sender's document into it.
     #[n(1)]
     pub content: Sealed,
 }
@@ -123,7 +122,7 @@ impl Rule for Rename {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let entry = self.entry.read(case.view)?.ok_or(Rejection::Unknown { what: self.entry.what() })?;
-        // A node that finds the name as asked sends the stored frame back.
+        // If the name is already the requested one, the node sends the stored ciphertext unchanged.
         if entry.content == self.content {
             return Ok(Done::unchanged(1));
         }

@@ -1,6 +1,6 @@
-//! Units, professionals and rooms. Each is registered once, and the same registration again changes nothing: contents are
-//! sealed anew each time, so only structure compares. An entry can be renamed here and retired in the area `retirement`.
-//! It is never deleted, because bookings, records and the trail refer to it.
+//! Units, professionals and rooms. Each is registered once, and repeating the registration changes nothing. Only plaintext fields
+//! are compared, because ciphertexts differ each time. An entry can be renamed here, and retired in `retirement`. It is never
+//! deleted, because bookings, records and the audit trail refer to it.
 
 mod commands;
 mod entry;

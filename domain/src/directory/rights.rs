@@ -1,4 +1,4 @@
-//! Who may read and write the directory.
+//! Access rights for the directory of units, professionals and rooms.
 
 use crate::rule::Scope;
 use crate::terms::Role;

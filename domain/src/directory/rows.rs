@@ -9,7 +9,7 @@
 //! 25 unit[16] | room[16]              mark
 //! 26 unit[16]                         name of its time zone
 //! ```
-//! A unit's slug is public (it stands in certificates) and is the one text in a key.
+//! A unit's slug is public (it appears in certificates), and is the only text in these keys.
 
 use crate::id::{ActorId, PractitionerId, RoomId, UnitId};
 use crate::row::{Found, KeyRange, PAGE_ROWS_MAX, Prefix, by_id, decode, key, last_id, prefix, read};
@@ -18,72 +18,62 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A clinic.
+/// A unit: one site of the clinic.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct UnitRow {
-    /// Its unique short name.
+    /// The unit's unique short name.
     #[n(0)]
     pub slug: String,
-    /// When it was registered.
     #[n(1)]
     pub registered_at: ClusterTime,
-    /// By whom.
     #[n(2)]
     pub registered_by: ActorId,
-    /// Name, address; sealed under the unit's key.
+    /// The name and address, encrypted under the unit's key.
     #[n(3)]
     pub content: Sealed,
-    /// Since when it takes no bookings; from format level 5 on.
+    /// The unit takes no bookings after this time. Set from format level 5 on.
     #[n(4)]
     pub retired_at: Option<ClusterTime>,
 }
 
-/// A professional.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PractitionerRow {
-    /// Where they mainly work; they may be booked anywhere.
+    /// The unit in which the professional mainly works. They may be booked in any unit.
     #[n(0)]
     pub unit: UnitId,
-    /// When they were registered.
     #[n(1)]
     pub registered_at: ClusterTime,
-    /// By whom.
     #[n(2)]
     pub registered_by: ActorId,
-    /// Name, council number; sealed under the unit's key.
+    /// The name and council number, encrypted under the unit's key.
     #[n(3)]
     pub content: Sealed,
-    /// Since when they take no bookings; from format level 5 on.
+    /// The professional takes no bookings after this time. Set from format level 5 on.
     #[n(4)]
     pub retired_at: Option<ClusterTime>,
 }
 
-/// A room.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RoomRow {
-    /// Where it is: only appointments of that unit may use it.
+    /// Only bookings of this unit may use the room.
     #[n(0)]
     pub unit: UnitId,
-    /// When it was registered.
     #[n(1)]
     pub registered_at: ClusterTime,
-    /// By whom.
     #[n(2)]
     pub registered_by: ActorId,
-    /// Its name; sealed under the unit's key.
+    /// The room's name, encrypted under the unit's key.
     #[n(3)]
     pub content: Sealed,
-    /// Since when it takes no bookings; from format level 5 on.
+    /// The room takes no bookings after this time. Set from format level 5 on.
     #[n(4)]
     pub retired_at: Option<ClusterTime>,
 }
 
-/// Key of a unit's row.
 pub fn unit_key(id: UnitId) -> Vec<u8> {
     key(prefix::UNIT, &[id.as_bytes()])
 }
 
-/// A unit.
 pub fn unit(view: &dyn View, id: UnitId) -> Result<Option<UnitRow>, ViewFault> {
     read(view, &unit_key(id))
 }
@@ -97,12 +87,11 @@ pub fn unit_zone(view: &dyn View, id: UnitId) -> Result<Option<String>, ViewFaul
     read(view, &unit_zone_key(id))
 }
 
-/// Key of the row that leads from a slug to its unit.
+/// Key of the row that maps a slug to its unit.
 pub fn unit_slug_key(slug: &str) -> Vec<u8> {
     key(prefix::UNIT_SLUG, &[slug.as_bytes()])
 }
 
-/// The unit with this short name.
 pub fn unit_by_slug(view: &dyn View, slug: &str) -> Result<Option<UnitId>, ViewFault> {
     read(view, &unit_slug_key(slug))
 }
@@ -113,17 +102,15 @@ pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> Result<Vec
     found.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Key of a professional's row.
 pub fn practitioner_key(id: PractitionerId) -> Vec<u8> {
     key(prefix::PRACTITIONER, &[id.as_bytes()])
 }
 
-/// A professional.
 pub fn practitioner(view: &dyn View, id: PractitionerId) -> Result<Option<PractitionerRow>, ViewFault> {
     read(view, &practitioner_key(id))
 }
 
-/// Key of the mark of a professional in their unit.
+/// Key of a professional's row in the index by unit.
 pub fn practitioner_by_unit_key(unit: UnitId, id: PractitionerId) -> Vec<u8> {
     key(prefix::PRACTITIONER_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
 }
@@ -140,17 +127,15 @@ pub fn practitioners(
     found.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Key of a room's row.
 pub fn room_key(id: RoomId) -> Vec<u8> {
     key(prefix::ROOM, &[id.as_bytes()])
 }
 
-/// A room.
 pub fn room(view: &dyn View, id: RoomId) -> Result<Option<RoomRow>, ViewFault> {
     read(view, &room_key(id))
 }
 
-/// Key of the mark of a room in its unit.
+/// Key of a room's row in the index by unit.
 pub fn room_by_unit_key(unit: UnitId, id: RoomId) -> Vec<u8> {
     key(prefix::ROOM_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
 }
@@ -167,7 +152,7 @@ pub fn rooms(
     found.into_iter().map(|(id, key, value)| Ok((RoomId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Rows `rows | id[16]`, each with one mark `marks | unit[16] | id[16]`.
+/// A table with keys `rows | id[16]`, and its index by unit with keys `marks | unit[16] | id[16]`.
 struct OfUnits {
     rows: Prefix,
     marks: Prefix,
@@ -177,7 +162,7 @@ const PRACTITIONERS: OfUnits = OfUnits { rows: prefix::PRACTITIONER, marks: pref
 const ROOMS: OfUnits = OfUnits { rows: prefix::ROOM, marks: prefix::ROOM_BY_UNIT };
 
 impl OfUnits {
-    /// Those of one unit or of all, in order of their id, after one of them.
+    /// Returns a page of rows in id order after `after`, for one unit or for all units.
     fn page(
         &self,
         view: &dyn View,

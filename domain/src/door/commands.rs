@@ -1,4 +1,4 @@
-//! Opening and closing the door, renewing its certificate, and keeping the list of known browsers.
+//! Commands that open and close the gateway, renew its certificate, and maintain the list of known browsers.
 
 use super::rows::{self, BROWSERS_MAX, Browser, BrowserStanding, Door, VISITS_MAX, Visit};
 use crate::bounds::{contents, hold, reason};
@@ -54,19 +54,19 @@ impl Rule for Door {
     }
 }
 
-/// A unit has got a new certificate. It changes nothing if an operator has changed the secrets meanwhile.
+/// Stores a gateway certificate that a unit has renewed. Changes nothing if an operator has changed the secrets meanwhile.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RenewDoor {
-    /// The digest of the sealed secrets that it replaces.
+    /// The digest of the encrypted secrets that this command replaces.
     #[n(0)]
     pub seen: Tag,
-    /// Of the new certificate.
+    /// The new certificate's validity period.
     #[n(1)]
     pub validity: (ClusterTime, ClusterTime),
     /// The secrets with the new certificate.
     #[n(2)]
     pub secrets: Sealed,
-    /// That of the account in these secrets, if an interrupted `gateway open` has left another.
+    /// The thumbprint of the ACME account in `secrets`. Set if an interrupted `gateway open` has stored a different one.
     #[n(3)]
     pub thumbprint: Option<String>,
 }
@@ -97,7 +97,7 @@ impl Rule for RenewDoor {
     }
 }
 
-/// Somebody has signed in with this browser at the page of the node that proposes this.
+/// Records that somebody has signed in with this browser at the proposing node's web app.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteBrowser {
     /// See [`Browser`].
@@ -106,13 +106,13 @@ pub struct NoteBrowser {
     /// See [`Browser`].
     #[n(1)]
     pub kind: String,
-    /// Who has signed in. Format level 8.
+    /// The person who signed in. Needs format level 8.
     #[n(2)]
     pub person: Option<ActorId>,
 }
 
 impl NoteBrowser {
-    /// Leaves the person out below level 8.
+    /// Builds the command, and omits the person below format level 8.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -158,7 +158,8 @@ impl Rule for NoteBrowser {
     }
 }
 
-/// In a full list, the oldest browser of the node that has the most. So private windows in one unit harm no other.
+/// Picks the browser to evict from a full list: the oldest of the node that has the most. So private windows in one unit cannot
+/// evict another unit's browsers.
 pub(super) fn crowded_out<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, ClusterTime)) -> Option<&T> {
     let mut counts = BTreeMap::<NodeId, usize>::new();
     browsers.iter().for_each(|browser| *counts.entry(last_use(browser).0).or_default() += 1);
@@ -166,7 +167,7 @@ pub(super) fn crowded_out<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, Cluste
     browsers.iter().filter(|browser| last_use(browser).0 == node).min_by_key(|browser| last_use(browser).1)
 }
 
-/// A node admits this browser at the door.
+/// Records that a node admits this browser at the gateway.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteDoorUse {
     /// See [`Browser`].
@@ -175,7 +176,7 @@ pub struct NoteDoorUse {
     /// The node has admitted no other browser of that unit in this outage.
     #[n(1)]
     pub is_first: bool,
-    /// Whose session the browser has brought.
+    /// The person whose session the browser presented.
     #[n(2)]
     pub person: Option<ActorId>,
 }
@@ -195,7 +196,7 @@ impl Rule for NoteDoorUse {
 
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let (now, mut changes) = (time_of_day(case.view, case.at)?, Changes::new());
-        // The node has judged by its own rows, which may lack a removal.
+        // Check again, because the node decided from its own rows, which may lack a removal.
         let browser = rows::browser(case.view, &self.browser)?.ok_or(Rejection::Denied)?;
         if browser.standing(case.view, now)? != BrowserStanding::Good {
             return Err(Rejection::Denied.into());
@@ -216,13 +217,13 @@ impl Rule for NoteDoorUse {
     }
 }
 
-/// A manager ends browsers, or lifts their suspension.
+/// A manager revokes browsers, or lifts their suspension.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct JudgeBrowsers {
-    /// Unknown ones are passed over.
+    /// Unknown browsers are skipped.
     #[n(0)]
     pub browsers: Vec<Tag>,
-    /// Whether they stay.
+    /// `true` lifts the browsers' suspension, and `false` revokes them.
     #[n(1)]
     pub keeps: bool,
 }
@@ -259,7 +260,7 @@ impl Rule for JudgeBrowsers {
     }
 }
 
-/// An operator can issue a manager's certificate, but has no manager's session.
+/// Requires a manager who is signed in. The role alone is not enough, because an operator can issue a manager's certificate.
 pub(super) fn check_is_manager(case: &Case<'_>) -> Result<(), Rejection> {
     let is_signed_in = case.actor.through.is_some_and(|through| !through.is_asserted);
     if case.actor.role == Role::Manager && is_signed_in { Ok(()) } else { Err(Rejection::Denied) }

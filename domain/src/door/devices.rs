@@ -1,7 +1,7 @@
-//! The browsers in use inside the clinic, and their evidence that they could go on through the door.
+//! Tracks the browsers in use inside the clinic, and whether each has shown that it could fail over to the gateway.
 //!
-//! A [`super::Browser`] exists only once its worker has reached the door. A *device* is named by a cookie, so the network also
-//! knows the browsers that never get that far. A device grants nothing.
+//! A [`super::Browser`] exists only once its service worker has reached the gateway. A *device* is identified by a cookie, so the
+//! cluster also knows the browsers that never get that far. A device grants no access.
 
 use super::commands::{check_is_manager, crowded_out, of_a_node};
 use super::rows::{self, BROWSERS_MAX, BrowserStanding, DAY_MS};
@@ -20,77 +20,79 @@ use minicbor::{Decode, Encode};
 
 const WATCHED_DAYS: u32 = 14;
 const REGULAR_DAYS_MIN: u32 = 3;
-/// A new computer at reception counts from its first shift on, and a visitor's phone for no longer.
+/// A device counts as in use for this long after any use. So a new computer at reception counts from its first shift, and a
+/// visitor's phone soon stops counting.
 const SHIFT_MS: i64 = DAY_MS / 2;
-/// Safari deletes the worker of a site that nobody has opened for this long.
+/// Safari deletes the service worker of a site that nobody has opened for this long.
 const SAFARI_KEEPS_MS: i64 = 7 * DAY_MS;
-/// A manager's excuse outlasts a holiday.
+/// An idle device's row is kept this long, so that its `is_excused` flag outlasts a holiday.
 const KEPT_MS: i64 = 60 * DAY_MS;
 /// Days begin at 06:00 UTC, which is night in all of Brazil.
 const DAY_BEGINS_MS: i64 = DAY_MS / 4;
 
-/// No door has this mark.
+/// A `door_mark` that matches no gateway, and so voids a device's evidence.
 const VOID: u64 = 0;
 
-/// One browser at one unit's page.
+/// One browser that uses one unit's web app.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Device {
-    /// The last use that was noted.
+    /// The last recorded use.
     #[n(0)]
     pub last: NoteDevice,
-    /// The node on whose computer its page runs.
+    /// The node whose server runs the web app that the device uses.
     #[n(1)]
     pub node: NodeId,
-    /// The time of that use.
+    /// The time of the last recorded use.
     #[n(2)]
     pub used_at: ClusterTime,
-    /// Bit `n` says that it was used `n` days before that.
+    /// Bit `n` is set if the device was used `n` days before `used_at`.
     #[n(3)]
     pub days: u16,
-    /// A manager has said that an outage does not need it.
+    /// A manager has declared that the device is not needed during an outage.
     #[n(4)]
     pub is_excused: bool,
 }
 
-/// A person works with a device at the page of the node that proposes this.
+/// Records that a person uses a device at the proposing node's web app.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteDevice {
-    /// The digest of its cookie.
+    /// The digest of the device's cookie.
     #[n(0)]
     pub id: Tag,
-    /// The families of the program and of its system.
+    /// The families of the browser and of its operating system.
     #[n(1)]
     pub kind: String,
-    /// Who is signed in.
+    /// The person who is signed in.
     #[n(2)]
     pub person: ActorId,
-    /// `None` if it has no worker, or the worker does not reach the door.
+    /// `None` if the device has no service worker, or the worker cannot reach the gateway.
     #[n(3)]
     pub reach: Option<Reach>,
 }
 
-/// A device's worker has reached the door.
+/// Evidence that a device's service worker has reached the gateway.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Reach {
-    /// The worker.
+    /// The id of the `Browser` row that belongs to the service worker.
     #[n(0)]
     pub browser: Tag,
-    /// Stands for the door's name and the off-site nodes at that time.
+    /// A fingerprint of the gateway's name and the off-site nodes at that time.
     #[n(1)]
     pub door_mark: u64,
-    /// Stands for the page's address and root at that time.
+    /// A fingerprint of the web app's address and root certificate at that time.
     #[n(2)]
     pub page_mark: u64,
 }
 
 impl Device {
-    /// Whether people used it on three of the last 14 days, or in this shift.
+    /// Whether the device was used on three of the last 14 days, or in the current shift.
     #[must_use]
     pub fn is_in_use(&self, now: ClusterTime) -> bool {
         self.days_at(now).count_ones() >= REGULAR_DAYS_MIN || self.idle_ms(now) < SHIFT_MS
     }
 
-    /// Whether its evidence is fresh, is about this door, and belongs to a browser that the door would admit.
+    /// Whether the device could fail over: its evidence is recent and about this gateway, and the gateway would admit its
+    /// browser.
     pub fn is_ready(&self, view: &dyn View, door_mark: u64, now: ClusterTime) -> Result<bool, ViewFault> {
         // Every browser on Apple's phones and tablets is Safari inside.
         let is_safari = ["Safari", "iPhone", "iPad"].iter().any(|word| self.last.kind.contains(word));
@@ -100,7 +102,7 @@ impl Device {
         Ok(browser.map(|browser| browser.standing(view, now)).transpose()? == Some(BrowserStanding::Good))
     }
 
-    /// Whether its evidence is from a time when the page of `node` had another address or root.
+    /// Whether the device's evidence dates from when the web app of `node` had another address or root certificate.
     #[must_use]
     pub fn predates(&self, node: NodeId, page_mark: u64) -> bool {
         self.node == node && self.last.reach.is_some_and(|reach| reach.page_mark != page_mark)
@@ -136,7 +138,7 @@ impl Rule for NoteDevice {
         if known.is_none() {
             let (old, kept): (Vec<_>, Vec<_>) =
                 devices(case.view)?.into_iter().partition(|other| other.idle_ms(now) > KEPT_MS);
-            // At a new address of the page, the same browser gets another cookie.
+            // After the web app's address changes, the same browser gets a new cookie, so its old row is deleted.
             let former = kept.iter().find(|other| {
                 (other.node, other.last.person, &other.last.kind) == (case.via, self.person, &self.kind)
                     && other.last.reach.is_some_and(|reach| reach.door_mark == VOID)
@@ -152,7 +154,7 @@ impl Rule for NoteDevice {
     }
 }
 
-/// The page of the node that proposes this has this mark. Evidence under any other is void.
+/// Records the current `page_mark` of the proposing node's web app, and voids devices' evidence that has another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NotePageMark(#[n(0)] pub u64);
 
@@ -179,10 +181,10 @@ impl Rule for NotePageMark {
     }
 }
 
-/// A manager says whether an outage needs a device.
+/// A manager declares whether a device is needed during an outage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ExcuseDevice {
-    /// An unknown one is passed over.
+    /// An unknown device is ignored.
     #[n(0)]
     pub id: Tag,
     /// See [`Device`].
@@ -214,12 +216,11 @@ fn device_key(id: &Tag) -> Vec<u8> {
     key(prefix::DEVICE, &[&id.0])
 }
 
-/// One device, in use or not.
 pub fn device(view: &dyn View, id: &Tag) -> Result<Option<Device>, ViewFault> {
     read(view, &device_key(id))
 }
 
-/// All devices, in use or not.
+/// Returns all devices, including idle ones.
 pub fn devices(view: &dyn View) -> Result<Vec<Device>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::DEVICE, &[])), Order::Ascending, BROWSERS_MAX)
 }

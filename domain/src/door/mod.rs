@@ -1,6 +1,8 @@
-//! The door, through which staff and programs reach another unit, and the browsers that it admits (`docs/decisions/replication.md`).
+//! The gateway, through which staff and client programs reach another unit, and the browsers that it admits
+//! (`docs/decisions/replication.md`).
 //!
-//! The rules keep the rows. Whether a unit is out of service is known only to the running nodes, so they decide each admission.
+//! The rules only maintain the rows. The running nodes decide each admission, because only they know whether a unit is out of
+//! service.
 
 mod commands;
 pub mod devices;

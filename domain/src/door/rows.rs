@@ -1,4 +1,4 @@
-//! Rows of the door. None names a patient.
+//! Rows of the gateway. No row names a patient.
 //!
 //! ```text
 //! d8                                   Door
@@ -17,17 +17,17 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Twenty for each of fifty units.
+/// Allows 20 browsers for each of 50 units.
 pub const BROWSERS_MAX: usize = 1_000;
-/// About a year of outages of a unit with a dozen people. The oldest day loses its visits first.
+/// Holds about a year of outages of a unit with a dozen people. The oldest day's visits are deleted first.
 pub const VISITS_MAX: usize = 5_000;
-/// The staff of a large unit, at one reception desk.
+/// Enough for the staff of a large unit who share one reception computer.
 pub(super) const PEOPLE_OF_BROWSER_MAX: usize = 64;
 pub(super) const DAY_MS: i64 = 86_400_000;
 /// A browser lapses this long after the last sign-in inside the clinic.
 const KNOWN_MS: i64 = 30 * DAY_MS;
 
-/// The door's settings, and its secrets. A closed door keeps them.
+/// The gateway's settings and secrets. They are kept while the gateway is closed.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Door {
     /// Whether off-site nodes listen.
@@ -36,33 +36,33 @@ pub struct Door {
     /// The DNS name.
     #[n(1)]
     pub name: String,
-    /// Where they listen.
+    /// The ports on which the off-site nodes listen.
     #[n(2)]
     pub ports: Ports,
     /// The URL of the ACME account. Empty if the operator supplies the certificate.
     #[n(3)]
     pub account: String,
-    /// The public thumbprint of that account's key, from which the off-site node answers challenges.
+    /// The public thumbprint of the ACME account's key, with which the off-site node answers challenges.
     #[n(4)]
     pub thumbprint: String,
     /// The CAA record that binds the name to the account, as `flags tag "value"`. Empty without an account.
     #[n(5)]
     pub caa_record: String,
-    /// Whether a missing record is worth a warning.
+    /// Whether a missing CAA record causes a warning.
     #[n(6)]
     pub needs_caa: bool,
-    /// When the certificate begins and ends. `None` while the first one is ordered.
+    /// The certificate's validity period. `None` while the first certificate is being ordered.
     #[n(7)]
     pub validity: Option<(ClusterTime, ClusterTime)>,
-    /// The generation of the network's keys in which the secrets were made. A thief of that time may have them.
+    /// The generation of the cluster's keys in which the secrets were created. A thief of those keys may have the secrets too.
     #[n(8)]
     pub generation: u32,
-    /// The certificate with its key, the account's key, and the key of passes.
+    /// The certificate with its key, the ACME account's key, and the key for the gateway's session tokens.
     #[n(9)]
     pub secrets: Sealed,
 }
 
-/// The ports of the door. 0 keeps one closed.
+/// The gateway's ports. A value of 0 disables that port.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Ports {
     /// For browsers.
@@ -79,43 +79,44 @@ pub struct Ports {
 /// A browser in which somebody has signed in inside the clinic.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Browser {
-    /// The digest of its secret.
+    /// The digest of the browser's secret.
     #[n(0)]
     pub id: Tag,
-    /// The node on whose computer its page runs.
+    /// The node whose server runs the web app that the browser uses.
     #[n(1)]
     pub node: NodeId,
-    /// The families of the program and of its system.
+    /// The families of the browser and of its operating system.
     #[n(2)]
     pub kind: String,
-    /// The last sign-in inside that was noted.
+    /// The last recorded sign-in inside the clinic.
     #[n(3)]
     pub signed_in_at: ClusterTime,
-    /// The last use of the door that was noted.
+    /// The last recorded use of the gateway.
     #[n(4)]
     pub used_door_at: Option<ClusterTime>,
-    /// A manager has vouched for it after its node was removed or blocked, under this order. A later block needs that again.
+    /// Set when a manager vouches for the browser after its node was removed or blocked. It holds the lock order of that time, so
+    /// a later block suspends the browser again.
     #[n(5)]
     pub confirmed: Option<lock::Order>,
-    /// Who has signed in with it inside the clinic, the last one first. Format level 8.
+    /// The people who have signed in with this browser inside the clinic, latest first. Needs format level 8.
     #[n(6)]
     pub people: Option<Vec<ActorId>>,
 }
 
-/// One person's use of the door with one browser on one day. It outlasts the browser and the door, because after a theft a
-/// manager ends the browsers before the officer asks who came.
+/// One person's use of the gateway with one browser on one day. The row outlasts the browser and the gateway, because after a
+/// theft a manager revokes the browsers before the data protection officer asks who connected.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Visit {
-    /// As it was before the day's first use.
+    /// The browser's row as it was before the day's first use.
     #[n(0)]
     pub browser: Browser,
     /// `None` for requests without a session.
     #[n(1)]
     pub person: Option<ActorId>,
-    /// The day's first note.
+    /// The day's first recorded use.
     #[n(2)]
     pub first_at: ClusterTime,
-    /// The day's last note.
+    /// The day's last recorded use.
     #[n(3)]
     pub last_at: ClusterTime,
 }
@@ -127,19 +128,19 @@ impl Visit {
     }
 }
 
-/// Whether a known browser may use the door when its unit is out of service.
+/// Whether a known browser may use the gateway when its unit is out of service.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BrowserStanding {
-    /// It may.
+    /// The browser may use the gateway.
     Good,
-    /// Its node was removed or blocked, and a burglar may have taken both.
+    /// The browser's node was removed or blocked, and a burglar may have taken the browser's computer too.
     Suspended,
-    /// Nobody has signed in with it inside for too long.
+    /// Nobody has signed in with the browser inside the clinic for 30 days.
     Lapsed,
 }
 
 impl Browser {
-    /// Its standing at the time of day `now`.
+    /// Returns the browser's status at the time of day `now`.
     pub fn standing(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStanding, ViewFault> {
         let order = order_of(view, self.node)?;
         Ok(if self.has_lapsed(now) {
@@ -160,7 +161,7 @@ pub(super) fn door_key() -> Vec<u8> {
     key(prefix::DOOR, &[])
 }
 
-/// The door, if an operator ever asked for one.
+/// Returns the gateway's settings, if an operator has ever configured it.
 pub fn door(view: &dyn View) -> Result<Option<Door>, ViewFault> {
     read(view, &door_key())
 }
@@ -169,22 +170,23 @@ pub(super) fn browser_key(id: &Tag) -> Vec<u8> {
     key(prefix::BROWSER, &[&id.0])
 }
 
-/// One browser, which may have lapsed.
+/// Returns a browser's row, even if the browser has lapsed.
 pub fn browser(view: &dyn View, id: &Tag) -> Result<Option<Browser>, ViewFault> {
     read(view, &browser_key(id))
 }
 
-/// Whether a person has signed in with this browser inside the clinic. Below level 8 the rows do not say, and everybody counts.
+/// Whether a person has signed in with this browser inside the clinic. Always true below format level 8, which does not record
+/// people.
 pub fn has_used_inside(view: &dyn View, id: &Tag, person: ActorId) -> Result<bool, ViewFault> {
     Ok(level(view)? < LEVEL_8 || browser(view, id)?.and_then(|row| row.people).is_some_and(|all| all.contains(&person)))
 }
 
-/// All browsers, of which some may have lapsed.
+/// Returns all browsers, including lapsed ones.
 pub fn browsers(view: &dyn View) -> Result<Vec<Browser>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::BROWSER, &[])), Order::Ascending, BROWSERS_MAX)
 }
 
-/// All visits that are kept, the oldest day first.
+/// Returns all stored visits, oldest day first.
 pub fn visits(view: &dyn View) -> Result<Vec<Visit>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::DOOR_VISIT, &[])), Order::Ascending, VISITS_MAX)
 }

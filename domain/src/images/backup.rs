@@ -1,5 +1,5 @@
-//! The bytes of a file of a restic repository: an upload that is committed at once, on one site, and becomes no image.
-//! The area `computers` names it. Repair, proof and the archive treat its chunks like any others.
+//! Stores the bytes of a restic file as an upload that is committed at once, on one site, and never becomes an image. Rows in
+//! `computers` reference the upload. Repair, the 3-2-1 proof and the archive treat its chunks like any others.
 
 use super::limits::check_placement;
 use super::manifest::{ChunkEntry, MediaType, PART_CHUNKS_MAX};
@@ -18,19 +18,19 @@ use crate::view::{Changes, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// Chunks that one node has on its disk. They are one part.
+/// The chunks of a restic file, which one node already has on disk. They form a single manifest part.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BackupUpload {
-    /// Random.
+    /// Chosen at random.
     #[n(0)]
     pub upload: UploadId,
-    /// In order.
     #[n(1)]
     pub chunks: Vec<ChunkEntry>,
-    /// The nodes that are to hold them. One site is enough, so that a restored network takes backups before it has grown.
+    /// The nodes that should hold the chunks. One site is enough, so that a restored cluster accepts backups before other nodes
+    /// join.
     #[n(2)]
     pub placement: Vec<NodeId>,
-    /// Of the node that has them.
+    /// The receipt of the node that has the chunks.
     #[n(3)]
     pub receipt: Receipt,
 }
@@ -44,7 +44,7 @@ impl BackupUpload {
     }
 }
 
-/// The rows of the committed upload.
+/// Returns the rows of the upload, already committed.
 pub(crate) fn store_backup(case: &Case<'_>, new: &BackupUpload, unit: UnitId, bytes: u64) -> Result<Changes, Stop> {
     let (id, mut edit) = (new.upload, Edit::new(case.view));
     if rows::upload(case.view, id)?.is_some() {
@@ -55,7 +55,7 @@ pub(crate) fn store_backup(case: &Case<'_>, new: &BackupUpload, unit: UnitId, by
         members::rows::live_store(case.view, *node)?.ok_or(Rejection::Unknown { what: What::Store })?;
     }
     let mut row = UploadRow {
-        // It only spreads the placement.
+        // No image exists. This id only serves to spread the placement over nodes.
         image: ImageId::from_bytes(*id.as_bytes()),
         patient: None,
         unit,

@@ -20,7 +20,7 @@ use crate::terms::Sealed;
 use crate::trail::Action;
 use crate::view::{Changes, Overlay, View, ViewFault};
 
-/// Takes the parts and receipts that come along, then commits; all of it or nothing.
+/// Applies the parts and receipts in the command, then commits the upload. Either all of it takes effect or none.
 pub(crate) struct CommitUpload<'a> {
     pub(crate) upload: &'a UploadId,
     pub(crate) found: &'a Option<Sealed>,
@@ -65,8 +65,8 @@ impl Rule for CommitUpload<'_> {
     }
 }
 
-/// What is decided, in this order: the intent is open, its lease is not over, the patient still allows the image,
-/// each part is there, and each has receipts of current stores on [`SITES_MIN`] sites.
+/// Checks, in this order: the upload is open, its lease has not expired, the patient's consent still allows the image, and each
+/// part exists and has receipts from current stores on [`SITES_MIN`] sites.
 fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>) -> Ruling {
     let view = case.view;
     if row.state != UploadState::Open {
@@ -118,7 +118,7 @@ fn commit(case: &Case<'_>, id: UploadId, row: UploadRow, found: Option<&Sealed>)
     Ok(Done::changed(1, changes))
 }
 
-/// Puts a file into the lists of its patient or unit.
+/// Adds a file to the indexes of its patient or unit.
 pub(super) fn list(changes: &mut Changes, id: ImageId, row: &ImageRow) {
     match row.patient {
         Some(patient) if row.shelf() == Shelf::Images => {

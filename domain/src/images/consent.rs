@@ -1,4 +1,4 @@
-//! Which consent an image needs to be stored, and to be read.
+//! Decides which consent an image needs in order to be stored and read.
 //!
 //! | the image | is stored if | closes, unless a valid consent covers clinical images, if |
 //! |---|---|---|
@@ -22,7 +22,7 @@ use crate::rule::Stop;
 use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 
-/// Refuses another patient's consent. For an image, it also refuses what the table above does not allow.
+/// Rejects another patient's consent. For an image, also rejects what the table in the module comment does not allow.
 pub(super) fn check_consent(
     view: &dyn View,
     at: ClusterTime,
@@ -39,7 +39,7 @@ pub(super) fn check_consent(
         return Err(Rejection::NotCovered.into());
     }
     if shelf != Shelf::Images {
-        // A term proves what was signed, also after the consent has ended.
+        // A consent form proves what was signed, even after the consent has ended.
         return Ok(());
     }
     if row.revoked_at.is_some() {
@@ -48,14 +48,14 @@ pub(super) fn check_consent(
     if covers_now(view, &row, Purpose::ClinicalImages, at)? { Ok(()) } else { Err(Rejection::NotCovered.into()) }
 }
 
-/// Whether even an import needs a consent for this patient's images. Any revocation counts, because the purpose that another
-/// program gave a consent may be wrong.
+/// Whether even an import needs a consent for this patient's images. Any revocation counts, because another system may have
+/// recorded the wrong purpose for a consent.
 pub fn needs_consent(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
     Ok(has_objection(view, patient)? || has_revoked(view, patient, &|row| row.revoked_at.is_some())?)
 }
 
-/// Whether a withdrawal or the patient's will blocks reading a file at an instant, and with what answer. A consent that ran out
-/// blocks new images only: what was taken under it belongs to the record.
+/// Returns the rejection if the file is withdrawn, or if a revocation or objection blocks reading it at `at`. An expired consent
+/// blocks only new images: images taken under it remain part of the chart.
 pub fn read_block(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
     if image.withdrawal.is_some() {
         return Ok(Some(Rejection::FileWithdrawn));

@@ -1,4 +1,5 @@
-//! Deletes the files of an erased patient, and those that have left a restic repository. Each upload becomes a closed one, whose chunks `gc` then buries.
+//! Deletes the files of an erased patient, and files dropped from a restic repository. Each upload is closed, and `gc` then
+//! creates tombstones for its chunks.
 
 use super::placement::Books;
 use super::rows::{self, ImageRow, ImagesHead, PartOf, UploadRow, UploadState};
@@ -34,7 +35,7 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, V
         }
     }
     books.write(&mut changes);
-    // The head counts open uploads only.
+    // The head counts only open uploads and this one is committed, so a dummy head is passed.
     close(view, id, upload, &mut ImagesHead::default(), &mut changes)?;
     Ok(changes)
 }

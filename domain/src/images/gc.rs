@@ -1,7 +1,7 @@
-//! Deletion of chunks that no part names. They come from uploads that were never committed, and from erased patients.
+//! Garbage collection of chunks that no manifest part references. They come from uncommitted uploads and from erased patients.
 //!
-//! A tombstone waits for each store that there was when it was made. A part that names the chunk again ends it at once.
-//! Either way the epoch floor rises to the tombstone's epoch, so that no receipt from before counts for a later part.
+//! A tombstone stays until every store that existed at its creation has deleted the chunk, or until a part references the chunk
+//! again. In both cases the epoch floor rises to the tombstone's epoch, so that no older receipt counts for a later part.
 
 use super::manifest::PART_CHUNKS_MAX;
 use super::rights::upon_upload;
@@ -19,25 +19,23 @@ use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A chunk, and the epoch of a tombstone of it; 0 stands for none.
+/// A chunk and the epoch of its tombstone. Epoch 0 means that it has no tombstone.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct ChunkEpoch {
-    /// Which chunk.
     #[n(0)]
     pub chunk: ChunkId,
-    /// Under which tombstone.
     #[n(1)]
     pub epoch: u64,
 }
 
-/// The latest deletion epoch: what a node reads from its own state *before* it verifies the bytes of a receipt.
+/// Returns the latest deletion epoch. A node reads it from its own state *before* it verifies the bytes for a receipt.
 pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
     Ok(rows::images_head(view)?.epoch)
 }
 
-/// What a node asks, under the chunk's lock, right before it unlinks a chunk under a tombstone of this epoch: the
-/// tombstone is still there, no part names the chunk, and its patient has no open upload. That days have passed since
-/// the tombstone, and that the node gave no receipt of this epoch or a later one for the chunk, is the node's to know.
+/// Whether a chunk may be unlinked: the tombstone of this epoch still exists, no part references the chunk, and its patient has
+/// no open upload. A node calls this under the chunk's lock, just before unlinking. The node itself must check that the tombstone
+/// is days old, and that it has issued no receipt for the chunk in this epoch or a later one.
 ///
 /// # Errors
 /// The rows cannot be read: nothing is unlinked then.
@@ -49,7 +47,7 @@ pub fn may_unlink(view: &dyn View, what: ChunkEpoch) -> Result<bool, ViewFault> 
     Ok(planted(Bug::NamedUnlinked) || !uploading && !rows::is_named(view, what.chunk)?)
 }
 
-/// Tombstones that one command makes: one epoch for all.
+/// Collects the tombstones that one command creates. They all share one epoch.
 struct Burial {
     at: ClusterTime,
     patient: Option<PatientId>,
@@ -83,7 +81,7 @@ impl Burial {
     }
 }
 
-/// Forgets a part of a closed upload, with its receipts; the upload goes with its last part.
+/// Deletes a closed upload's part and its receipts. The upload's row is deleted with its last part.
 pub(crate) struct DropPart<'a> {
     pub(crate) upload: &'a UploadId,
     pub(crate) part: &'a u32,
@@ -111,10 +109,10 @@ impl Rule for DropPart<'_> {
         let chunks: BTreeSet<ChunkId> = held.chunks.iter().map(|entry| entry.chunk).collect();
         for chunk in chunks {
             delete(&mut burial.changes, rows::chunk_key(chunk, of));
-            // Of two, one may be this part itself.
+            // Two references are fetched, because one may be this part itself.
             let named_by = rows::parts_of_chunk(view, chunk, None, 2)?;
             if named_by.iter().all(|(other, _)| *other == of) {
-                // What is named has no tombstone.
+                // This part still referenced the chunk, so the chunk has no earlier tombstone.
                 burial.bury(chunk, None);
             }
         }
@@ -130,8 +128,8 @@ impl Rule for DropPart<'_> {
     }
 }
 
-/// Tombstones for chunks that a node found and no part names. `epoch` says which tombstone the node saw, so that two
-/// nodes that find the same chunk do not begin its days again and again.
+/// Creates tombstones for unreferenced chunks that a node found. `epoch` identifies the tombstone that the node saw, so that two
+/// nodes that find the same chunk do not keep restarting its grace period.
 pub(crate) struct PutTombstones<'a> {
     pub(crate) node: &'a NodeId,
     pub(crate) chunks: &'a [ChunkEpoch],
@@ -160,7 +158,7 @@ impl Rule for PutTombstones<'_> {
     }
 }
 
-/// A node is without these chunks. A tombstone goes when no store that still counts is left to wait for.
+/// Records that a node does not have these chunks any more. A tombstone is deleted once no live store remains to wait for.
 pub(crate) struct FinishGc<'a> {
     pub(crate) node: &'a NodeId,
     pub(crate) chunks: &'a [ChunkEpoch],

@@ -1,38 +1,37 @@
-//! How much of everything about images there may be.
+//! Limits for uploads and images.
 
 use crate::bounds::hold;
 use crate::id::NodeId;
 use crate::outcome::{Field, Rejection};
 use crate::terms::Sealed;
 
-/// Sites on which each part must be durable before an image is committed; never one.
+/// The number of sites on which each part must be durable before an image is committed. It must never be 1.
 pub const SITES_MIN: u32 = 2;
-/// Copies that an image should have, where there are as many nodes.
+/// The number of copies that an image should have, if there are that many nodes.
 pub const COPIES_WANTED: u32 = 3;
-/// Uploads that are open at the same time in the whole network.
+/// The most uploads that can be open at once in the whole cluster.
 pub const OPEN_UPLOADS_MAX: u32 = 1_024;
-/// The shortest lease.
 pub const LEASE_MS_MIN: u32 = 10_000;
-/// The longest lease that one command gives: an hour.
+/// The longest lease that one command grants.
 pub const LEASE_MS_MAX: u32 = 60 * 60 * 1_000;
-/// However often it is renewed, an intent ends this long after it was opened: 2 GiB over 64 kbit/s take three days.
+/// An upload expires this long after it was opened, however often it is renewed. 2 GiB over 64 kbit/s take three days.
 pub const UPLOAD_MS_MAX: i64 = 7 * 24 * 60 * 60 * 1_000;
-/// Nodes of one placement.
+/// The most nodes in one placement.
 pub const PLACEMENT_NODES_MAX: usize = 16;
-/// Parts that come with one commit.
+/// The most manifest parts that a commit command carries.
 pub const PARTS_MAX: usize = 8;
-/// Receipts of one command.
+/// The most receipts in one command.
 pub const RECEIPTS_MAX: usize = 256;
-/// Sealed content of one image (name, digest, remarks), so that a page of a list stays small.
+/// Limits an image's encrypted metadata (name, digest, remarks), so that a page of a list stays small.
 pub const IMAGE_CONTENT_BYTES_MAX: usize = 4 * 1024;
-/// Intents that one command ends.
+/// The most uploads that one `ExpireIntents` closes.
 pub(super) const EXPIRED_MAX: usize = 32;
 
 pub(super) fn check_content(content: &Sealed) -> Result<(), Rejection> {
     hold(content.0.len() <= IMAGE_CONTENT_BYTES_MAX, Field::Content)
 }
 
-/// Nodes named twice are one; whether they are enough is for the rule to say.
+/// Checks only the list's length. The rule removes duplicates, and checks that the nodes span enough sites.
 pub(super) fn check_placement(nodes: &[NodeId]) -> Result<(), Rejection> {
     hold((1..=PLACEMENT_NODES_MAX).contains(&nodes.len()), Field::Placement)
 }

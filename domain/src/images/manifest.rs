@@ -10,20 +10,20 @@
 use crate::id::{ChunkId, PartDigest, UploadId};
 use minicbor::{Decode, Encode};
 
-/// An image's bytes in one chunk; only the last has fewer.
+/// The plaintext bytes in one chunk. Only an image's last chunk has fewer.
 pub const CHUNK_BYTES: u32 = 1024 * 1024;
-/// What sealing adds to a chunk (`docs/formats.md`, "Sealed frames").
+/// The bytes that encryption adds to a chunk (`docs/formats.md`, "Sealed frames").
 pub const FRAME_BYTES: u32 = 106;
-/// Chunks of one part; only the last has fewer.
+/// The chunks in one part. Only an image's last part has fewer.
 pub const PART_CHUNKS_MAX: usize = 512;
-/// The largest image: 2 GiB. An empty one is refused.
+/// The largest image: 2 GiB. An empty image is rejected.
 pub const IMAGE_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
-/// The largest thumbnail, before sealing.
+/// The largest thumbnail, before encryption.
 pub const THUMBNAIL_BYTES_MAX: u32 = 256 * 1024;
 /// The number of the part that holds the thumbnail.
 pub const PART_OF_THUMBNAIL: u32 = u32::MAX;
 
-/// How an image is encoded: declared by the sender, checked against the bytes by the node that takes them.
+/// An image's format. The sender declares it, and the receiving node checks it against the bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum MediaType {
@@ -59,10 +59,9 @@ pub enum MediaType {
 /// One chunk of a manifest.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ChunkEntry {
-    /// Which.
     #[n(0)]
     pub chunk: ChunkId,
-    /// Bytes of its file: sealed.
+    /// The size of the encrypted chunk file.
     #[n(1)]
     pub stored_bytes: u32,
 }
@@ -73,24 +72,24 @@ pub struct ManifestPart {
     /// From 0, or [`PART_OF_THUMBNAIL`].
     #[n(0)]
     pub part: u32,
-    /// In order, as many and as long as the image's size says ([`fits`]).
+    /// The part's chunks in order. Their number and lengths must match the image's size ([`fits`]).
     #[n(1)]
     pub chunks: Vec<ChunkEntry>,
 }
 
-/// Chunks of an image of `bytes`.
+/// Returns the number of chunks in an image of `bytes` bytes.
 pub const fn chunk_count(bytes: u64) -> u64 {
     bytes.div_ceil(CHUNK_BYTES as u64)
 }
 
-/// Parts of an image of `bytes`, without the thumbnail's; they are numbered from 0. At most 4 for sizes that are
-/// allowed.
+/// Returns the number of parts in an image of `bytes` bytes, without the thumbnail. Allowed sizes have at most 4, numbered from
+/// 0.
 pub const fn part_count(bytes: u64) -> u32 {
     let parts = chunk_count(bytes).div_ceil(PART_CHUNKS_MAX as u64);
     if parts > u32::MAX as u64 { u32::MAX } else { parts as u32 }
 }
 
-/// Bytes of the file of chunk number `place` (from 0) of an image of `bytes`; `None` beyond its end.
+/// Returns the encrypted size of chunk number `place` (from 0) in an image of `bytes` bytes, or `None` past the end.
 pub const fn stored_bytes(bytes: u64, place: u64) -> Option<u32> {
     let start = place.saturating_mul(CHUNK_BYTES as u64);
     if start >= bytes {
@@ -101,8 +100,8 @@ pub const fn stored_bytes(bytes: u64, place: u64) -> Option<u32> {
     Some(plain + FRAME_BYTES)
 }
 
-/// Whether these can be the chunks of that part of an image of `bytes`: as many as there must be, each as long as it
-/// must be. The same chunk may stand in several places: equal bytes of one patient are sealed equally.
+/// Whether `chunks` has the right count and lengths for this part of an image of `bytes` bytes. A chunk may occur more than once,
+/// because equal bytes of one patient encrypt to the same chunk.
 pub fn fits(bytes: u64, part: u32, chunks: &[ChunkEntry]) -> bool {
     if part == PART_OF_THUMBNAIL {
         let lengths = FRAME_BYTES + 1..=THUMBNAIL_BYTES_MAX + FRAME_BYTES;
@@ -115,14 +114,14 @@ pub fn fits(bytes: u64, part: u32, chunks: &[ChunkEntry]) -> bool {
         && (first..).zip(chunks).all(|(place, entry)| stored_bytes(bytes, place) == Some(entry.stored_bytes))
 }
 
-/// What a receipt for a part names: BLAKE3 over
+/// Computes the digest by which a receipt identifies a part: BLAKE3 over
 /// `"plt1 part" | upload[16] | part u32 BE | count u32 BE | (chunk[32] | stored bytes u32 BE)*`.
 pub fn part_digest(upload: UploadId, part: u32, chunks: &[ChunkEntry]) -> PartDigest {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"plt1 part");
     hasher.update(upload.as_bytes());
     hasher.update(&part.to_be_bytes());
-    // Bounded by the part's.
+    // The count fits, because a part has at most `PART_CHUNKS_MAX` chunks.
     hasher.update(&u32::try_from(chunks.len()).unwrap_or(u32::MAX).to_be_bytes());
     for entry in chunks {
         hasher.update(entry.chunk.as_bytes());
@@ -178,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn everything_about_a_part_enters_its_digest() {
+    fn part_digest_depends_on_every_field() {
         let entry = |n, stored_bytes| ChunkEntry { chunk: ChunkId::from_bytes([n; 32]), stored_bytes };
         let upload = |n| UploadId::from_bytes([n; 16]);
         let (a, b) = (entry(1, 200), entry(2, 300));

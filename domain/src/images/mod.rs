@@ -1,18 +1,18 @@
-//! Clinical images and documents: their bytes never enter the log (docs/decisions/storage.md). Here are the rules of what does:
-//! intents, manifests, receipts, commits, and the tombstones without which no chunk is deleted. No byte of an image and
-//! no placing of copies is here: nodes cut, seal, move and choose; this module decides what counts.
+//! Clinical images and documents. Their bytes never enter the log (docs/decisions/storage.md). This module has the rules for the
+//! metadata that does: intents, manifests, receipts, commits, and the tombstones without which no chunk is deleted. Nodes split,
+//! encrypt, transfer and place the chunks; this module only decides which copies count.
 //!
-//! A document is stored as an image is, so "image" means both wherever only the bytes matter. `shelf` has the differences.
+//! Documents are stored like images, so "image" means both wherever only the bytes matter. `shelf` has the differences.
 //!
 //! ```text
 //! OpenUpload ─► PutManifestPart ─► PutReceipts ─► CommitUpload ─► the image is there      RePlace, PutReceipts go on
 //!     │  RenewIntent, RePlace                        └─ each part durable on two sites, by stores that are current
 //!     └► AbandonUpload | ExpireIntents ─► DropPart ─► tombstones ─► FinishGc of each store ─► forgotten
 //! ```
-//! Why a chunk that a committed image names is never deleted: a tombstone needs a chunk that no part names; a part that
-//! names a chunk ends its tombstone in the same entry; and a receipt counts for a part only if its node had applied
-//! each tombstone that these chunks ever had *before* it verified the bytes (`gc_epoch`), after which it does not
-//! unlink them under that tombstone.
+//! A chunk that a committed image references is never deleted, for three reasons. Only an unreferenced chunk gets a tombstone. A
+//! part that references a chunk removes its tombstone in the same log entry. And a receipt counts only if its node had applied
+//! every tombstone of these chunks *before* it verified the bytes (`gc_epoch`), after which the node never unlinks them under
+//! those tombstones.
 
 mod backup;
 mod commit;

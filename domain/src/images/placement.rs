@@ -1,5 +1,5 @@
-//! On which nodes an image is to be, and the books of what each node should hold and has. Which nodes are best is
-//! chosen by who proposes; here is only what every placement must be.
+//! Tracks which nodes should hold an image, and how much each node should hold and does hold. The proposer chooses the nodes;
+//! this module only checks the minimum that every placement must meet.
 
 use super::limits::{SITES_MIN, check_placement};
 use super::rights::upon_upload;
@@ -16,7 +16,8 @@ use crate::trail::Action;
 use crate::view::{Changes, View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The placement in ascending order: nodes with registered stores, on two sites at least. Bounds were checked before.
+/// Checks that the nodes have registered stores on at least two sites, and returns them sorted. `check_limits` has checked the
+/// length.
 pub(super) fn check(view: &dyn View, placement: &[NodeId]) -> Result<Vec<NodeId>, Stop> {
     check_sites(view, placement, SITES_MIN)
 }
@@ -35,7 +36,7 @@ fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<
     Ok(nodes.into_iter().collect())
 }
 
-/// Other nodes for an upload that is open or committed. A copy that is not placed any more is not deleted by this.
+/// Changes the placement of an open or committed upload. It does not delete copies on nodes that leave the placement.
 pub(crate) struct RePlace<'a> {
     pub(crate) upload: &'a UploadId,
     pub(crate) placement: &'a [NodeId],
@@ -81,7 +82,7 @@ impl Rule for RePlace<'_> {
     }
 }
 
-/// What nodes should hold, and the sums of it at their stores, while one command is decided.
+/// Updates the parts that nodes should hold, and each store's totals, while one command is decided.
 pub(super) struct Books<'a> {
     view: &'a dyn View,
     stores: BTreeMap<NodeId, StoreRow>,
@@ -101,7 +102,7 @@ impl<'a> Books<'a> {
         Ok(self.stores.get_mut(&node))
     }
 
-    /// A part is placed on a node, which may have it already.
+    /// Records that a node should hold a part, which the node may have already.
     pub(super) fn expect(
         &mut self,
         changes: &mut Changes,
@@ -111,14 +112,14 @@ impl<'a> Books<'a> {
         part: &PartRow,
     ) -> Result<(), ViewFault> {
         let received = rows::receipt(self.view, of, node)?.map(|receipt| receipt.incarnation);
-        // At most 512.
+        // The count fits, because a part has at most 512 chunks.
         let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
         let row = ExpectedRow { chunks, bytes: part.stored_bytes(), received };
         put(changes, rows::expected_key(node, committed_at, of), &row);
         self.tally(node, &row, Amount::plus)
     }
 
-    /// Counts a row in what a node's store should hold and has, or takes it out again.
+    /// Adds a row to, or subtracts it from, the store's expected and received totals.
     fn tally(
         &mut self,
         node: NodeId,
@@ -133,7 +134,7 @@ impl<'a> Books<'a> {
         Ok(())
     }
 
-    /// A part is not placed on a node any more.
+    /// Records that a node no longer needs to hold a part.
     pub(super) fn forget(
         &mut self,
         changes: &mut Changes,
@@ -146,7 +147,7 @@ impl<'a> Books<'a> {
         self.tally(node, &row, Amount::minus)
     }
 
-    /// The registered store of a node has a part, if it is one that the node should hold.
+    /// Records that a node's registered store has a part. Ignored if the part is not placed on that node.
     pub(super) fn receive(
         &mut self,
         changes: &mut Changes,
@@ -164,7 +165,7 @@ impl<'a> Books<'a> {
         Ok(())
     }
 
-    /// Writes the sums.
+    /// Writes the stores' updated totals.
     pub(super) fn write(self, changes: &mut Changes) {
         for (node, row) in self.stores {
             put(changes, members::rows::store_key(node), &row);

@@ -1,5 +1,5 @@
-//! Receipts: that a part's chunks are durable in one directory of one node. They come from the node that takes an
-//! upload, and later from every node that repaired or fetched a copy.
+//! A receipt attests that a part's chunks are durable in one directory of one node. Receipts come first from the node that
+//! accepts an upload, and later from every node that repairs or fetches a copy.
 
 use super::limits::RECEIPTS_MAX;
 use super::placement::Books;
@@ -16,32 +16,29 @@ use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// Given by a node once each chunk of the part is on its disk: written or found there, verified against its id, synced
-/// with its directory.
+/// A node issues a receipt once each chunk of the part is on its disk, verified against its id, and synced with its directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Receipt {
-    /// Of which upload.
     #[n(0)]
     pub upload: UploadId,
-    /// Which part.
     #[n(1)]
     pub part: u32,
-    /// Where.
+    /// The node that holds the chunks.
     #[n(2)]
     pub node: NodeId,
-    /// In which of its directories.
+    /// The chunk directory that holds the chunks.
     #[n(3)]
     pub incarnation: StoreIncarnation,
-    /// Which chunks (`images::part_digest`).
+    /// Identifies the part's chunks (`images::part_digest`).
     #[n(4)]
     pub digest: PartDigest,
-    /// `images::gc_epoch` of the node's own state, read *before* it verified the first of these chunks. From then on it
-    /// unlinks none of them under a tombstone of this epoch or an earlier one.
+    /// `images::gc_epoch` of the node's own state, read *before* the node verified the first of these chunks. From then on, the
+    /// node unlinks none of them under a tombstone of this epoch or an earlier one.
     #[n(5)]
     pub gc_epoch: u64,
 }
 
-/// Parts are durable on nodes: for a commit, and after it for repaired and further copies.
+/// Records that parts are durable on nodes: before a commit, and later for repaired and additional copies.
 pub(crate) struct PutReceipts<'a> {
     pub(crate) receipts: &'a [Receipt],
 }
@@ -65,7 +62,7 @@ impl Rule for PutReceipts<'_> {
     }
 }
 
-/// Takes those that count. They may come in any order and again; a later one replaces the one before.
+/// Stores the valid receipts. Receipts may arrive in any order and repeatedly, and a newer one replaces the stored one.
 pub(super) fn put_receipts(case: &Case<'_>, receipts: &[Receipt]) -> Ruling {
     let head = rows::images_head(case.view)?;
     let mut changes = Changes::new();
@@ -104,7 +101,7 @@ pub(super) fn put_receipts(case: &Case<'_>, receipts: &[Receipt]) -> Ruling {
     }
 }
 
-/// Whether a receipt counts, and where its upload is in its life.
+/// Checks that a receipt is valid, and returns the state of its upload.
 fn check(view: &dyn View, head: &ImagesHead, of: PartOf, receipt: &Receipt) -> Result<UploadState, Stop> {
     let upload = rows::upload(view, of.upload)?.ok_or(Rejection::Unknown { what: What::Upload })?;
     if upload.state == UploadState::Closed {
@@ -115,7 +112,7 @@ fn check(view: &dyn View, head: &ImagesHead, of: PartOf, receipt: &Receipt) -> R
         return Err(Rejection::StoreRefused.into());
     }
     let part = rows::part(view, of)?.ok_or(Rejection::Unknown { what: What::Part })?;
-    // An epoch that this state has not reached cannot have been applied by a node before.
+    // No node can have applied an epoch that this state has not reached yet.
     if part.digest != receipt.digest || !(part.epoch..=head.epoch).contains(&receipt.gc_epoch) {
         return Err(Rejection::ReceiptRefused.into());
     }

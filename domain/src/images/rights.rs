@@ -1,4 +1,4 @@
-//! Who may do what with images and documents.
+//! Access rights for images and documents.
 
 use super::rows::{self, ImageRow};
 use super::shelf::Shelf;
@@ -8,8 +8,8 @@ use crate::terms::{Actor, Role};
 use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 
-/// The sender of an image opens, commits and gives up. What is between is done by nodes alone, and an upload whose sender
-/// is gone is committed or given up by a node.
+/// An image's sender opens, commits or abandons the upload. Only nodes perform the steps in between. A node also commits or
+/// abandons an upload whose sender is gone.
 pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     use Action::{Amend, Commit, Create, Discard, Expire, NoteCopies, Read, Restore, Withdraw};
     match (role, action) {
@@ -27,7 +27,7 @@ pub(crate) const fn document_scope(role: Role, action: Action) -> Scope {
     }
 }
 
-/// A unit's documents are to its manager what images are to a clinician.
+/// A manager has the same rights to the unit's documents as a clinician has to images.
 pub(crate) const fn unit_document_scope(role: Role, action: Action) -> Scope {
     match role {
         Role::Manager => scope(Role::Clinician, action),
@@ -36,12 +36,12 @@ pub(crate) const fn unit_document_scope(role: Role, action: Action) -> Scope {
     }
 }
 
-/// Whether a role has no right to the chart, but opens signed terms.
+/// Whether a role may read signed consent forms, but not the rest of the chart.
 pub const fn is_limited_to_terms(role: Role) -> bool {
     matches!(role, Role::Reception | Role::Dpo)
 }
 
-/// Whether the actor may open this file without a right to the chart, because it is a signed term of the actor's unit.
+/// Whether the actor may read this file without a right to the chart, because it is a signed consent form of the actor's unit.
 pub fn opens_term(actor: &Actor, row: &ImageRow) -> bool {
     is_limited_to_terms(actor.role) && row.is_term() && Scope::OwnUnit.covers(actor, Some(row.unit))
 }
@@ -50,7 +50,7 @@ pub(super) fn upon(shelf: Shelf, id: ImageId, patient: Option<PatientId>, unit: 
     Right { unit: Some(unit), patient, ..Right::new(shelf.module(), action, shelf.object(id)) }
 }
 
-/// What is done to an upload is done to the image that it becomes.
+/// An action on an upload needs the same right as that action on the resulting image.
 pub(super) fn upon_upload(view: &dyn View, upload: UploadId, action: Action) -> Result<Right, ViewFault> {
     Ok(match rows::upload(view, upload)? {
         Some(row) if row.is_backup() => {

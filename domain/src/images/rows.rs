@@ -1,7 +1,7 @@
 //! Rows of images: uploads and their manifests, receipts, images, what each node should hold.
 //!
-//! A manifest stays under its upload's id for ever; the image leads to it. What is only there while an upload is open
-//! (lease, patient) is a mark that goes with it.
+//! A manifest stays under its upload's id permanently, and the image's row points to it. The indexes by lease and by patient have
+//! a row only while the upload is open.
 //!
 //! ```text
 //! 80                                  ImagesHead           88 upload[16] | part u32 | node u64   ReceiptRow
@@ -25,101 +25,92 @@ use minicbor::{Decode, Encode};
 
 pub use chunks::*;
 
-/// Counters of the area; all zero before the first command.
+/// Cluster-wide counters for images. All are zero before the first command.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImagesHead {
-    /// The latest deletion epoch: each command that makes tombstones is one more.
+    /// The latest deletion epoch. Each command that creates tombstones increments it.
     #[n(0)]
     pub epoch: u64,
-    /// No tombstone of this epoch or an earlier one that ended is remembered: a part that is put now asks receipts of
-    /// at least this epoch.
+    /// The highest epoch of any tombstone that has been removed. A part that is added now needs receipts of at least this epoch.
     #[n(1)]
     pub floor: u64,
-    /// Uploads that are open.
     #[n(2)]
     pub open_uploads: u32,
-    /// Images and documents that are committed.
+    /// The number of committed images and documents.
     #[n(3)]
     pub images: u64,
-    /// Their bytes, without sealing and copies.
+    /// The total size of the committed files, without encryption overhead and extra copies.
     #[n(4)]
     pub image_bytes: u64,
-    /// Tombstones that wait for nodes.
+    /// The number of tombstones that still wait for nodes.
     #[n(5)]
     pub tombstones: u64,
 }
 
-/// Where an upload is in its life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum UploadState {
-    /// Parts and receipts are taken until it ends.
+    /// The upload accepts parts and receipts.
     #[n(0)]
     Open,
-    /// The image is there; receipts of further copies are taken.
+    /// The image has been visible since this time. Receipts for additional copies are still accepted.
     #[n(1)]
     Committed(#[n(0)] ClusterTime),
-    /// Given up or expired; its parts wait to be dropped.
+    /// The upload was abandoned, expired or discarded, and its parts wait to be dropped.
     #[n(2)]
     Closed,
 }
 
-/// An upload. It stays after the commit, because the manifest, the placement and the receipts hang on it.
+/// An upload. Its row stays after the commit, because the manifest, the placement and the receipts belong to it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct UploadRow {
-    /// What it becomes or became.
+    /// The image that the upload creates.
     #[n(0)]
     pub image: ImageId,
-    /// Of whom; `None` for a unit's document.
+    /// `None` for a unit's document.
     #[n(1)]
     pub patient: Option<PatientId>,
-    /// Who keeps it.
+    /// The unit that owns the file.
     #[n(2)]
     pub unit: UnitId,
-    /// At which visit.
+    /// The booking at which the image was taken.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// The consent that covers an image, or that a term was signed for.
+    /// The consent that covers an image, or that a consent form was signed for.
     #[n(4)]
     pub consent: Option<ConsentId>,
-    /// Kind of image.
     #[n(5)]
     pub kind: String,
-    /// How it is encoded.
     #[n(6)]
     pub media_type: MediaType,
-    /// Its exact size.
+    /// The file's exact size.
     #[n(7)]
     pub bytes: u64,
-    /// When it was taken.
     #[n(8)]
     pub taken_at: ClusterTime,
-    /// Sealed under its owner's key; empty once the image has it, or the upload is closed.
+    /// Metadata, encrypted under the owner's key. It is emptied when the upload is committed or closed.
     #[n(9)]
     pub content: Sealed,
-    /// The nodes that are to hold it, in ascending order.
+    /// The nodes that should hold the chunks, in ascending order.
     #[n(10)]
     pub placement: Vec<NodeId>,
-    /// When the intent was taken.
     #[n(11)]
     pub opened_at: ClusterTime,
-    /// From whom.
     #[n(12)]
     pub opened_by: ActorId,
-    /// First instant at which it can no longer be committed without a renewal.
+    /// From this instant on, the upload cannot be committed unless its lease is renewed.
     #[n(13)]
     pub lease_until: ClusterTime,
-    /// Where it is in its life.
     #[n(14)]
     pub state: UploadState,
 }
 
 impl UploadRow {
-    /// Whether it holds a file of a restic repository.
+    /// Whether the upload holds a file of a restic repository.
     pub fn is_backup(&self) -> bool {
         self.media_type == MediaType::Backup
     }
 
-    /// Whether nodes must hold its chunks.
+    /// Whether the upload is committed, so that nodes must hold its chunks.
     pub const fn is_committed(&self) -> bool {
         matches!(self.state, UploadState::Committed(_))
     }
@@ -128,49 +119,44 @@ impl UploadRow {
 /// A committed image or document. Only its withdrawal ever changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImageRow {
-    /// The upload that brought it, under which its manifest is.
+    /// The upload under whose id the image's manifest is stored.
     #[n(0)]
     pub upload: UploadId,
-    /// Of whom; `None` for a unit's document.
+    /// `None` for a unit's document.
     #[n(1)]
     pub patient: Option<PatientId>,
-    /// Who keeps it.
+    /// The unit that owns the file.
     #[n(2)]
     pub unit: UnitId,
-    /// At which visit.
+    /// The booking at which the image was taken.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// The consent that covers an image, or that a term was signed for.
+    /// The consent that covers an image, or that a consent form was signed for.
     #[n(4)]
     pub consent: Option<ConsentId>,
-    /// Kind of image.
     #[n(5)]
     pub kind: String,
-    /// How it is encoded.
     #[n(6)]
     pub media_type: MediaType,
-    /// Its exact size.
+    /// The file's exact size.
     #[n(7)]
     pub bytes: u64,
-    /// When it was taken.
     #[n(8)]
     pub taken_at: ClusterTime,
-    /// When it was committed.
     #[n(9)]
     pub committed_at: ClusterTime,
-    /// Who sent it.
     #[n(10)]
     pub sent_by: ActorId,
-    /// Whether its manifest has the thumbnail's part.
+    /// Whether the manifest has a thumbnail part.
     #[n(11)]
     pub thumbnail: bool,
-    /// SHA-256 of the whole, name, remarks: sealed under its owner's key.
+    /// The file's SHA-256, name and remarks, encrypted under the owner's key.
     #[n(12)]
     pub content: Sealed,
-    /// What the node found while it read the bytes, likewise.
+    /// Metadata that the node extracted from the bytes, encrypted under the owner's key.
     #[n(13)]
     pub found: Option<Sealed>,
-    /// Set while it is out of use.
+    /// Set while the file is withdrawn.
     #[n(14)]
     pub withdrawal: Option<Withdrawal>,
 }
@@ -178,19 +164,17 @@ pub struct ImageRow {
 /// Who took a file out of use, when and why.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdrawal {
-    /// The network's time.
     #[n(0)]
     pub at: ClusterTime,
-    /// A person or a program.
     #[n(1)]
     pub by: ActorId,
-    /// Sealed under the key of the file's owner. The removal of a unit's document needs none.
+    /// Encrypted under the key of the file's owner. Removing a unit's document needs no reason.
     #[n(2)]
     pub reason: Option<Sealed>,
 }
 
 impl ImageRow {
-    /// What an upload becomes, without a thumbnail and without what was found in its bytes.
+    /// Builds the image row for an upload, without a thumbnail or extracted metadata.
     pub fn of(upload: UploadId, row: &UploadRow, committed_at: ClusterTime) -> Self {
         Self {
             upload,
@@ -212,37 +196,37 @@ impl ImageRow {
     }
 }
 
-/// A part of a manifest; never written again.
+/// A part of a manifest. The row is immutable.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PartRow {
-    /// Its chunks in order.
+    /// The part's chunks in order.
     #[n(0)]
     pub chunks: Vec<ChunkEntry>,
-    /// What receipts name it by (`images::part_digest`).
+    /// The digest by which receipts identify the part (`images::part_digest`).
     #[n(1)]
     pub digest: PartDigest,
-    /// Receipts of an earlier epoch do not count: a chunk of it may have been deleted since.
+    /// Receipts of an earlier epoch do not count, because one of the part's chunks may have been deleted since.
     #[n(2)]
     pub epoch: u64,
 }
 
 impl PartRow {
-    /// Bytes of its chunks' files.
+    /// Returns the total size of the part's encrypted chunks.
     pub fn stored_bytes(&self) -> u64 {
         self.chunks.iter().map(|entry| u64::from(entry.stored_bytes)).sum()
     }
 }
 
-/// That a part was durable on a node.
+/// Records that a part was durable on a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReceiptRow {
-    /// In which directory; when it is not the registered one any more, the receipt counts no more.
+    /// The chunk directory that held the part. The receipt counts only while this is the node's registered directory.
     #[n(0)]
     pub incarnation: StoreIncarnation,
-    /// Which deletions the node had applied before it verified the bytes.
+    /// The deletion epoch that the node had applied before it verified the bytes.
     #[n(1)]
     pub gc_epoch: u64,
-    /// When the receipt was taken.
+    /// When the receipt was recorded.
     #[n(2)]
     pub at: ClusterTime,
 }
@@ -250,14 +234,12 @@ pub struct ReceiptRow {
 /// One part of one upload.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct PartOf {
-    /// The upload.
     pub upload: UploadId,
-    /// Its part.
     pub part: u32,
 }
 
 impl PartOf {
-    /// The 20 bytes at the end of a key.
+    /// Parses the upload id and part number from the last 20 bytes of a key.
     fn at_end(key: &[u8]) -> Result<Self, ViewFault> {
         let fault = || ViewFault::Row { prefix: prefix_of(key) };
         let (rest, part) = key.split_last_chunk::<4>().ok_or_else(fault)?;
@@ -265,17 +247,14 @@ impl PartOf {
     }
 }
 
-/// Key of the area's counters.
 pub fn images_head_key() -> Vec<u8> {
     key(prefix::IMAGES_HEAD, &[])
 }
 
-/// The area's counters.
 pub fn images_head(view: &dyn View) -> Result<ImagesHead, ViewFault> {
     Ok(read(view, &images_head_key())?.unwrap_or_default())
 }
 
-/// Key of an upload's row.
 pub fn upload_key(id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD, &[id.as_bytes()])
 }
@@ -285,8 +264,8 @@ pub fn upload(view: &dyn View, id: UploadId) -> Result<Option<UploadRow>, ViewFa
     read(view, &upload_key(id))
 }
 
-/// Uploads of every state in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed ones
-/// are all that nodes must hold: images, documents and backups.
+/// Lists uploads of every state in id order after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed uploads are
+/// everything that nodes must hold: images, documents and backups.
 pub fn uploads(
     view: &dyn View,
     after: Option<UploadId>,
@@ -296,7 +275,7 @@ pub fn uploads(
     found.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Key of the mark of an open upload by the end of its lease.
+/// Key of an open upload's row in the index by lease expiry.
 pub fn upload_lease_key(until: ClusterTime, id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD_LEASE, &[&until.to_key(), id.as_bytes()])
 }
@@ -307,7 +286,7 @@ pub fn open_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Uplo
     behind_marks(view, &range, Order::Ascending, limit, upload)
 }
 
-/// Open uploads whose lease is over at `at`, the longest over first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Lists open uploads whose lease has expired at `at`, earliest expiry first, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn expired_uploads(
     view: &dyn View,
     at: ClusterTime,
@@ -319,7 +298,7 @@ pub fn expired_uploads(
     behind_marks(view, &range, Order::Ascending, limit, upload)
 }
 
-/// Key of the mark of an open upload at its patient.
+/// Key of an open upload's row in the index by patient.
 pub fn upload_by_patient_key(patient: PatientId, id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes(), id.as_bytes()])
 }
@@ -334,13 +313,13 @@ pub fn open_uploads_of_patient(
     behind_marks(view, &range, Order::Ascending, limit, upload)
 }
 
-/// Whether an open upload of this patient may name chunks of another of theirs. A unit's chunks do not wait for that:
-/// its uploads may never pause, and the epochs of receipts keep a deletion safe by themselves.
+/// Whether the patient has an open upload, which may reuse chunks of the patient's other uploads. Deletion of a unit's chunks
+/// does not wait like this: a unit's uploads may never pause, and receipt epochs alone keep a deletion safe.
 pub fn is_uploading(view: &dyn View, patient: Option<PatientId>) -> Result<bool, ViewFault> {
     patient.map_or(Ok(false), |patient| Ok(!open_uploads_of_patient(view, patient, 1)?.is_empty()))
 }
 
-/// Key of the mark of a closed upload whose parts wait to be dropped.
+/// Key of a closed upload's row in the index of uploads whose parts wait to be dropped.
 pub fn upload_closed_key(id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD_CLOSED, &[id.as_bytes()])
 }
@@ -350,18 +329,16 @@ pub fn closed_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Up
     behind_marks(view, &KeyRange::with_start(key(prefix::UPLOAD_CLOSED, &[])), Order::Ascending, limit, upload)
 }
 
-/// Key of a part's row.
 pub fn part_key(of: PartOf) -> Vec<u8> {
     key(prefix::PART, &[of.upload.as_bytes(), &of.part.to_be_bytes()])
 }
 
-/// A part of a manifest.
 pub fn part(view: &dyn View, of: PartOf) -> Result<Option<PartRow>, ViewFault> {
     read(view, &part_key(of))
 }
 
-/// Parts of an upload that are there, in order, the thumbnail's last, after `after`, at most `limit` (and
-/// [`PAGE_ROWS_MAX`]). An image of the allowed size has at most five.
+/// Lists an upload's stored parts in order after `after`, with the thumbnail last, at most `limit` (and [`PAGE_ROWS_MAX`]). An
+/// image of an allowed size has at most five parts.
 pub fn parts(
     view: &dyn View,
     upload: UploadId,
@@ -376,12 +353,11 @@ pub fn parts(
     found.iter().map(|(key, value)| Ok((PartOf::at_end(key)?.part, decode(key, value)?))).collect()
 }
 
-/// Key of a receipt.
 pub fn receipt_key(of: PartOf, node: NodeId) -> Vec<u8> {
     key(prefix::RECEIPT, &[of.upload.as_bytes(), &of.part.to_be_bytes(), &node.0.to_be_bytes()])
 }
 
-/// The last receipt of a node for a part, which may be one of a directory that is lost.
+/// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.
 pub fn receipt(view: &dyn View, of: PartOf, node: NodeId) -> Result<Option<ReceiptRow>, ViewFault> {
     read(view, &receipt_key(of, node))
 }
@@ -393,12 +369,11 @@ pub fn receipts(view: &dyn View, of: PartOf) -> Result<Vec<(NodeId, ReceiptRow)>
     found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
 }
 
-/// Key of an image's row.
 pub fn image_key(id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE, &[id.as_bytes()])
 }
 
-/// A committed image. There is none while its upload is open, whatever is known of it.
+/// Returns a committed image. An image has no row while its upload is open.
 pub fn image(view: &dyn View, id: ImageId) -> Result<Option<ImageRow>, ViewFault> {
     read(view, &image_key(id))
 }
@@ -409,7 +384,7 @@ pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> Result<V
     found.into_iter().map(|(id, key, value)| Ok((ImageId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Key of the row by which an image's id is taken, from the intent on.
+/// Key of the row that reserves an image's id from the moment its upload is opened.
 pub fn image_claim_key(id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE_CLAIM, &[id.as_bytes()])
 }
@@ -419,32 +394,31 @@ pub fn image_claim(view: &dyn View, id: ImageId) -> Result<Option<UploadId>, Vie
     read(view, &image_claim_key(id))
 }
 
-/// Key of the mark of an image at its patient.
+/// Key of an image's row in the index by patient.
 pub fn image_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
 }
 
-/// Key of the mark of an image at its unit.
+/// Key of an image's row in the index by unit.
 pub fn image_by_unit_key(unit: UnitId, committed_at: ClusterTime, id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE_BY_UNIT, &[unit.as_bytes(), &committed_at.to_key(), id.as_bytes()])
 }
 
-/// Key of the mark of a document at its patient.
+/// Key of a document's row in the index by patient.
 pub fn document_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
     key(prefix::DOCUMENT_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
 }
 
-/// Key of the mark of a unit's own document.
+/// Key of a unit document's row in the index by unit.
 pub fn document_by_unit_key(unit: UnitId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
     key(prefix::DOCUMENT_BY_UNIT, &[unit.as_bytes(), &taken_at.to_key(), id.as_bytes()])
 }
 
-/// A place in a list of images by time: the last one of a page.
+/// A pagination cursor for a list of images by time: the last image of the previous page.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ImageCursor {
     /// The time that the list is ordered by.
     pub at: ClusterTime,
-    /// That image.
     pub image: ImageId,
 }
 
@@ -461,7 +435,7 @@ pub fn images_of_patient(
     images_by_time(view, |at, id| image_by_patient_key(patient, at, id), taken, order, after, limit)
 }
 
-/// Images of a unit by the time they were committed, likewise.
+/// Like `images_of_patient`, but lists a unit's images by the time they were committed.
 pub fn images_of_unit(
     view: &dyn View,
     unit: UnitId,
@@ -484,7 +458,7 @@ pub fn documents_of_patient(
     images_by_time(view, |at, id| document_by_patient_key(patient, at, id), None, order, after, limit)
 }
 
-/// A unit's own documents, likewise.
+/// Like `documents_of_patient`, but lists a unit's own documents.
 pub fn documents_of_unit(
     view: &dyn View,
     unit: UnitId,
@@ -516,7 +490,7 @@ fn images_by_time(
     behind_marks(view, &range, order, limit, image)
 }
 
-/// The rows behind marks that end with an id of 16 bytes.
+/// Scans an index whose keys end with a 16-byte id, and loads the row of each id.
 fn behind_marks<I: From16, T>(
     view: &dyn View,
     range: &KeyRange,
@@ -534,7 +508,7 @@ fn behind_marks<I: From16, T>(
         .collect()
 }
 
-/// An id that stands at the end of a mark.
+/// An id type that can be read from the last 16 bytes of an index key.
 trait From16: Copy {
     fn from_16(bytes: [u8; 16]) -> Self;
 }

@@ -1,9 +1,9 @@
 //! The three kinds of stored files, and all that differs between them.
 //!
-//! | shelf | sealed with the key of | consent | taken out of use by |
+//! | shelf | encrypted with the key of | consent | taken out of use by |
 //! |---|---|---|---|
 //! | images | the patient | needed, except in an import | withdrawal with a reason |
-//! | documents | the patient | a signed term may name one | withdrawal with a reason |
+//! | documents | the patient | a signed consent form may name one | withdrawal with a reason |
 //! | unit's documents | the unit | none | removal, which can be undone for 30 days |
 //!
 //! Documents have an index of their own, so a client that knows only images never lists a document.
@@ -15,10 +15,10 @@ use crate::id::{ImageId, PatientId};
 use crate::keys::rows::KeyOwner;
 use crate::trail::{Module, Object};
 
-/// The kind of a document that is a signed term.
+/// The `kind` of a document that is a signed consent form.
 pub const KIND_OF_TERM: &str = "term";
 
-/// Where a stored file is listed, and whose rights apply to it.
+/// The category of a stored file, which decides where the file is listed and which rights apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Shelf {
     /// Clinical images of a patient.
@@ -38,7 +38,7 @@ impl Shelf {
         }
     }
 
-    /// Its area in the table of rights and in the trail.
+    /// Returns the module that stands for this shelf in the table of rights and in the audit trail.
     pub const fn module(self) -> Module {
         match self {
             Self::Images => Module::Images,
@@ -47,7 +47,7 @@ impl Shelf {
         }
     }
 
-    /// What the trail calls a file of this shelf.
+    /// Returns the audit trail's object for a file on this shelf.
     pub const fn object(self, id: ImageId) -> Object {
         match self {
             Self::Images => Object::Image(id),
@@ -64,12 +64,12 @@ macro_rules! shelved {
                 Shelf::of(self.media_type, self.patient)
             }
 
-            /// Whose key seals its bytes and its description.
+            /// Returns the owner whose key encrypts the file's bytes and metadata.
             pub fn owner(&self) -> KeyOwner {
                 self.patient.map_or(KeyOwner::Unit(self.unit), KeyOwner::Patient)
             }
 
-            /// Whether this is a term that a patient has signed.
+            /// Whether this is a consent form that a patient has signed.
             pub fn is_term(&self) -> bool {
                 self.shelf() == Shelf::Documents && self.kind == KIND_OF_TERM
             }

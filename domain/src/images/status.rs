@@ -1,5 +1,5 @@
-//! How safe an image is, computed from receipts of current stores. A receipt says that the
-//! bytes were durable when it was given; whether they still are is for the scrub of each node to say.
+//! Computes an image's replication status from the receipts of current stores. A receipt says only that the bytes were durable
+//! when it was issued. Each node's scrub checks whether they still are.
 
 use super::limits::{COPIES_WANTED, SITES_MIN};
 use super::rows::{self, PartOf, PartRow, ReceiptRow};
@@ -10,20 +10,18 @@ use crate::row::PAGE_ROWS_MAX;
 use crate::view::{View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A node with a chunk store that counts.
+/// A node with a live chunk store.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
-    /// Its directory.
+    /// The node's chunk directory.
     pub incarnation: StoreIncarnation,
-    /// The disk below.
+    /// The disk that holds the directory.
     pub disk: DiskId,
-    /// What that disk is.
+    /// The kind of disk, such as `ssd`.
     pub medium: String,
-    /// Where the node stands.
     pub site: String,
-    /// In which country.
     pub country: String,
-    /// Whether it is off-site: it never holds the root key.
+    /// Whether the node is off-site. An off-site node never holds the root key.
     pub off_site: bool,
 }
 
@@ -39,12 +37,12 @@ impl Holder {
     }
 }
 
-/// All holders, read once to look at many images.
+/// All nodes with a live chunk store, read once to evaluate many images.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Holders(pub BTreeMap<NodeId, Holder>);
 
 impl Holders {
-    /// As they are now; at most [`PAGE_ROWS_MAX`].
+    /// Reads the current holders, at most [`PAGE_ROWS_MAX`].
     pub fn read(view: &dyn View) -> Result<Self, ViewFault> {
         let mut holders = BTreeMap::new();
         for (node, _) in members::rows::stores(view, None, PAGE_ROWS_MAX)? {
@@ -68,20 +66,20 @@ impl Holders {
     }
 }
 
-/// How many copies there are, by receipts: for an image, of its weakest part each.
+/// Counts copies by their receipts. For an image, each field describes the part that is weakest in that respect.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Copies {
-    /// Nodes that have all of it.
+    /// The nodes that have every part.
     pub nodes: BTreeSet<NodeId>,
-    /// The fewest nodes that have a part.
+    /// The lowest number of nodes that hold any one part.
     pub copies: u32,
-    /// The fewest sites.
+    /// The lowest number of sites that hold any one part.
     pub sites: u32,
     /// Whether each part is on an off-site node.
     pub off_site: bool,
 }
 
-/// Copies of one part. Receipts of stores that are gone do not count, nor those from before a deletion.
+/// Counts the copies of one part. Receipts of lost stores, and receipts older than the part's deletion epoch, are ignored.
 pub(super) fn copies_of_part(view: &dyn View, of: PartOf, part: &PartRow) -> Result<Copies, ViewFault> {
     let receipts = rows::receipts(view, of)?;
     let mut holders = BTreeMap::new();
@@ -100,7 +98,7 @@ fn count(holders: &Holders, part: &PartRow, receipts: &[(NodeId, ReceiptRow)]) -
         counts.then_some((*node, holder))
     });
     let found: BTreeMap<NodeId, &Holder> = counting.collect();
-    // Bounded by the page of receipts.
+    // The count fits, because at most one page of receipts is read.
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     Copies {
         copies: number(found.len()),
@@ -111,7 +109,7 @@ fn count(holders: &Holders, part: &PartRow, receipts: &[(NodeId, ReceiptRow)]) -
 }
 
 impl Copies {
-    /// Of an upload, or of the image that it became: its parts as they are there. None at all of one without parts.
+    /// Counts the copies of an upload's stored parts. An upload without parts has no copies.
     pub fn of(view: &dyn View, holders: &Holders, upload: UploadId) -> Result<Self, ViewFault> {
         let mut weakest: Option<Self> = None;
         for (part, held) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
@@ -129,7 +127,7 @@ impl Copies {
         Ok(weakest.unwrap_or_default())
     }
 
-    /// What they come to for a committed image.
+    /// Derives a committed image's status from these counts.
     pub fn status(&self, holders: &Holders) -> ImageStatus {
         let all = u32::try_from(holders.0.len()).unwrap_or(u32::MAX);
         if self.sites < SITES_MIN {
@@ -147,12 +145,12 @@ impl Copies {
 /// How safe a committed image is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ImageStatus {
-    /// A store was lost since: fewer than two sites have it until it is repaired.
+    /// A store was lost after the commit, so fewer than two sites have the image until it is repaired.
     AtRisk,
-    /// On two sites.
+    /// The image is on two sites.
     Committed,
-    /// Three copies, or as many as there are nodes.
+    /// The image has three copies, or as many as there are nodes.
     Replicated,
-    /// One of them off-site.
+    /// The image is replicated, and one copy is off-site.
     Protected,
 }

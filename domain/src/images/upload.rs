@@ -1,4 +1,4 @@
-//! The life of an upload until it is committed: intent, lease, parts of the manifest, and its end without an image.
+//! The life cycle of an upload before its commit: intent, lease, manifest parts, abandonment and expiry.
 //!
 //! A lease is given as a duration, so the sender's clock does not matter. Progress renews it, for seven days at most.
 
@@ -27,48 +27,47 @@ use crate::{agenda, directory, patients};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// An image or a document that somebody wants to bring in.
+/// Describes an image or a document to upload.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NewImage {
-    /// Its id.
     #[n(0)]
     pub image: ImageId,
-    /// Of whom; `None` for a unit's document.
+    /// `None` for a unit's document.
     #[n(1)]
     pub patient: Option<PatientId>,
-    /// Who keeps it.
+    /// The unit that owns the file.
     #[n(2)]
     pub unit: UnitId,
-    /// At which visit, one of the same patient.
+    /// The booking at which the image was taken. It must belong to the same patient.
     #[n(3)]
     pub visit: Option<AppointmentId>,
-    /// The consent that covers clinical images of this patient. Only an import may leave it out. Of documents, only a
-    /// signed term may name one.
+    /// The consent that covers this patient's clinical images. Only an import may omit it. Among documents, only a signed consent
+    /// form may name a consent.
     #[n(4)]
     pub consent: Option<ConsentId>,
-    /// What kind of image, e.g. `before`: letters and digits, 1 to 64.
+    /// The kind of image, such as `before`: 1 to 64 letters and digits.
     #[n(5)]
     pub kind: String,
-    /// How it is encoded, as declared.
+    /// The format that the sender declared.
     #[n(6)]
     pub media_type: MediaType,
-    /// Its exact size: 1 byte to 2 GiB.
+    /// The file's exact size: 1 byte to 2 GiB.
     #[n(7)]
     pub bytes: u64,
-    /// When it was taken, as its author says.
+    /// When the image was taken, according to its author.
     #[n(8)]
     pub taken_at: ClusterTime,
-    /// SHA-256 of the whole, name, remarks: sealed under its owner's key, at most 4 KiB below level 7. The digest of a photograph
-    /// is not in clear, because whoever has the photograph could find the patient by it.
+    /// The file's SHA-256, name and remarks, encrypted under the owner's key; at most 4 KiB below format level 7. The digest is
+    /// not in plaintext, because anybody who has the photograph could use it to find the patient.
     #[n(9)]
     pub content: Sealed,
-    /// Of its identifiers, and of the files that it replaces.
+    /// Search tokens of the file's identifiers, and of the files that it replaces.
     #[n(10)]
     pub tokens: Tokens,
 }
 
 impl NewImage {
-    /// Whether it is an image that names no consent.
+    /// Whether this is an image that names no consent.
     pub const fn lacks_consent(&self) -> bool {
         matches!(self.shelf(), Shelf::Images) && self.consent.is_none()
     }
@@ -88,7 +87,7 @@ impl NewImage {
     }
 }
 
-/// Whether an upload is this intent: all but what is sealed, where the copies go, and how long it lives.
+/// Whether a stored upload matches `new`, ignoring the encrypted content, the placement and the lease.
 fn is_same(row: &UploadRow, new: &NewImage) -> bool {
     row.image == new.image
         && row.patient == new.patient
@@ -106,7 +105,7 @@ fn lease_end(at: ClusterTime, lease_ms: u32, opened_at: ClusterTime) -> ClusterT
     ClusterTime::saturating_from_millis(end.min(opened_at.millis().saturating_add(UPLOAD_MS_MAX)))
 }
 
-/// A new intent. The same again (all but content, placement and lease) changes nothing while the upload is open or
+/// Opens an upload. A repeat that differs only in content, placement or lease changes nothing while the upload is open or
 /// committed.
 pub(crate) struct OpenUpload<'a> {
     pub(crate) upload: &'a UploadId,
@@ -146,7 +145,7 @@ impl Rule for OpenUpload<'_> {
                 (false, _) => Err(Rejection::Exists { what: What::Upload }.into()),
                 (true, UploadState::Closed) => Err(Rejection::UploadClosed.into()),
                 (true, UploadState::Open) => Ok(Done::unchanged(0)),
-                // "It is stored already" would be false comfort for a file that no list shows.
+                // Reporting success would mislead the sender if the file is withdrawn, because no list shows it.
                 (true, UploadState::Committed(_)) => match rows::image(view, row.image)? {
                     Some(image) if image.withdrawal.is_some() => Err(Rejection::FileWithdrawn.into()),
                     _ => Ok(Done::unchanged(0)),
@@ -193,7 +192,7 @@ impl Rule for OpenUpload<'_> {
     }
 }
 
-/// A later end of the lease; never an earlier one. A lease that is over may be renewed until the intent is ended.
+/// Extends an upload's lease, and never shortens it. An expired lease can be renewed until the upload is closed.
 pub(crate) struct RenewIntent<'a> {
     pub(crate) upload: &'a UploadId,
     pub(crate) lease_ms: &'a u32,
@@ -223,7 +222,7 @@ impl Rule for RenewIntent<'_> {
     }
 }
 
-/// A part of the manifest of an open upload. The same again changes nothing.
+/// Adds a part to an open upload's manifest. Repeating the command changes nothing.
 pub(crate) struct PutManifestPart<'a> {
     pub(crate) upload: &'a UploadId,
     pub(crate) part: &'a u32,
@@ -244,7 +243,7 @@ impl Rule for PutManifestPart<'_> {
     }
 }
 
-/// The sender gave up.
+/// Closes an upload that its sender gave up.
 pub(crate) struct AbandonUpload<'a> {
     pub(crate) upload: &'a UploadId,
 }
@@ -275,7 +274,7 @@ impl Rule for AbandonUpload<'_> {
     }
 }
 
-/// Ends intents whose lease is over, the longest over first; an entry in the trail for each.
+/// Closes uploads whose lease has expired, earliest expiry first. Each gets an audit entry.
 pub(crate) struct ExpireIntents;
 
 impl Rule for ExpireIntents {
@@ -309,7 +308,7 @@ impl Rule for ExpireIntents {
     }
 }
 
-/// Refuses a file whose unit, patient, visit or consent does not fit.
+/// Rejects a file whose unit, patient, booking or consent is not valid for it.
 pub(super) fn check_new(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), Stop> {
     if directory::rows::unit(view, new.unit)?.is_none() {
         return Err(Rejection::Unknown { what: What::Unit }.into());
@@ -328,13 +327,14 @@ pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Resu
     patient.map_or(Ok(()), |id| patients::check_active(view, id).map(drop))
 }
 
-/// An upload that takes parts and ends in a commit or without one.
+/// Loads an upload, and rejects the command unless the upload is open.
 pub(super) fn open_upload(view: &dyn View, id: UploadId) -> Result<UploadRow, Stop> {
     let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: What::Upload })?;
     if row.state == UploadState::Open { Ok(row) } else { Err(Rejection::UploadClosed.into()) }
 }
 
-/// A part of the manifest. Tombstones of its chunks end here; receipts from before them do not count for it.
+/// Stores a manifest part, and removes the tombstones of its chunks. Receipts older than those tombstones do not count for the
+/// part.
 pub(super) fn put_part(case: &Case<'_>, id: UploadId, part: u32, chunks: &[ChunkEntry]) -> Ruling {
     let row = open_upload(case.view, id)?;
     let of = PartOf { upload: id, part };
@@ -378,7 +378,7 @@ fn end_tombstones<'a>(
     Ok(head)
 }
 
-/// Ends an upload without an image: the image's id is free again, and what it named waits to be dropped.
+/// Closes an upload without an image. The image's id becomes free again, and the upload's parts wait to be dropped.
 pub(super) fn close(
     view: &dyn View,
     id: UploadId,

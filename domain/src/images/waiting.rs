@@ -1,4 +1,4 @@
-//! A file that waits in the outbox of one node, as that node's forecast shows it. No log entry writes these rows.
+//! Forecast rows for a file that waits in one node's outbox. Only that node's forecast has them; no log entry writes them.
 
 use super::commit::list;
 use super::rights::{document_scope, scope, unit_document_scope};
@@ -16,7 +16,7 @@ use crate::trail::Action;
 use crate::view::{Changes, View, ViewFault};
 
 impl NewImage {
-    /// Why an upload of it would be refused, leaving aside where its copies go and whether its id is taken.
+    /// Returns the reason why an upload of this file would be rejected. The placement and id conflicts are not checked.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -29,7 +29,7 @@ impl NewImage {
         if !reach.covers(actor, Some(self.unit)) {
             return Ok(Some(Rejection::Denied));
         }
-        // No import writes to an outbox.
+        // Only an import may omit the consent, and imports never write to an outbox.
         let limits = hold(!self.lacks_consent(), Field::Id).and_then(|()| self.check_limits());
         match limits.map_err(Stop::from).and_then(|()| check_new(view, at, self)) {
             Ok(()) => Ok(None),
@@ -38,7 +38,7 @@ impl NewImage {
         }
     }
 
-    /// Its row while it waits. It has no upload.
+    /// Builds the file's row for the time that it waits in the outbox. The row has a nil upload id.
     pub fn waiting_row(self, sent_by: ActorId, at: ClusterTime, found: Sealed) -> ImageRow {
         let Self { image: _, patient, unit, visit, consent, kind, media_type, bytes, taken_at, content, .. } = self;
         ImageRow {
@@ -62,19 +62,19 @@ impl NewImage {
 }
 
 impl ImageRow {
-    /// Whether only a forecast has this file.
+    /// Whether the file still waits in an outbox, and so exists only in that node's forecast.
     pub fn is_waiting(&self) -> bool {
         self.upload.is_nil()
     }
 
-    /// What lets a reader open the file by its id.
+    /// Returns the row that lets a reader open the file by its id, without listing the file.
     pub fn unlisted_rows(&self, id: ImageId) -> Changes {
         let mut changes = Changes::new();
         put(&mut changes, rows::image_key(id), self);
         changes
     }
 
-    /// The same, with its place in the lists.
+    /// Returns the file's row together with its index rows, so that lists show it.
     pub fn listed_rows(&self, id: ImageId) -> Changes {
         let mut changes = self.unlisted_rows(id);
         list(&mut changes, id, self);

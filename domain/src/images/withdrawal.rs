@@ -1,4 +1,4 @@
-//! Takes an image or a document out of use, and brings it back. Its bytes and its copies stay as they are.
+//! Withdraws and reinstates images and documents. Their bytes and copies are not touched.
 
 use super::limits::check_content;
 use super::rights::upon_image;
@@ -19,20 +19,21 @@ use minicbor::{Decode, Encode};
 pub const RESTORABLE_MS: i64 = 30 * 24 * 60 * 60 * 1_000;
 
 impl ImageRow {
-    /// The first instant at which a unit's removed document can no longer be restored. A patient's files have none.
+    /// Returns when a unit's removed document stops being restorable. `None` for a patient's files, which have no such deadline.
     pub fn restorable_until(&self) -> Option<ClusterTime> {
         let removal = self.withdrawal.as_ref().filter(|_| self.shelf() == Shelf::UnitDocuments)?;
         Some(ClusterTime::saturating_from_millis(removal.at.millis().saturating_add(RESTORABLE_MS)))
     }
 }
 
-/// Takes a file out of its list, and blocks reading it. Withdrawing it again changes nothing.
+/// Removes a file from its list, and blocks reading it. Withdrawing it again changes nothing.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
     /// The image or document.
     #[n(0)]
     pub image: ImageId,
-    /// Sealed with the key of the file's owner. Without a reason this is a removal, which only a unit's document allows.
+    /// Encrypted under the key of the file's owner. Only a unit's document can be withdrawn without a reason, which is called a
+    /// removal.
     #[n(1)]
     pub reason: Option<Sealed>,
 }
@@ -70,7 +71,7 @@ impl Rule for Withdraw {
     }
 }
 
-/// Undoes a withdrawal or a removal. The trail keeps both steps.
+/// Undoes a withdrawal or a removal. The audit trail keeps both steps.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Reinstate {
     /// The image or document.

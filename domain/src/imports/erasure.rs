@@ -1,4 +1,4 @@
-//! What an erasure does to the marks and items of imports.
+//! Updates the marks and items of imports when a patient is erased.
 
 use super::labels;
 use super::rows::{self, ImportMark, ItemCursor, Origin, Subject};
@@ -9,10 +9,11 @@ use crate::row::Edit;
 use crate::view::{View as _, ViewFault};
 use std::collections::BTreeSet;
 
-/// Deletes the items of an erased object, so that no undo looks for it, and adds the names of its sources.
+/// Deletes the import items of an erased object, so that no undo looks for the object, and adds their sources' names to
+/// `sources`.
 ///
-/// Two kinds of marks stay, because they lead an import to the right id: that of a patient, and that of a superseded object,
-/// whose successor may be in another patient's chart.
+/// The marks of patients and of superseded objects stay, because they lead a later import to the right id. A superseded object's
+/// successor may be in another patient's chart.
 pub(crate) fn forget(edit: &mut Edit<'_>, subject: Subject, sources: &mut BTreeSet<String>) -> Result<(), ViewFault> {
     let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
     if !newest.is_superseded && !matches!(subject, Subject::Patient(_)) {
@@ -35,8 +36,8 @@ pub(crate) fn forget(edit: &mut Edit<'_>, subject: Subject, sources: &mut BTreeS
     Ok(())
 }
 
-/// Lets imports bring the erased patients of a label again, under new ids. Gives whether they did not already, and `None` if the
-/// label has named no erased patient.
+/// Lets imports bring a label's erased patients again, under new ids. Returns whether that changed anything, or `None` if the
+/// label has no erased patient.
 pub(crate) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
     let (notes, mut is_new) = (labels::stored(edit, label)?, None);
     if notes.iter().any(|(patient, _)| *patient == label) {
@@ -51,7 +52,7 @@ pub(crate) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bo
             is_new = is_new.max(Some(!now.mark.is_superseded));
         }
     }
-    // Other people who have had the label must still be found from its next id.
+    // Other people who have had the label must still be found from the label's successor id.
     if is_erased(edit, label)? {
         let next = PatientId::from_bytes(successor(Subject::Patient(label)).id());
         for (patient, import) in notes {

@@ -1,7 +1,9 @@
-//! Where a label of a source has led, if that is not the label's own id.
+//! A *label* is a source's identifier for a patient, and determines a patient id. A *note* maps a label to a different
+//! registration.
 //!
-//! An importer finds such a registration by the patient's row: by its CPF, or by a person's decision. An erasure destroys what
-//! that search needs, and an import without the table of patients never has it. So the importer leaves a note, which holds ids only.
+//! An importer finds such a registration from the source's patient row: by CPF, or by a person's decision. An erasure destroys
+//! the data for that search, and an import without the patient table never has it. So the importer stores a note, which holds
+//! only ids.
 
 use super::rows::{self, HeldKey, HeldReason, Subject};
 use crate::bounds::{hold, ids};
@@ -15,17 +17,16 @@ use crate::view::{Changes, Order, View, ViewFault};
 use crate::{erasures, patients};
 use minicbor::{Decode, Encode};
 
-/// Notes of one label: far more people than ever share a number.
+/// The most notes for one label. Far fewer people ever share a patient number.
 const NOTES_MAX: usize = 64;
 
-/// An import gives the data of a label to another registration than the label's own. Its undo makes the note void,
+/// Records that an import assigns a label's data to a registration other than the label's own. Undoing the import voids the note,
 /// unless that patient is erased by then.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteLabel {
-    /// Which import.
     #[n(0)]
     pub import: ImportId,
-    /// The id of the label, registered or not.
+    /// The patient id derived from the label, which need not be registered.
     #[n(1)]
     pub label: PatientId,
     /// The registration that gets the data.
@@ -63,20 +64,21 @@ impl Rule for NoteLabel {
     }
 }
 
-/// Whom a label has named.
+/// The registrations that a source's label has referred to.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Named {
     /// The registrations besides the label's own.
     pub others: Vec<PatientId>,
-    /// The label's own registration is erased or hidden. If it has none, one of the others is, or another network has erased it.
+    /// The label's own registration is erased or hidden. Without an own registration: one of `others` is, or another cluster has
+    /// erased the label's patient.
     pub is_erased: bool,
-    /// They are several people, and not all of them are erased or hidden.
+    /// The registrations belong to several people, and not all of them are erased or hidden.
     pub is_shared: bool,
-    /// An import has held back somebody else with this label, and nobody has decided yet.
+    /// An import has held back another person with this label, and nobody has decided yet.
     pub is_in_doubt: bool,
 }
 
-/// Whom the label with this id has named.
+/// Looks up the registrations that the label with this id has referred to.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -102,7 +104,7 @@ pub fn named(view: &dyn View, label: PatientId) -> Result<Named, ViewFault> {
     Ok(Named { others, is_erased, is_shared, is_in_doubt })
 }
 
-/// Whether an erasure has destroyed the patient's key, or a doubted one forbids its use.
+/// Whether an erasure has destroyed the patient's key, or a doubted erasure forbids its use.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -110,12 +112,12 @@ pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, 
     Ok(patients::rows::is_erased(view, patient)? || erasures::is_hidden(view, patient)?)
 }
 
-/// Without the notes of undone imports, and without registrations that were undone or released.
+/// Lists the registrations that a label's notes lead to. Skips notes of undone imports, and undone or released registrations.
 pub(super) fn noted(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
     let mut noted = Vec::new();
     for (patient, import) in stored(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
         let erased_at = patients::rows::patient(view, patient)?.and_then(|row| row.erased_at);
-        // An undo that comes after the erasure must not open the way back.
+        // An undo after the erasure must not void the note, or a later import could bring the patient back.
         let is_undone = rows::import(view, import)?
             .and_then(|row| row.undone_at)
             .is_some_and(|undone_at| erased_at.is_none_or(|erased_at| undone_at < erased_at));
@@ -126,7 +128,7 @@ pub(super) fn noted(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>,
     Ok(noted)
 }
 
-/// Each note with the import that left it.
+/// Lists all of a label's notes, each with the import that stored it.
 pub(super) fn stored(view: &dyn View, label: PatientId) -> Result<Vec<(PatientId, ImportId)>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::IMPORT_LABEL, &[label.as_bytes()]));
     let found = view.range(&range.from, &range.to, Order::Ascending, NOTES_MAX)?;
@@ -137,7 +139,7 @@ pub(super) fn note_key(label: PatientId, patient: PatientId) -> Vec<u8> {
     key(prefix::IMPORT_LABEL, &[label.as_bytes(), patient.as_bytes()])
 }
 
-/// Gives rows that are restored to an earlier time the `newest` notes that lead to erased patients.
+/// Copies the notes that lead to erased patients from `newest` into rows that were restored to an earlier time.
 pub(crate) fn carry_notes(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
     each(newest, KeyRange::with_start(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, value| {
         if patients::rows::is_erased(newest, PatientId::from_bytes(last_id(key)?))? {

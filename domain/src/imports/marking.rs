@@ -1,4 +1,5 @@
-//! A command inside an import. Its own rule decides, and the same entry keeps the marks and the import's items.
+//! Applies a command inside an import. The command's own rule decides, and the same log entry updates the import's marks and
+//! items.
 
 use super::held::{self, HeldKey};
 use super::rows::{self, Detail, ImportItem, ImportMark, ImportRow, ItemCursor, Subject};
@@ -14,25 +15,25 @@ use crate::rule::{Case, Done, Right, Rule, Ruling, Stop};
 use crate::view::{Overlay, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Why an import sends a command.
+/// The role of a command within an import.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Deed {
-    /// It writes what its source has.
+    /// The import writes data from its source.
     #[n(0)]
     Write,
-    /// It takes an object out of use, and frees its id.
+    /// The import takes an object out of use, so that later imports write to the id's successor.
     #[n(1)]
     Retract,
-    /// Its undo takes items back.
+    /// The import's undo reverts items.
     #[n(2)]
     Undo,
 }
 
-/// What a command writes.
+/// An object that an imported command writes.
 pub(crate) struct Target {
     pub(crate) subject: Subject,
-    /// Of a block or a merge.
+    /// Set for a block or a merge.
     pub(crate) detail: Option<Detail>,
     /// The command replaces the whole content, so nothing of the staff's work is left in the new version.
     pub(crate) is_whole: bool,
@@ -42,7 +43,7 @@ pub(crate) struct Imported<'a> {
     pub(crate) import: ImportId,
     pub(crate) deed: Deed,
     pub(crate) rule: &'a dyn Rule,
-    /// Empty for a command that does not fit the deed. Only an undo has several.
+    /// Empty if an import may not wrap the command in this role. Only an undo has several targets.
     pub(crate) targets: Vec<Target>,
 }
 
@@ -84,7 +85,7 @@ impl Imported<'_> {
             return if is_retraction { Ok(Done::unchanged(before.version)) } else { Err(Rejection::Superseded.into()) };
         }
         let mut done = self.rule.decide(case)?;
-        // An import that goes on with an upload that another one began takes the file over.
+        // An import that continues another import's upload takes the file over.
         let is_open_upload = matches!(subject, Subject::File(_)) && before.version == 0;
         if !(done.changed || is_retraction || is_open_upload) {
             return Ok(done);
@@ -128,7 +129,7 @@ impl Imported<'_> {
         Ok(done)
     }
 
-    /// Also counts it in the import's row.
+    /// Creates the next item of the import, and counts it in the import's row.
     fn new_item(
         &self,
         view: &dyn View,
@@ -159,7 +160,7 @@ impl Imported<'_> {
             items.push((target, item.ok_or(Rejection::StaleVersion { current: now.version })?, now));
         }
         let done = match self.rule.decide(case) {
-            // The import itself revoked the consent that it had brought.
+            // The import has already revoked the consent that it brought, so nothing is left to undo.
             Err(Stop::Rejected(Rejection::Revoked)) => Done::unchanged(0),
             ruling => ruling?,
         };
@@ -194,7 +195,8 @@ impl Imported<'_> {
 }
 
 impl Target {
-    /// Refuses a block whose id an import has used for another professional or room, and the removal of one that is unknown.
+    /// Reads the target's version and mark. Rejects a block whose id an import has used for another professional or room, and the
+    /// removal of an unknown block.
     fn standing(&self, view: &dyn View) -> Result<Standing, Stop> {
         let Some(Detail::Block(asked)) = &self.detail else { return Ok(standing(view, self.subject)?) };
         let found = block_standing(view, asked.block.id, asked.resource)?;
@@ -208,7 +210,7 @@ impl Target {
     }
 }
 
-/// The mark that an undo puts back. A block keeps no versions, so the mark takes it as it is now.
+/// Builds the mark that an undo will restore. A block has no versions, so the mark stores the block's current content.
 fn as_found(view: &dyn View, standing: &Standing) -> Result<ImportMark, ViewFault> {
     let mut mark = standing.as_mark();
     if let Some(Detail::Block(written)) = &mut mark.detail {

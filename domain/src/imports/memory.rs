@@ -1,11 +1,11 @@
-//! What the network remembers of a source between its imports: the answers that a person gave, and what stayed out.
+//! State that the cluster keeps about a source between its imports: a person's answers, and what the last import left out.
 //!
 //! ```text
 //! c8 name    SourceMemory
 //! ```
 //!
-//! The web app reads the titles of non-clinical columns whenever it shows a registration. So such an answer also applies to
-//! earlier imports, and no stored document changes.
+//! The web app reads the titles of non-clinical columns whenever it shows a registration. So declaring a column non-clinical also
+//! applies to earlier imports, without changing any stored document.
 
 use super::note::is_source_name;
 use super::sources::SOURCES_MAX;
@@ -20,23 +20,23 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Open columns of one source. A table of patients has a few dozen columns.
+/// The most non-clinical columns of one source. A table of patients has a few dozen columns.
 pub const OPEN_TITLES_MAX: usize = 200;
-/// The title of a column, in bytes.
+/// The longest column title.
 pub const TITLE_BYTES_MAX: usize = 200;
 
-/// What an importer writes for its next run. No rule reads it.
+/// Notes that an importer leaves for its next run. No rule reads them.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SourceNotes {
-    /// The unit whose key seals it.
+    /// The unit whose key encrypts the notes.
     #[n(0)]
     pub unit: UnitId,
-    /// It holds names of tables, and such a name may be a person's.
+    /// Encrypted because the notes hold table names, and a table may be named after a person.
     #[n(1)]
     pub content: Sealed,
 }
 
-/// What the newest unattended import of a source left out.
+/// Counts what the newest unattended import of a source left out.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Shortfall {
     /// Rows and files that need attention.
@@ -50,18 +50,16 @@ pub struct Shortfall {
 /// The row of a source. All sources without a name share one.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SourceMemory {
-    /// See [`SourceNotes`].
     #[n(0)]
     pub notes: Option<SourceNotes>,
-    /// See [`Shortfall`].
     #[n(1)]
     pub shortfall: Shortfall,
-    /// The titles of the columns that a person has called not clinical, sorted. Reception may read their values.
+    /// The sorted titles of the columns that a person has declared non-clinical. Reception may read their values.
     #[n(2)]
     pub open_titles: Vec<String>,
 }
 
-/// Changes what is remembered of a source. What it does not name stays.
+/// Updates the stored state of a source. Fields that the command does not set stay unchanged.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteSource {
     /// See [`is_source_name`].
@@ -73,10 +71,10 @@ pub struct NoteSource {
     /// Replaces the shortfall.
     #[n(2)]
     pub shortfall: Option<Shortfall>,
-    /// Titles that become open.
+    /// Column titles that are declared non-clinical.
     #[n(3)]
     pub opened: Vec<String>,
-    /// Titles that are open no longer.
+    /// Column titles that no longer count as non-clinical.
     #[n(4)]
     pub closed: Vec<String>,
 }
@@ -121,12 +119,12 @@ pub(super) fn memory_key(name: &str) -> Vec<u8> {
     key(prefix::IMPORT_MEMORY, &[name.as_bytes()])
 }
 
-/// What is remembered of a source; empty if nothing is.
+/// Returns a source's stored state, or the default if there is none.
 pub fn source_memory(view: &dyn View, name: &str) -> Result<SourceMemory, ViewFault> {
     Ok(read(view, &memory_key(name))?.unwrap_or_default())
 }
 
-/// All of them, by name.
+/// Returns the stored state of all sources, ordered by name.
 pub fn source_memories(view: &dyn View) -> Result<Vec<(String, SourceMemory)>, ViewFault> {
     let range = KeyRange::with_start(memory_key(""));
     let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;

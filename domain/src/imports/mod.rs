@@ -5,9 +5,9 @@
 //!                   └ the command's own rule, and in the same entry: the object's mark, an item of the import
 //! BeginUndo ─► for each item, newest first: `Undo::fate` ─► Import { Undo, command } ─► the mark goes back, the item goes
 //! ```
-//! A *mark* says which import wrote an object last, and which version that was. Any later version is the staff's work, so no
-//! other rule needs to know of imports. An id is *superseded* when its object was retracted, or created and undone: the
-//! next import then writes to the id's successor.
+//! A *mark* says which import last wrote an object, and which version it wrote. Any later version is the staff's work, so no
+//! other rule needs to know about imports. An id is *superseded* when its object was retracted, or created and then undone. The
+//! next import then writes to the id's *successor*, a new id derived from the old one.
 
 mod erasure;
 mod held;

@@ -1,7 +1,7 @@
-//! What an item brings along when a clinic moves from one network to another, so that the next import of its old program finds
-//! it again (docs/decisions/application.md).
+//! Records where imported objects originally came from when a clinic moves from one cluster to another. The next import from the
+//! clinic's old software then finds the same objects again (docs/decisions/application.md).
 //!
-//! The id of a patient derives from the source's label with a secret key, and each network has its own. So the label's new id
+//! A patient's id is derived from the source's label with a secret key, which differs between clusters. So the label's new id
 //! gets a note that leads to the patient, and the patient's mark names that id.
 //!
 //! The cluster accepts an origin only for an item that the same caller has just imported.
@@ -22,26 +22,23 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// That of a document, and that of its essence.
+/// One digest of the document, and one of its essential content.
 const DIGESTS_MAX: usize = 2;
 
-/// An import says where another network had an object from. It counts once: for what the caller has just imported, or
-/// for an object that was out of use there and is unknown here.
+/// Records from which source another cluster had imported an object. It takes effect only once: for an object that the caller has
+/// just imported, or for one that was out of use there and is unknown here.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteOrigin {
-    /// Which import.
     #[n(0)]
     pub import: ImportId,
-    /// The object.
     #[n(1)]
     pub subject: Subject,
-    /// Where it is from.
     #[n(2)]
     pub origin: Origin,
-    /// The staff of the other network had changed it, so no update may overwrite it.
+    /// The other cluster's staff had changed the object, so no update may overwrite it.
     #[n(3)]
     pub is_changed_by_staff: bool,
-    /// An import of the other network had taken it back, and its source's data went to the id's successor.
+    /// An import in the other cluster had retracted the object, and the source's data went to the id's successor.
     #[n(4)]
     pub is_superseded: bool,
 }
@@ -73,7 +70,7 @@ impl Rule for NoteOrigin {
             }
             return Ok(Done::unlisted(edit.into_changes()));
         }
-        // An earlier run that was interrupted may have written it.
+        // An earlier, interrupted run of the same import source and author may have written the object.
         let writer = now.mark.import.map(|id| rows::import(case.view, id)).transpose()?.flatten();
         let is_ours = writer.is_some_and(|row| (row.author.id, &row.source) == (import.author.id, &import.source));
         if !is_ours || now.mark.origin.is_some() || now.mark.is_superseded {
@@ -83,7 +80,8 @@ impl Rule for NoteOrigin {
         if let (Subject::Patient(patient), Some(label)) = (self.subject, origin.label) {
             patients::check_active(case.view, patient)?;
             edit.put(note_key(label, patient), &self.import);
-            // If the label has a patient here already, it has named two people now, and the note says so.
+            // If the label already has its own patient here, it has referred to two people. The note records that, and the mark
+            // gets no label.
             origin.label = origin.label.filter(|_| matches!(patients::rows::patient(case.view, label), Ok(None)));
         }
         let overruled = now.mark.overruled.or(self.is_changed_by_staff.then_some(now.mark.version));
@@ -92,13 +90,13 @@ impl Rule for NoteOrigin {
     }
 }
 
-/// Keeps imports from bringing a patient whom another network has erased. The label gets a note that leads to itself.
+/// Keeps imports from bringing a patient whom another cluster has erased. The label gets a note that leads to itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteErasedLabel {
-    /// Which import. Its undo leaves the note.
+    /// Undoing this import does not remove the note.
     #[n(0)]
     pub import: ImportId,
-    /// The id of the label.
+    /// The patient id derived from the label.
     #[n(1)]
     pub label: PatientId,
 }
@@ -131,7 +129,7 @@ pub(crate) fn own_import(case: &Case<'_>, import: ImportId) -> Result<ImportRow,
     if row.author.id == case.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
 }
 
-/// The patient who had this label in another network, or else the label itself.
+/// Returns the patient who had this label in another cluster, or else the label's own id.
 ///
 /// # Errors
 /// The rows cannot be read.

@@ -29,79 +29,75 @@ pub use super::sources::{SOURCES_MAX, SourceRow, StoredSource, regular_sources};
 /// One run of an importer.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImportRow {
-    /// The name of its source, in clear; may be empty.
+    /// The source's name, in plaintext. May be empty.
     #[n(0)]
     pub source: String,
-    /// It applies corrections.
+    /// Whether the import applies corrections.
     #[n(1)]
     pub is_update: bool,
-    /// Who announced it. Nobody else writes in it.
+    /// The actor who announced the import. Nobody else may write in it.
     #[n(2)]
     pub author: Actor,
-    /// When it was announced.
+    /// When the import was announced.
     #[n(3)]
     pub begun_at: ClusterTime,
-    /// When the newest of its files was written.
+    /// When the newest of the source's files was written.
     #[n(4)]
     pub exported_at: Option<ClusterTime>,
-    /// It has read its files to their end.
+    /// The importer has read all its files to the end.
     #[n(5)]
     pub is_finished: bool,
     /// Rows and files that needed attention.
     #[n(6)]
     pub problems: u64,
-    /// Objects that it created.
+    /// The number of objects that the import created.
     #[n(7)]
     pub created: u64,
-    /// Objects that it changed.
+    /// The number of objects that the import changed.
     #[n(8)]
     pub changed: u64,
-    /// The number of its newest item.
+    /// The number of the import's newest item.
     #[n(9)]
     pub items: u64,
-    /// The units in which it wrote.
+    /// The units in which the import wrote.
     #[n(10)]
     pub units: Vec<UnitId>,
-    /// When its undo began. It takes no writes from then on.
+    /// When the undo began. The import accepts no writes from then on.
     #[n(11)]
     pub undone_at: Option<ClusterTime>,
 }
 
 impl ImportRow {
-    /// An actor of one unit sees the imports that were made there, or wrote there.
+    /// An actor who is bound to a unit sees only the imports that were started in that unit or wrote to it.
     pub fn is_seen_by(&self, actor: &Actor) -> bool {
         actor.unit.is_none_or(|own| self.author.unit == Some(own) || self.units.contains(&own))
     }
 }
 
-/// What an import can write.
+/// An object that an import can write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Subject {
     /// An image or a document.
     #[n(0)]
     File(#[n(0)] ImageId),
-    /// A booking.
     #[n(1)]
     Booking(#[n(0)] AppointmentId),
     /// Blocked time of one professional or room.
     #[n(2)]
     Block(#[n(0)] AppointmentId),
-    /// A record.
     #[n(3)]
     Record(#[n(0)] RecordId),
-    /// A consent.
     #[n(4)]
     Consent(#[n(0)] ConsentId),
-    /// That this registration was merged into another.
+    /// The merge of this registration into another.
     #[n(5)]
     Merge(#[n(0)] PatientId),
-    /// A registration.
+    /// A patient's registration.
     #[n(6)]
     Patient(#[n(0)] PatientId),
 }
 
 impl Subject {
-    /// The id of its object.
     pub const fn id(self) -> [u8; 16] {
         match self {
             Self::File(id) => *id.as_bytes(),
@@ -112,7 +108,7 @@ impl Subject {
         }
     }
 
-    /// An undo goes by stage, so that nothing is withdrawn before what depends on it.
+    /// Returns the subject's rank in an undo. An undo goes stage by stage, so that no object is withdrawn before its dependants.
     pub const fn stage(self) -> u8 {
         match self {
             Self::File(_) => 0,
@@ -126,45 +122,45 @@ impl Subject {
     }
 }
 
-/// What an import wrote last of one object.
+/// Records the last write of an import to one object.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImportMark {
     /// `None` for an object whose only import was undone, or that no import wrote.
     #[n(0)]
     pub import: Option<ImportId>,
-    /// The number of its item in that import; 0 once the staff's work came after the item, so that no undo reaches it.
+    /// The number of the object's item in that import. 0 once staff have changed the object since, so that no undo reaches it.
     #[n(1)]
     pub item: u64,
-    /// The object's version after that write, or after the undo that brought it back.
+    /// The object's version after that write, or after the undo that restored it.
     #[n(2)]
     pub version: u32,
-    /// Set if `version` carries work of the staff: the earlier version that the source had brought.
+    /// Set if `version` contains the staff's work. It holds the earlier version that came from the source.
     #[n(3)]
     pub overruled: Option<u32>,
-    /// Imports write to the id's successor.
+    /// The id is retired, and imports write to its successor.
     #[n(4)]
     pub is_superseded: bool,
-    /// For objects that keep no versions.
+    /// Set for objects that have no versions.
     #[n(5)]
     pub detail: Option<Detail>,
-    /// Set if the import took the object from the extract of another network; from format level 6 on.
+    /// Set if the import took the object from another cluster's extract. Needs format level 6.
     #[n(6)]
     pub origin: Option<Origin>,
 }
 
-/// Where another network had an object from.
+/// Describes the source from which another cluster had imported an object.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Origin {
     /// The name of the source, if it is known.
     #[n(0)]
     pub source: Option<String>,
-    /// Masked digests of what that source brought last. The extract has rewritten it, so the stored version differs.
+    /// Masked digests of the source's last version of the object. The stored version differs, because the extract rewrote it.
     #[n(1)]
     pub brought: Vec<Tag>,
-    /// Of a patient: the id that the source's label has in this network.
+    /// For a patient, the id that the source's label has in this cluster.
     #[n(2)]
     pub label: Option<PatientId>,
-    /// The staff of that network had withdrawn it. It does not exist here, and no import may bring it.
+    /// The other cluster's staff had withdrawn the object. It does not exist here, and no import may bring it.
     #[n(3)]
     pub is_withdrawn: bool,
 }
@@ -174,7 +170,7 @@ impl ImportMark {
     pub(super) const NONE: Self =
         Self { import: None, item: 0, version: 1, overruled: None, is_superseded: false, detail: None, origin: None };
 
-    /// The name of the source that the object is from; `None` if no import wrote it.
+    /// Returns the name of the object's source, or `None` if no import wrote the object.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -186,7 +182,7 @@ impl ImportMark {
     }
 }
 
-/// What a mark needs to tell whether an object without versions is still as it was written.
+/// Extra data with which a mark can tell whether an unversioned object is still as the import wrote it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Detail {
     /// The command that set or removed a block.
@@ -195,44 +191,42 @@ pub enum Detail {
     /// The main registration of a merge.
     #[n(1)]
     Main(#[n(0)] PatientId),
-    /// The time of a file's intent. A file whose upload began later is another's.
+    /// When the import opened the file's upload. A file whose upload began later was sent by somebody else.
     #[n(2)]
     Intent(#[n(0)] ClusterTime),
 }
 
-/// What one import did to one object, in one write or in several with no other in between. An undo deletes the row.
+/// Records one import's change to one object, made by one write or by several consecutive writes. An undo deletes the row.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ImportItem {
-    /// From 1, in the order of the log.
+    /// Items are numbered from 1, in log order.
     #[n(0)]
     pub number: u64,
-    /// The object.
     #[n(1)]
     pub subject: Subject,
-    /// The mark that describes the object as it was before, with that version. `None` for a new object.
+    /// The object's mark and version before the import's change. `None` for a new object.
     #[n(2)]
     pub before: Option<ImportMark>,
     /// The version after the import's last write.
     #[n(3)]
     pub after: u32,
-    /// False for the merge of a patient whom the same import wrote: people count that patient once.
+    /// False for the merge of a patient whom the same import wrote, so that the import's totals count that patient once.
     #[n(4)]
     pub is_counted: bool,
 }
 
 impl ImportItem {
-    /// Its place among the items of its import.
+    /// Returns the item's position among the items of its import.
     pub const fn cursor(&self) -> ItemCursor {
         ItemCursor { stage: self.subject.stage(), number: self.number }
     }
 }
 
-/// A place in the items of an import: the last one of a page.
+/// A pagination cursor for an import's items: the last item of the previous page.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ItemCursor {
     /// See [`Subject::stage`].
     pub stage: u8,
-    /// That of the item.
     pub number: u64,
 }
 
@@ -240,7 +234,6 @@ pub(super) fn import_key(id: ImportId) -> Vec<u8> {
     key(prefix::IMPORT, &[id.as_bytes()])
 }
 
-/// An import.
 pub fn import(view: &dyn View, id: ImportId) -> Result<Option<ImportRow>, ViewFault> {
     read(view, &import_key(id))
 }
@@ -273,7 +266,7 @@ pub(crate) fn mark_key(subject: Subject) -> Vec<u8> {
     key(prefix::IMPORT_MARK, &[&[subject.stage()], &subject.id()])
 }
 
-/// The stored mark of an object. [`standing`](crate::imports::standing) says what it means now.
+/// Returns an object's stored mark. [`standing`](crate::imports::standing) compares it with the object's current state.
 pub fn import_mark(view: &dyn View, subject: Subject) -> Result<Option<ImportMark>, ViewFault> {
     read(view, &mark_key(subject))
 }
@@ -282,7 +275,7 @@ pub(super) fn item_key(import: ImportId, at: ItemCursor) -> Vec<u8> {
     key(prefix::IMPORT_ITEM, &[import.as_bytes(), &[at.stage], &(!at.number).to_be_bytes()])
 }
 
-/// One item that is not undone.
+/// Returns an item, unless it has been undone.
 pub fn import_item(view: &dyn View, import: ImportId, at: ItemCursor) -> Result<Option<ImportItem>, ViewFault> {
     read(view, &item_key(import, at))
 }

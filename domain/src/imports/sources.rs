@@ -1,4 +1,4 @@
-//! Named sources, and when each is expected again.
+//! Named import sources, and when each source's next export is expected.
 
 use super::memory::memory_key;
 use super::rows::ImportRow;
@@ -10,26 +10,26 @@ use crate::time::ClusterTime;
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Sources that the network remembers. A new one takes the place of the oldest that is not expected again.
+/// The most sources that the cluster remembers. A new source evicts the oldest one that is not expected again.
 pub const SOURCES_MAX: usize = 256;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
-/// Days are counted in Brasília's time, because a rule knows no time zones.
+/// Days are counted in Brasília time, because the rules have no time zone data.
 const ZONE_OFFSET_MS: i64 = -3 * 60 * 60 * 1_000;
-/// Updates on so many days in a row make a source regular.
+/// A source with updates on this many consecutive days is expected daily from then on.
 const DAYS_TO_REGULAR: u32 = 3;
 
-/// A source that is expected again.
+/// A source whose exports are expected regularly.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SourceRow {
-    /// Within this time.
+    /// The expected interval between exports.
     pub every_ms: i64,
-    /// The time of its newest export that was imported to the end, or since when it is expected.
+    /// The time of the newest completely imported export, or else when the source was first seen.
     pub last: ClusterTime,
 }
 
 impl SourceRow {
-    /// Half the interval is grace, because a nightly export does not end at the same minute each night.
+    /// Allows half an interval of grace, because a nightly export does not end at the same minute each night.
     pub const fn is_late(&self, now: ClusterTime) -> bool {
         now.millis().saturating_sub(self.last.millis()) > self.every_ms.saturating_add(self.every_ms / 2)
     }
@@ -38,12 +38,12 @@ impl SourceRow {
 /// The stored row of any named source.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StoredSource {
-    /// `None` while nothing is known. 0 says that somebody ended the expectation, so it does not come back by itself.
+    /// `None` until an interval is known. 0 means that somebody ended the expectation, so daily updates do not restart it.
     #[n(0)]
     every_ms: Option<i64>,
     #[n(1)]
     first_seen_at: ClusterTime,
-    /// Of the newest export that was imported to the end.
+    /// The time of the newest export that was imported completely.
     #[n(2)]
     exported_at: Option<ClusterTime>,
     /// The last day on which an update finished.
@@ -81,7 +81,7 @@ pub fn regular_sources(view: &dyn View) -> Result<Vec<(String, SourceRow)>, View
     Ok(all(view)?.into_iter().filter_map(|(name, source)| Some((name, source.regular()?))).collect())
 }
 
-/// Notes what an import says of its source. `every_ms` is `None` to keep the expectation as it is.
+/// Updates the row of an import's source. An `every_ms` of `None` leaves the expected interval unchanged.
 pub(super) fn note(
     case: &Case<'_>,
     import: &ImportRow,
@@ -94,7 +94,8 @@ pub(super) fn note(
     let mut source = match read(case.view, &source_key(&import.source))? {
         Some(source) => source,
         None if make_room(case.view, changes)? => StoredSource { first_seen_at: case.at, ..StoredSource::default() },
-        // The import itself may go on, but nobody must believe that the network watches its source.
+        // The table of sources is full. The import may continue, but an interval is rejected, because nothing would watch the
+        // source.
         None => return Ok(hold(every_ms.unwrap_or(0) == 0, Field::Source)?),
     };
     source.every_ms = every_ms.or(source.every_ms);

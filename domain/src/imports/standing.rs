@@ -1,6 +1,6 @@
-//! How an object stands to its mark: whether it is still as an import wrote it, and which id an import writes to.
+//! Compares an object with its mark: whether the object is still as an import wrote it, and which id an import writes to.
 //!
-//! Objects without versions get them here:
+//! Unversioned objects get a synthetic version here:
 //! ```text
 //! file     0 not committed, 1 in use, 2 withdrawn
 //! merge    0 separate, 1 merged
@@ -15,10 +15,10 @@ use crate::time_of_day::time_of_day;
 use crate::view::{View, ViewFault};
 use crate::{audit, consents, digest, images, patients, records};
 
-/// Successors that one lookup follows: more corrections and undos than one object ever has.
+/// The most successors that one lookup follows. No object has this many corrections and undos.
 const SUCCESSORS_MAX: usize = 256;
 
-/// An object's version now, and its mark.
+/// An object's current version, and its import mark.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Standing {
     /// 0 if the object does not exist.
@@ -28,29 +28,29 @@ pub struct Standing {
 }
 
 impl Standing {
-    /// Whether the object holds work that no import brought.
+    /// Whether the object contains changes that no import made.
     pub const fn is_changed_by_staff(&self) -> bool {
         self.version != 0 && (self.version != self.mark.version || self.mark.overruled.is_some())
     }
 
-    /// The version that holds what a source brought last.
+    /// Returns the version that holds the source's latest data.
     pub fn imported_version(&self) -> u32 {
         self.mark.overruled.unwrap_or(self.mark.version)
     }
 
-    /// Whether an import or its undo took the object out of use, and nobody has brought it back.
+    /// Whether an import or its undo took the object out of use, and nobody has reinstated it.
     pub(super) const fn is_gone(&self) -> bool {
         self.mark.is_superseded && self.version == self.mark.version
     }
 
-    /// The mark that says the same, and names the current version.
+    /// Returns an equivalent mark for the current version, which records any change by staff in `overruled`.
     pub(super) fn as_mark(&self) -> ImportMark {
         let overruled = self.is_changed_by_staff().then(|| self.imported_version());
         let item = if self.version == self.mark.version { self.mark.item } else { 0 };
         ImportMark { version: self.version, item, overruled, ..self.mark.clone() }
     }
 
-    /// The item of `import` that an undo would take back now: nobody has changed the object since.
+    /// Returns the item of `import` that an undo would revert, or `None` if somebody has changed the object since.
     pub(super) fn open_item(
         &self,
         view: &dyn View,
@@ -64,7 +64,7 @@ impl Standing {
     }
 }
 
-/// How an object stands. A block without a mark is found only by [`block_standing`].
+/// Reads an object's current version and mark. Only [`block_standing`] finds a block that has no mark.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -87,7 +87,7 @@ pub fn standing(view: &dyn View, subject: Subject) -> Result<Standing, ViewFault
     Ok(Standing { version, mark })
 }
 
-/// As [`standing`], and finds a block without a mark among those of `resource`.
+/// Like [`standing`], but also finds an unmarked block among the blocks of `resource`.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -101,7 +101,7 @@ pub fn block_standing(view: &dyn View, id: AppointmentId, resource: Resource) ->
     Ok(Standing { version: 1, mark: ImportMark { detail: Some(Detail::Block(found)), ..ImportMark::NONE } })
 }
 
-/// The subject that an import writes to: this one, or its first successor that is not superseded.
+/// Returns the subject that an import writes to: `subject` itself, or its first successor that is not superseded.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -134,7 +134,7 @@ fn file_standing(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<Stand
         Some(upload) => images::rows::upload(view, upload)?,
         None => None,
     };
-    // The import's upload was given up, and somebody else sent a file under the same id.
+    // The import's upload was abandoned, and somebody else sent a file under the same id.
     let is_anothers =
         matches!((&mark.detail, upload), (Some(Detail::Intent(at)), Some(upload)) if upload.opened_at > *at);
     let version = images::rows::image(view, id)?.map_or(0, |row| 1 + u32::from(row.withdrawal.is_some()));

@@ -1,11 +1,11 @@
-//! What the undo of an import does with each item. It only reads rows; the rules still decide each write.
+//! Plans the undo of an import, item by item. It only reads rows; the rules still decide each write.
 //!
-//! The answer for an item is the same whether the items before it were undone already or only will be. So a dry run needs no
-//! memory, and predicts what the undo does.
+//! An item's plan is the same whether or not the preceding items have been undone yet. So a dry run needs no state, and predicts
+//! what the undo does.
 //!
 //! The dry run misses one case. While an import runs, another writer can give a slot or a CPF that the import has freed to an
-//! object that the import changes next. The undo would return it to two objects, so it gives it to one and reports the other as
-//! taken.
+//! object that the import changes next. The undo would then restore that slot or CPF to two objects, so it restores the first and
+//! reports the second as taken.
 //!
 //! A booking that the undo cancels stays in its patient's agenda, where the audit trail finds who has seen the patient's name.
 
@@ -24,24 +24,23 @@ use crate::trail::{Action, Module};
 use crate::view::{View, ViewFault};
 use crate::{consents, images, records};
 
-/// Patients who wait for each other's CPF, one behind the other. Each step is one level of recursion.
+/// The longest chain of patients who each wait for the next one's CPF to be freed. Each link is one level of recursion.
 const CPF_CHAIN_MAX: u32 = 16;
 
-/// What becomes of one item. Versions are those that the plan saw.
+/// The planned undo action for one item. Its versions are the ones that the plan saw.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Fate {
     /// The file never arrived, or the patient was erased, so there is nothing to undo.
     Void,
     Leave(Left),
     AbandonUpload(UploadId),
     WithdrawFile(ImageId),
-    /// The item's booking, and those that must leave its old slot in the same entry.
+    /// Restores the item's booking, and in the same log entry the bookings that must leave its old slot.
     ReturnBookings {
         unit: UnitId,
         items: Vec<Returned>,
     },
-    /// Removes a new block, or sets one as it was.
+    /// Removes a new block, or restores a changed block.
     Block(BlockTime),
     WithdrawRecord {
         id: RecordId,
@@ -66,33 +65,32 @@ pub enum Fate {
     },
 }
 
-/// Why an item stays.
+/// The reason why the undo leaves an item in place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Left {
-    /// Staff or a later import changed it, or gave the patient something that stays.
+    /// Staff or a later import changed the object, or added data to the patient that the undo does not remove.
     Changed,
-    /// A revocation is never taken back.
+    /// The consent is revoked, and a revocation is never undone.
     Revoked,
-    /// Its old slot or its old CPF is another's now.
+    /// Another object has taken the old slot or the old CPF.
     Taken,
-    /// The caller may not change it.
+    /// The caller may not change the object.
     Denied,
 }
 
 /// The undo of one import, by one caller.
 pub struct Undo<'a> {
-    /// The rows as they are now.
+    /// The current rows.
     pub view: &'a dyn View,
-    /// Which import.
     pub import: ImportId,
-    /// Whether the caller has a right in a unit; `None` asks for the caller's own unit.
+    /// Whether the caller has a right in a unit. `None` stands for the caller's own unit.
     pub may: &'a dyn Fn(Module, Action, Option<UnitId>) -> bool,
 }
 
 type Planned = Result<Fate, ViewFault>;
 
 impl Undo<'_> {
-    /// What becomes of `item`.
+    /// Plans the undo of `item`.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -131,7 +129,8 @@ impl Undo<'_> {
         }
     }
 
-    /// An erasure deletes the items that it finds from an object's mark. Others stay, and their object is gone.
+    /// Whether the item's object or patient is erased. An erasure deletes only the items that it can reach from an object's mark,
+    /// so other items can outlive their object.
     fn is_erased(&self, subject: Subject) -> Result<bool, ViewFault> {
         let view = self.view;
         let patient = match subject {
@@ -156,7 +155,7 @@ impl Undo<'_> {
         standing(self.view, subject)?.open_item(self.view, self.import, subject)
     }
 
-    /// An upload that is still open could be committed after the undo.
+    /// Plans to abandon an open upload, which could otherwise be committed after the undo.
     fn upload(&self, id: ImageId) -> Planned {
         let Some(upload) = images::rows::image_claim(self.view, id)? else { return Ok(Fate::Void) };
         let Some(row) = images::rows::upload(self.view, upload)? else { return Ok(Fate::Void) };
@@ -168,7 +167,8 @@ impl Undo<'_> {
         Ok(self.if_allowed(row.shelf().module(), Action::Withdraw, Some(row.unit), Fate::WithdrawFile(id)))
     }
 
-    /// Collects the bookings that hold the old slot, then those that hold theirs, and so on. All must be able to go back.
+    /// Collects the bookings that hold this booking's old slot, then those that hold their old slots, and so on. All must be
+    /// restorable.
     fn bookings(&self, first: AppointmentId) -> Planned {
         let (mut wanted, mut items, mut unit) = (vec![first], Vec::new(), None);
         while let Some(id) = wanted.get(items.len()).copied() {
@@ -248,7 +248,7 @@ impl Undo<'_> {
         Ok(self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of(id)?, Fate::WithdrawPatient(id)))
     }
 
-    /// Whether an object is out of use for good once this undo has passed it.
+    /// Whether the object will be permanently out of use after this undo.
     fn goes(&self, subject: Subject) -> Result<bool, ViewFault> {
         let now = standing(self.view, subject)?;
         if let (Subject::File(id), 0) = (subject, now.version) {
@@ -273,7 +273,7 @@ impl Undo<'_> {
         Ok(self.if_allowed(Module::Patients, Action::Amend, None, fate))
     }
 
-    /// Whether this undo takes a CPF from its holder before it comes to `waiting`.
+    /// Whether this undo frees `holder`'s CPF before it reaches the item `waiting`.
     fn frees(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
         let item = self.open_item(Subject::Patient(holder))?.filter(|item| item.number > waiting.number);
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };

@@ -18,7 +18,8 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The patient leaves searches and lists, frees their CPF, and takes no new work. Only the undo of an import sends it.
+/// Removes a patient from searches and lists, frees their CPF, and rejects new data for them. Only the undo of an import sends
+/// it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct WithdrawPatient(#[n(0)] pub PatientId);
 
@@ -50,7 +51,7 @@ impl Rule for WithdrawPatient {
     }
 }
 
-/// Whether each booking, record, consent, file and open upload of one registration `fits`.
+/// Whether `fits` accepts every booking, record, consent, file and open upload of one registration.
 pub(super) fn has_only(
     view: &dyn View,
     patient: PatientId,
@@ -88,7 +89,7 @@ pub(super) fn has_only(
         && all_fit(|after| images::documents_of_patient(view, patient, order, after, limit).map(files), fits)?)
 }
 
-/// Goes through a list page by page. Each entry comes with the cursor that leads beyond it.
+/// Checks every entry of a paged list with `fits`. Each entry comes with the cursor for the following entries.
 fn all_fit<C: Copy>(
     page: impl Fn(Option<C>) -> Result<Vec<(Subject, C)>, ViewFault>,
     fits: &dyn Fn(Subject) -> Result<bool, ViewFault>,

@@ -1,5 +1,4 @@
-//! Wrapped keys in the replicated state. No key material is ever opened here. To which nodes the root key was handed is a
-//! matter of `members`.
+//! Wrapped keys in the replicated state. No key is ever unwrapped here. `members` tracks which nodes have received the root key.
 
 mod rights;
 pub(crate) mod rows;

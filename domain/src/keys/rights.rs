@@ -1,4 +1,4 @@
-//! Who may read and change the network's keys, and hand the root key over.
+//! Access rights for reading and changing the cluster's keys, and for handing over the root key.
 
 use crate::rule::Scope;
 use crate::terms::Role;

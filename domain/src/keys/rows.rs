@@ -1,7 +1,7 @@
 //! Wrapped keys in the replicated state.
 //!
 //! ```text
-//! 11                                  Sealed: the root key, wrapped by the paper passphrase
+//! 11                                  Sealed: the root key, wrapped by the recovery key
 //! 12 epoch u32                        Sealed: the epoch's key, wrapped by the root key
 //! 13 owner u8 | id[16]                WrappedKey
 //! e8                                  while keys are wrapped anew: the row from which some may still be under the former epoch
@@ -15,13 +15,13 @@ use crate::view::{Order, Row, View, ViewFault};
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
-/// What a data key belongs to.
+/// The owner of a data key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub enum KeyOwner {
     /// One patient.
     #[n(0)]
     Patient(#[n(0)] PatientId),
-    /// One unit, for what belongs to no patient.
+    /// One unit, for data that belongs to no patient.
     #[n(1)]
     Unit(#[n(0)] UnitId),
     /// The cluster's search key (tokens of CPF and telephone).
@@ -33,7 +33,7 @@ pub enum KeyOwner {
     /// The secret that the rotation to this epoch added to the key of every patient and unit.
     #[n(4)]
     Generation(#[n(0)] u32),
-    /// The secret that opens the archive files of this past epoch.
+    /// The secret that decrypts the archive files of this past epoch.
     #[n(5)]
     Archive(#[n(0)] u32),
     /// The key of the epoch before the current one, until no key is wrapped under it.
@@ -59,19 +59,19 @@ impl KeyOwner {
         })
     }
 
-    /// Whether the network may destroy this key, which must therefore stay out of files that never change.
+    /// Whether the cluster may destroy this key. Such a key must stay out of immutable files.
     pub const fn is_destroyable(self) -> bool {
         matches!(self, Self::Patient(_) | Self::FormerEpoch)
     }
 }
 
-/// The public keys with which the network signs, before and after the rotation to one epoch.
+/// The cluster's public signing keys before and after the rotation to one epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NetworkKeys {
     /// Derived from the former root key.
     #[n(0)]
     pub before: Tag,
-    /// Derived from the new one.
+    /// Derived from the new root key.
     #[n(1)]
     pub after: Tag,
 }
@@ -79,47 +79,46 @@ pub struct NetworkKeys {
 /// A data key wrapped by the epoch's key-encryption key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct WrappedKey {
-    /// The key inside.
+    /// The id of the wrapped key.
     #[n(0)]
     pub key_id: KeyId,
-    /// The epoch whose key wraps it.
+    /// The epoch whose key-encryption key wraps this key.
     #[n(1)]
     pub epoch: u32,
-    /// The frame.
+    /// The encrypted key material.
     #[n(2)]
     pub frame: Sealed,
 }
 
 impl WrappedKey {
-    /// Shorter than any sealed frame.
+    /// A placeholder that is shorter than any real encrypted frame, so it cannot be mistaken for one.
     const ERASED: &[u8] = b"erased";
 
-    /// What stays of a key that is gone for good.
+    /// Replaces the key material with a placeholder, and keeps the id and the epoch.
     #[must_use]
     pub fn erased(self) -> Self {
         Self { frame: Sealed(Self::ERASED.to_vec()), ..self }
     }
 
-    /// Whether nobody can open its owner's content any more.
+    /// Whether the key is erased, so that nobody can decrypt its owner's content any more.
     pub fn is_erased(&self) -> bool {
         self.frame.0 == Self::ERASED
     }
 }
 
-/// How the key of each patient's row in [`data_key_key`] begins.
+/// The prefix that [`data_key_key`] gives to the row keys of all patients' data keys.
 pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
 
-/// Key of the recovery slot.
 pub fn recovery_slot_key() -> Vec<u8> {
     key(prefix::RECOVERY_SLOT, &[])
 }
 
-/// The root key wrapped by the paper passphrase.
+/// Returns the root key, wrapped by the recovery key.
 pub fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
     read(view, &recovery_slot_key())
 }
 
-/// Key of an epoch's key row.
+/// Row key of an epoch's key-encryption key.
 pub fn epoch_key_key(epoch: u32) -> Vec<u8> {
     key(prefix::EPOCH_KEY, &[&epoch.to_be_bytes()])
 }
@@ -129,7 +128,7 @@ pub fn epoch_key(view: &dyn View, epoch: u32) -> Result<Option<Sealed>, ViewFaul
     read(view, &epoch_key_key(epoch))
 }
 
-/// Key of a data key's row.
+/// Row key of a data key.
 pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
     let (kind, id) = match &owner {
         KeyOwner::Patient(id) => (0_u8, *id.as_bytes()),
@@ -161,7 +160,7 @@ pub fn network_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>,
     data_keys(view, &data_key_key(KeyOwner::Search), PAGE_ROWS_MAX)
 }
 
-/// Every row that holds a key, in order: some 200 bytes for each patient.
+/// Returns every row that holds a key, in order: about 200 bytes per patient.
 pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
     let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
     let mut found = Vec::new();
@@ -180,7 +179,7 @@ pub(crate) fn rewrap_cursor_key() -> Vec<u8> {
     key(prefix::REWRAP_CURSOR, &[])
 }
 
-/// The row from which data keys may still be wrapped under the former epoch; `None` if none is.
+/// Returns the first row whose data key may still be wrapped under the former epoch, or `None` if rewrapping is complete.
 pub fn rewrap_cursor(view: &dyn View) -> Result<Option<Vec<u8>>, ViewFault> {
     Ok(read::<ByteVec>(view, &rewrap_cursor_key())?.map(Vec::from))
 }
@@ -190,7 +189,7 @@ pub fn network_keys_key(epoch: u32) -> Vec<u8> {
     key(prefix::NETWORK_KEYS, &[&epoch.to_be_bytes()])
 }
 
-/// One for each rotation, the oldest first.
+/// Returns the signing keys of each rotation, oldest first.
 pub fn network_keys(view: &dyn View) -> Result<Vec<NetworkKeys>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::NETWORK_KEYS, &[])), Order::Ascending, PAGE_ROWS_MAX)
 }

@@ -1,4 +1,4 @@
-//! Whether a wrapped key can be opened at all, and how it enters the rows.
+//! Checks that a new wrapped key can be unwrapped, and stores it.
 
 use super::rows::{self, KeyOwner, WrappedKey};
 use crate::outcome::{Field, Rejection};
@@ -7,7 +7,7 @@ use crate::rule::Stop;
 use crate::view::{Changes, View, ViewFault};
 use minicbor::bytes::ByteVec;
 
-/// A data key must be wrapped by an epoch that the state knows, or nobody could ever open it.
+/// Rejects a data key that is wrapped under an unknown epoch, because nobody could ever unwrap it.
 pub(crate) fn check_wrapped(view: &dyn View, key: &WrappedKey) -> Result<(), Stop> {
     if key.frame.0.is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)? {
         return Err(Rejection::Invalid { field: Field::Content }.into());
@@ -15,8 +15,8 @@ pub(crate) fn check_wrapped(view: &dyn View, key: &WrappedKey) -> Result<(), Sto
     Ok(())
 }
 
-/// Stores the key of a new patient or unit. A node that had not seen a rotation yet wrapped it under the former epoch, so
-/// the rewrapping must come back to it.
+/// Stores the key of a new patient or unit. If a node wrapped it under the former epoch, because it had not seen a rotation yet,
+/// the rewrap cursor moves back to include it.
 pub(crate) fn add(view: &dyn View, changes: &mut Changes, owner: KeyOwner, key: &WrappedKey) -> Result<(), ViewFault> {
     let row = rows::data_key_key(owner);
     if rows::rewrap_cursor(view)?.is_some_and(|cursor| row < cursor) && is_of_former_epoch(view, key)? {

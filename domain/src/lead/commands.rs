@@ -1,4 +1,4 @@
-//! What leaders tell, what operators ask of the lead, and what both may not.
+//! Commands about leadership: leaders record changes of leader, and operators set the policy for transfers.
 
 use super::rows::{self, HandoverRow, LeadCause, LeadKind, LeadPolicy, Leadership, LeadershipRow, Pause, Schedule};
 use crate::bounds::{reason, times};
@@ -13,76 +13,72 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Changes of leader that are kept, the newest.
+/// Only this many of the newest leader changes are kept.
 pub const HISTORY_MAX: usize = 1_000;
-/// How long a pause or a maintenance may last: 24 hours. Whoever needs longer says so again.
+/// The longest pause or maintenance window: 24 hours. An operator who needs longer repeats the command.
 pub const PAUSE_MS_MAX: i64 = 24 * 3_600_000;
 /// How far ahead a switchover may be scheduled: 30 days.
 pub const SCHEDULE_MS_MAX: i64 = 30 * 24 * 3_600_000;
-/// Nodes that may be drained at once; far above the voters of any network.
+/// The most nodes that can be drained at once, far more than any cluster has voters.
 pub const DRAINED_MAX: usize = 64;
 
-/// One change of the policy.
+/// One change to the leadership policy.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum LeadChange {
-    /// The lead belongs there, or nowhere in particular.
+    /// Sets or clears the preferred leader.
     #[n(0)]
     Prefer {
-        /// Where.
+        /// `None` means no preference.
         #[n(0)]
         node: Option<NodeId>,
     },
-    /// No leader changes by itself until then; at most [`PAUSE_MS_MAX`] ahead. Replaces the pause before.
+    /// Pauses automatic leadership transfers, for at most [`PAUSE_MS_MAX`]. Replaces any earlier pause.
     #[n(1)]
     Pause {
-        /// First instant after it.
+        /// The exclusive end of the pause.
         #[n(0)]
         until: ClusterTime,
     },
-    /// The pause is over.
+    /// Ends the pause.
     #[n(2)]
     Resume,
-    /// Somebody works on the network until then; at most [`PAUSE_MS_MAX`] ahead.
+    /// Starts a maintenance window for work on the cluster, of at most [`PAUSE_MS_MAX`].
     #[n(3)]
     StartMaintenance {
-        /// First instant after it.
+        /// The exclusive end of the window.
         #[n(0)]
         until: ClusterTime,
     },
-    /// The work is done.
     #[n(4)]
     StopMaintenance,
-    /// This node is not to lead.
+    /// Keeps a node from being the leader.
     #[n(5)]
     Drain {
-        /// Which.
         #[n(0)]
         node: NodeId,
     },
-    /// It may again.
+    /// Lets a drained node be the leader again.
     #[n(6)]
     Undrain {
-        /// Which.
         #[n(0)]
         node: NodeId,
     },
-    /// A switchover at that time; at most [`SCHEDULE_MS_MAX`] ahead. Refused while another is waiting.
+    /// Schedules a switchover at most [`SCHEDULE_MS_MAX`] ahead. Rejected while another switchover is scheduled.
     #[n(7)]
     Schedule {
-        /// When.
         #[n(0)]
         at: ClusterTime,
-        /// To whom; `None`: to any voter that is caught up.
+        /// The next leader. `None` means any voter that is caught up.
         #[n(1)]
         to: Option<NodeId>,
     },
-    /// No switchover is to happen.
+    /// Cancels the scheduled switchover.
     #[n(8)]
     CancelSchedule,
 }
 
 impl LeadChange {
-    /// The node that it is about, if it is about one.
+    /// Returns the node that the change concerns, if any.
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Self::Prefer { node } => *node,
@@ -97,7 +93,7 @@ impl LeadChange {
     }
 }
 
-/// A leader tells how it came to lead; once for each term, whatever it repeats.
+/// Records how a leader came to lead. Only the first report of each term is stored.
 impl Rule for Leadership {
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.to)))
@@ -126,7 +122,7 @@ impl Rule for Leadership {
         }
         let mut row = LeadershipRow { told: *self, at: case.at, reason: String::new(), by: None };
         if let Some(handover) = rows::handover(case.view)?.filter(|handover| handover.term < self.term) {
-            // Another's, or one that came to nothing: its term is over, so it means nobody any more.
+            // The handover's term is over, so its row is deleted even if the handover failed or named another node.
             delete(&mut changes, rows::handover_key());
             if handover.to == self.to && matches!(self.kind, LeadKind::Planned | LeadKind::Forced) {
                 row.told.cause = handover.cause;
@@ -145,7 +141,7 @@ impl Rule for Leadership {
     }
 }
 
-/// A handover is announced: so the trail has who asked for it, and the next leader knows why.
+/// Announces a leadership transfer, so that the audit trail shows who asked for it and the next leader knows why.
 pub(crate) struct BeginHandover<'a> {
     pub(crate) to: &'a NodeId,
     pub(crate) term: &'a u64,
@@ -172,7 +168,7 @@ impl Rule for BeginHandover<'_> {
     }
 }
 
-/// An operator changes what automation is to do.
+/// An operator changes the policy for automatic leadership transfers.
 pub(crate) struct SetLead<'a> {
     pub(crate) change: &'a LeadChange,
     pub(crate) reason: &'a str,
@@ -205,7 +201,8 @@ impl Rule for SetLead<'_> {
     }
 }
 
-/// A drain and a preference stay, because they have no author and no end.
+/// Cancels the author's schedule, pause and maintenance window. Drains and the preferred leader stay: they have no author and no
+/// end.
 pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     let before = rows::lead_policy(edit)?;
     let mut policy = before.clone();
@@ -218,7 +215,7 @@ pub(crate) fn end_orders_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) 
     Ok(())
 }
 
-/// A node that is known and not drained.
+/// Rejects a node that is unknown or drained.
 fn may_lead(view: &dyn View, node: NodeId) -> Result<(), Stop> {
     known(view, node)?;
     if rows::lead_policy(view)?.is_drained(node) {
@@ -283,7 +280,7 @@ fn changed(
     Ok(policy)
 }
 
-/// In the future, and not too far in it.
+/// Rejects a time that is not in the future, or is more than `ms_max` ahead.
 fn within(now: ClusterTime, time: ClusterTime, ms_max: i64) -> Result<(), Rejection> {
     let ahead = time.millis().saturating_sub(now.millis());
     if (1..=ms_max).contains(&ahead) { Ok(()) } else { Err(Rejection::TooFarAhead) }

@@ -1,5 +1,5 @@
-//! Who leads, as a matter of record: each change of leader, what an operator asked for before it, and what automation is
-//! to do about the lead. Raft alone decides who leads; nothing here can make or unmake a leader.
+//! The replicated record of leadership: each leader change, the handover that was announced before it, and the policy for
+//! automatic changes. Raft alone elects the leader; these rows cannot elect or depose one.
 //!
 //! ```text
 //! operator, leader task:  BeginHandover { to, reason } ─► row of the handover, until the next leader speaks

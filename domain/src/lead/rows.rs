@@ -1,4 +1,4 @@
-//! Rows of the lead: each change of it, a handover on its way, and the policy.
+//! Leadership rows: each leader change, the pending handover, and the policy.
 //!
 //! ```text
 //! 16 term u64                         LeadershipRow
@@ -12,53 +12,53 @@ use crate::time::ClusterTime;
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// How long after its time a scheduled switchover is still tried: ten minutes. Later it counts as missed.
+/// A scheduled switchover is still attempted this long after its time. After that, it counts as missed.
 pub const SCHEDULE_WINDOW_MS: i64 = 10 * 60 * 1000;
 
-/// How a leader came to lead.
+/// How a node became the leader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum LeadKind {
-    /// The leader before handed over.
+    /// The previous leader handed over.
     #[n(0)]
     Planned,
-    /// The leader before was not heard, and a majority elected another.
+    /// The previous leader stopped answering, and a majority elected another.
     #[n(1)]
     Automatic,
-    /// As automatic, in a rehearsal.
+    /// An automatic failover during a drill.
     #[n(2)]
     Drill,
-    /// An operator had a node stand for election.
+    /// An operator made a node start an election.
     #[n(3)]
     Forced,
 }
 
-/// Why the lead changed.
+/// Why the leader changed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum LeadCause {
-    /// The leader before was not heard any more.
+    /// The previous leader stopped answering.
     #[n(0)]
     Silence,
-    /// The new leader had heard no other since it started.
+    /// The new leader had not heard from any leader since it started.
     #[n(1)]
     Start,
-    /// The leader before handed over by itself: it was stopped, say.
+    /// The previous leader handed over on its own, for example at shutdown.
     #[n(2)]
     HandedOver,
     /// An operator's switchover.
     #[n(3)]
     Switchover,
-    /// A switchover whose time had come.
+    /// A scheduled switchover.
     #[n(4)]
     Scheduled,
-    /// Back to the preferred node, by an operator.
+    /// An operator moved leadership back to the preferred node.
     #[n(5)]
     Failback,
-    /// Back to the preferred node, or from a node without keys, by itself.
+    /// Leadership moved automatically: back to the preferred node, or away from a node without keys.
     #[n(6)]
     Preferred,
-    /// The leader before was drained.
+    /// The previous leader was drained.
     #[n(7)]
     Drain,
     /// The leader's clock disagreed with a majority.
@@ -69,196 +69,179 @@ pub enum LeadCause {
     Failover,
 }
 
-/// What a new leader tells of how it came to lead. Durations are by its own clock, from its own point of view.
+/// A new leader's report of how it became the leader. Durations are measured on the new leader's own clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Leadership {
-    /// Its term.
     #[n(0)]
     pub term: u64,
-    /// Who led before, as far as the new leader knew.
+    /// The previous leader, as far as the new leader knew.
     #[n(1)]
     pub from: Option<NodeId>,
-    /// Who leads; the node that sends this.
+    /// The new leader, which sends this report.
     #[n(2)]
     pub to: NodeId,
-    /// How.
     #[n(3)]
     pub kind: LeadKind,
-    /// Why; a handover that was announced says it better.
+    /// If a handover was announced, the handover's cause replaces this one.
     #[n(4)]
     pub cause: LeadCause,
-    /// From the last message of the leader before until it stood for election; `None` where it was asked to.
+    /// The time from the previous leader's last message until this node started an election. `None` if this node was asked to
+    /// start it.
     #[n(5)]
     pub detected_ms: Option<u64>,
-    /// From the last message of the leader before, or from the request to take over, until the first entry of the term
-    /// was committed; `None` where there was no such message.
+    /// The time from the previous leader's last message, or from the request to take over, until the term's first entry was
+    /// committed. `None` if there was no such message.
     #[n(6)]
     pub gap_ms: Option<u64>,
 }
 
-/// One change of leader, as the state keeps it.
+/// The stored form of one leader change.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LeadershipRow {
-    /// What the leader told; the cause is that of the handover where there was one.
+    /// The leader's report, with the cause of the announced handover if there was one.
     #[n(0)]
     pub told: Leadership,
-    /// When it was noted, in the cluster's time.
+    /// When the change was recorded.
     #[n(1)]
     pub at: ClusterTime,
-    /// What the handover gave as its reason; empty where there was none.
+    /// The reason given for the handover; empty if there was none.
     #[n(2)]
     pub reason: String,
-    /// Who asked for it.
+    /// The actor who requested the handover.
     #[n(3)]
     pub by: Option<ActorId>,
 }
 
-/// A handover that was announced and has not happened yet, or never will.
+/// An announced handover that has not happened yet. It may never happen.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HandoverRow {
-    /// Who is to lead.
+    /// The intended next leader.
     #[n(0)]
     pub to: NodeId,
-    /// The term in which it was announced.
+    /// The term in which the handover was announced.
     #[n(1)]
     pub term: u64,
-    /// Why.
     #[n(2)]
     pub cause: LeadCause,
-    /// In words.
     #[n(3)]
     pub reason: String,
-    /// By whom.
     #[n(4)]
     pub by: ActorId,
-    /// When.
     #[n(5)]
     pub at: ClusterTime,
 }
 
-/// From when until when something is so, and why.
+/// A period in which automation is paused or the cluster is under maintenance.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Pause {
-    /// Since when.
     #[n(0)]
     pub since: ClusterTime,
-    /// First instant at which it is not so any more.
+    /// The end of the period, exclusive.
     #[n(1)]
     pub until: ClusterTime,
-    /// Why, in words.
     #[n(2)]
     pub reason: String,
-    /// By whom.
     #[n(3)]
     pub by: ActorId,
 }
 
-/// A switchover that is to happen.
+/// A scheduled switchover.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Schedule {
-    /// When.
     #[n(0)]
     pub at: ClusterTime,
-    /// To whom; `None`: to any voter that is caught up.
+    /// The intended next leader. `None` means any voter that is caught up.
     #[n(1)]
     pub to: Option<NodeId>,
-    /// Why, in words.
     #[n(2)]
     pub reason: String,
-    /// By whom.
     #[n(3)]
     pub by: ActorId,
 }
 
-/// What automation is to do about the lead.
+/// The operators' policy for automatic leader changes.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LeadPolicy {
-    /// Where the lead belongs; `None`: on any node with keys.
+    /// The preferred leader. `None` means any node with keys.
     #[n(0)]
     pub preferred: Option<NodeId>,
-    /// No leader changes by itself.
+    /// During this period, the leader does not change automatically.
     #[n(1)]
     pub pause: Option<Pause>,
-    /// Somebody works on the network: nothing is done by itself that can wait.
+    /// During maintenance, automation postpones everything that can wait.
     #[n(2)]
     pub maintenance: Option<Pause>,
-    /// The next switchover.
     #[n(3)]
     pub schedule: Option<Schedule>,
-    /// Nodes that do not lead while another can, in order, none twice.
+    /// Nodes that do not lead while another node can. Sorted, without duplicates.
     #[n(4)]
     pub drained: Vec<NodeId>,
 }
 
 impl Pause {
-    /// Whether it holds at that time.
+    /// Whether the period has not yet ended at `at`.
     pub fn holds(&self, at: ClusterTime) -> bool {
         at < self.until
     }
 }
 
 impl Schedule {
-    /// Whether it is to be tried now.
+    /// Whether the switchover should be attempted at `at`.
     pub fn is_due(&self, at: ClusterTime) -> bool {
         self.at <= at && !self.is_missed(at)
     }
 
-    /// Whether its time went by without it.
+    /// Whether the window for the switchover has passed.
     pub fn is_missed(&self, at: ClusterTime) -> bool {
         at.millis().saturating_sub(self.at.millis()) > SCHEDULE_WINDOW_MS
     }
 }
 
 impl LeadPolicy {
-    /// Whether leaders change by themselves at that time.
+    /// Whether automatic leader changes are paused at `at`.
     pub fn is_paused(&self, at: ClusterTime) -> bool {
         self.pause.as_ref().is_some_and(|pause| pause.holds(at))
     }
 
-    /// Whether somebody works on the network at that time.
+    /// Whether the cluster is under maintenance at `at`.
     pub fn is_maintained(&self, at: ClusterTime) -> bool {
         self.maintenance.as_ref().is_some_and(|pause| pause.holds(at))
     }
 
-    /// Whether this node should not lead.
     pub fn is_drained(&self, node: NodeId) -> bool {
         self.drained.contains(&node)
     }
 }
 
-/// Key of a term's row.
 pub fn leadership_key(term: u64) -> Vec<u8> {
     key(prefix::LEADERSHIP, &[&term.to_be_bytes()])
 }
 
-/// Who came to lead in a term, if it is kept.
+/// Returns the leader change that began `term`, if its row is still kept.
 pub fn leadership(view: &dyn View, term: u64) -> Result<Option<LeadershipRow>, ViewFault> {
     read(view, &leadership_key(term))
 }
 
-/// Changes of leader, the latest term first, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) leader changes, latest term first.
 pub fn leaderships(view: &dyn View, limit: usize) -> Result<Vec<LeadershipRow>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::LEADERSHIP, &[]));
     let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
     found.iter().map(|(key, value)| decode(key, value)).collect()
 }
 
-/// Key of the handover.
 pub fn handover_key() -> Vec<u8> {
     key(prefix::HANDOVER, &[])
 }
 
-/// The handover that was announced last and that no later leader has spoken after.
+/// Returns the last announced handover, unless the leader of a later term has reported since.
 pub fn handover(view: &dyn View) -> Result<Option<HandoverRow>, ViewFault> {
     read(view, &handover_key())
 }
 
-/// Key of the policy.
 pub fn lead_policy_key() -> Vec<u8> {
     key(prefix::LEAD_POLICY, &[])
 }
 
-/// What automation is to do about the lead.
 pub fn lead_policy(view: &dyn View) -> Result<LeadPolicy, ViewFault> {
     Ok(read(view, &lead_policy_key())?.unwrap_or_default())
 }

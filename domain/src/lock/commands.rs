@@ -1,4 +1,4 @@
-//! A unit reports its lock, and a person blocks or allows a computer.
+//! Commands by which a unit reports its lock, and a person blocks or allows the automatic unlocking of a server.
 
 use super::rows::{self, Lock, LockRow, Order};
 use crate::bounds::hold;
@@ -12,11 +12,11 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A box holds no more files than this, and has fewer keepers.
+/// A key store holds at most this many files, and has fewer unlock servers than that.
 const LIST_MAX: usize = 64;
 const IDENTITY_BYTES_MAX: usize = 256;
 
-/// The node that proposes this reports its own lock, or that it has none any more.
+/// The proposing node reports its own lock. `None` means that the node no longer has one.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteLock(#[n(0)] pub Option<Lock>);
 
@@ -41,22 +41,21 @@ impl Rule for NoteLock {
             delete(&mut changes, rows::lock_key(case.via));
             return Ok(Done::changed(0, changes));
         };
-        // After a restore, a new computer may have the number of a stolen one.
+        // After a restore, a new server may have the node id of a stolen one.
         let same = rows::lock(case.view, case.via)?.filter(|row| row.lock.key == lock.key);
         Ok(Done::row(rows::lock_key(case.via), &LockRow { lock, order: same.map(|row| row.order).unwrap_or_default() }))
     }
 }
 
-/// Records a person's order. An older one changes nothing.
+/// Records a person's order to block or allow automatic unlocking. An order older than the stored one changes nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OrderLock {
-    /// The locked computer.
+    /// The locked server.
     #[n(0)]
     pub node: NodeId,
-    /// Whether it is blocked.
     #[n(1)]
     pub order: Order,
-    /// A manager, an operator, or a node that took the order while there was no majority.
+    /// The proposer's role: a manager, an operator, or a node that accepted the order while the cluster had no majority.
     #[n(2)]
     pub by: Role,
 }

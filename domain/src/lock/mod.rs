@@ -1,7 +1,8 @@
-//! Locked computers: which units have a box, who keeps their secrets, and which are blocked (docs/decisions/security.md).
+//! Locked servers: which units have a key store, which unlock servers hold their secrets, and which are blocked
+//! (docs/decisions/security.md).
 //!
-//! Opening a box needs no majority, so the keepers decide by files of their own. These rows hold no secret. They let every node
-//! report a unit that is gone, and carry a block to its browsers and to a keeper that was away.
+//! Unlocking needs no majority, so the unlock servers decide from their own files. These rows hold no secret. They let every node
+//! report a missing unit, and carry a block to that unit's browsers and to an unlock server that was offline.
 
 mod commands;
 pub mod rows;

@@ -1,4 +1,4 @@
-//! The row of a locked computer. It stays when the node is removed.
+//! The row of a locked server. The row stays when the node is removed.
 //!
 //! ```text
 //! da node u64   LockRow
@@ -10,41 +10,40 @@ use crate::terms::Tag;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// What a locked unit says of itself.
+/// A locked unit's report about its own lock.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Lock {
-    /// The fingerprint of the key with which it asks to be opened. Each box has its own.
+    /// The fingerprint of the key with which the unit asks to be unlocked. Each key store has its own key.
     #[n(0)]
     pub key: Tag,
-    /// Its keys were on its disk once.
+    /// The unit's keys were once stored on its disk.
     #[n(1)]
     pub may_hold_old_keys: bool,
-    /// A node stands here before it gets a secret, so no other can open the box.
+    /// The unlock servers. A node is listed here before it gets a secret, so no unlisted node can unlock the key store.
     #[n(2)]
     pub keepers: Vec<NodeId>,
-    /// The identities of the operators whose keys are in the box.
+    /// The identities of the operators whose keys are in the key store.
     #[n(3)]
     pub operators: Vec<String>,
 }
 
-/// Whether a computer is blocked. Of two orders the greater counts, so a block wins a tie.
+/// An order to block or allow automatic unlocking. The greater of two orders wins, so a block wins when the serials are equal.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct Order {
-    /// Its time in milliseconds, and at least one more than that of the order which it replaces.
+    /// The order's time in milliseconds, but at least one more than the serial of the order that it replaces.
     #[n(0)]
     pub serial: i64,
-    /// No keeper may open the box.
+    /// No unlock server may unlock the key store.
     #[n(1)]
     pub blocks: bool,
 }
 
-/// A locked computer.
+/// A locked server.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LockRow {
-    /// Its own report.
     #[n(0)]
     pub lock: Lock,
-    /// The last order of a person.
+    /// The latest order that a person gave.
     #[n(1)]
     pub order: Order,
 }
@@ -53,12 +52,12 @@ pub(super) fn lock_key(node: NodeId) -> Vec<u8> {
     key(prefix::LOCK, &[&node.0.to_be_bytes()])
 }
 
-/// `None` for a computer that is not locked.
+/// Returns `None` for a server that has no lock.
 pub fn lock(view: &dyn View, node: NodeId) -> Result<Option<LockRow>, ViewFault> {
     read(view, &lock_key(node))
 }
 
-/// The last order of a person about this computer.
+/// Returns the latest order to block or allow this server.
 pub fn order_of(view: &dyn View, node: NodeId) -> Result<Order, ViewFault> {
     Ok(lock(view, node)?.map(|row| row.order).unwrap_or_default())
 }

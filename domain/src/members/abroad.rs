@@ -1,4 +1,4 @@
-//! The countries in which a node or a copy may be. Every node has all rows, so joining is where this counts.
+//! The countries in which a node or a copy may be. Every node holds all rows, so the country is checked when a node joins.
 //!
 //! ```text
 //! af country[2]      the legal basis, in clear
@@ -10,14 +10,14 @@ use crate::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
 use crate::rule::Stop;
 use crate::view::{Order, View, ViewFault};
 
-/// It needs no basis.
+/// Data in this country needs no legal basis for a transfer.
 pub const HOME_COUNTRY: &str = "BR";
 
 pub(crate) fn basis_key(country: &str) -> Vec<u8> {
     key(prefix::TRANSFER_BASIS, &[country.as_bytes()])
 }
 
-/// Why data may go to a country.
+/// Returns the legal basis for transferring data to `country`.
 pub fn basis(view: &dyn View, country: &str) -> Result<Option<String>, ViewFault> {
     read(view, &basis_key(country))
 }

@@ -1,7 +1,7 @@
-//! How a network begins and how nodes join it. Nodes say of themselves where they stand: site, country, medium, role.
+//! Creating a cluster and joining nodes to it. Each node declares its own site, country, medium and role.
 //!
-//! Which nodes are members *now* is Raft's to say: rows of nodes are never deleted, so that a number is never used
-//! again. Names may repeat: a damaged node comes back under its name with a fresh number.
+//! Raft's membership decides which nodes are members *now*. Node rows are never deleted, so that a node id is never reused. Names
+//! may repeat: a damaged node rejoins under its name with a new id.
 
 use super::abroad::{check_basis, is_country};
 use super::rows::{self, Replacement, Standing, StandingRow};
@@ -20,12 +20,12 @@ use crate::view::{Changes, View, ViewFault};
 pub use super::rows::{ClusterRow, JoinTokenRow, NODES_MAX, NodeDescription, NodeRow};
 
 const ADDRESS_BYTES_MAX: usize = 255;
-/// Outdated tokens that go with each new one.
+/// Creating a token deletes at most this many expired ones.
 const PURGED_TOKENS_MAX: usize = 8;
-/// Unspent tokens: far more than nodes that join at the same time.
+/// The limit on unspent tokens, far above the number of nodes that join at the same time.
 pub(crate) const TOKENS_MAX: usize = 64;
 
-/// The first command of a network. The epoch's number is the one that both keys name.
+/// The first command of a cluster. The search key and the tag key must name the same epoch, which becomes the current one.
 pub(crate) struct CreateCluster<'a> {
     pub(crate) cluster_id: &'a ClusterId,
     pub(crate) name: &'a str,
@@ -46,7 +46,7 @@ impl Rule for CreateCluster<'_> {
         self.level.map_or(LEVEL_FIRST, |level| level.max(LEVEL_3))
     }
 
-    /// There is no network yet whose level could allow it.
+    /// No cluster exists yet whose level could allow this command.
     fn level_to_write(&self) -> u32 {
         LEVEL_FIRST
     }
@@ -77,7 +77,7 @@ impl Rule for CreateCluster<'_> {
             epoch: search_key.epoch,
             recoveries: None,
         };
-        // It made the root key, so it has it.
+        // The first node generated the root key, so it already has it.
         let node = NodeRow { description: first_node.clone(), joined_at: case.at, root_handed: first_node.keyed };
         let mut changes = Changes::new();
         put(&mut changes, rows::cluster_key(), &row);
@@ -117,7 +117,7 @@ impl Rule for CreateJoinToken<'_> {
     }
 }
 
-/// A token for one node. Outdated ones are cleared on the way.
+/// Stores a join token, and deletes some expired ones.
 pub(super) fn create_token(case: &Case<'_>, token: JoinTokenRow) -> Ruling {
     let token = JoinTokenRow { made_by: (level::level(case.view)? >= LEVEL_8).then_some(case.actor.id), ..token };
     if let Some(row) = rows::join_token(case.view, &token.token)? {
@@ -145,9 +145,9 @@ pub(crate) fn end_join_tokens_by(_: &Case<'_>, edit: &mut Edit<'_>, author: Acto
     Ok(())
 }
 
-/// A node joins: the token is spent, and the node gets the next number. It is keyed and votes only where both the token
-/// and its own description say so. Its program must read what the network writes: what was proposed before the level was
-/// raised tells no level, and is refused then.
+/// Joins a node: spends the token and assigns the next node id. The node is keyed, or votes, only if both the token and its own
+/// description say so. Its binary must support the cluster's format level. A command that was proposed before the level was
+/// raised names no level, and is then rejected.
 pub(crate) struct RedeemJoinToken<'a> {
     pub(crate) token: &'a Tag,
     pub(crate) node: &'a NodeDescription,
@@ -185,7 +185,7 @@ impl Rule for RedeemJoinToken<'_> {
         let next_node = NodeId(id.0.saturating_add(1));
         let mut changes = Changes::new();
         if let Some(Replacement { node: old, by, reason }) = row.replaces {
-            // A learner until the leader says that it has caught up.
+            // The replacement is a learner until the leader reports that it has caught up.
             let (standing, replaces) = (Standing::Learner, Some(old));
             let row = StandingRow { standing, changed_at: case.at, by, reason, replaces };
             put(&mut changes, rows::standing_key(id), &row);
@@ -197,8 +197,8 @@ impl Rule for RedeemJoinToken<'_> {
     }
 }
 
-/// The root key goes to a node. The node that hands it over does so only if this changed something: the second note finds
-/// everything done, and the key is not handed out twice.
+/// Records that the root key is handed to a node. The sender transfers the key only if this command changed the row. A second
+/// command changes nothing, so the key is never handed out twice.
 pub(crate) struct NoteRootHanded<'a> {
     pub(crate) node: &'a NodeId,
 }
@@ -233,7 +233,7 @@ fn check_description(node: &NodeDescription) -> Result<(), Rejection> {
     hold(names && is_country(&node.country) && is_address(&node.peer_address), Field::Node)
 }
 
-/// `host:port`; whether the host can be reached is not ours to say.
+/// Checks the form `host:port`, but not whether the host is reachable.
 fn is_address(text: &str) -> bool {
     let parts = text.rsplit_once(':');
     text.len() <= ADDRESS_BYTES_MAX

@@ -1,5 +1,5 @@
-//! Who is to be a member, as operators decided: the standing of each node, and replacements. No rule here knows Raft's
-//! membership, which follows: the leader makes it what these rows say, one step at a time, and another leader goes on where one
+//! The desired membership, as operators decided it: each node's standing, and replacements. No rule here knows Raft's membership.
+//! The leader reconciles Raft's membership with these rows one step at a time, and a new leader continues where the last one
 //! stopped.
 //!
 //! ```text
@@ -8,7 +8,7 @@
 //! leaving ─► other nodes have its files: ReleaseMember ─► removed
 //! ```
 //! Only logs of 0.4.0 and earlier hold `StageLayout`, and a `ChangeMembers` that applies what was staged.
-//! A node that was removed never comes back: its number is never used again, and its chunk directory counts no more.
+//! A removed node never comes back: its id is never reused, and its chunk directory no longer counts.
 
 use super::cluster::{self, create_token};
 use super::rows::{self, Amount, JoinTokenRow, NODES_MAX};
@@ -33,10 +33,10 @@ pub use super::standings::{
     voters,
 };
 
-/// Changes in one command, and changes that may be staged.
+/// The limit on membership changes in one command, and on staged changes.
 pub const CHANGES_MAX: usize = 50;
 
-/// Nodes are to vote, only to replicate, or to go for good, by their list or as staged.
+/// Makes nodes voters or learners, or removes them for good. An empty list applies the staged changes.
 pub(crate) struct ChangeMembers<'a> {
     pub(crate) changes: &'a [MemberChange],
     pub(crate) version: &'a u32,
@@ -81,7 +81,7 @@ impl Rule for ChangeMembers<'_> {
     }
 }
 
-/// Changes are put down beside those that are staged already, to be looked at before they are applied; none takes all back.
+/// Adds changes to the staged ones, for review before they are applied. An empty list discards all staged changes.
 pub(crate) struct StageLayout<'a> {
     pub(crate) seen_version: &'a u32,
     pub(crate) changes: &'a [MemberChange],
@@ -125,7 +125,7 @@ impl Rule for StageLayout<'_> {
     }
 }
 
-/// A token for a node that takes the place of another. An earlier one for the same place is taken back.
+/// Creates a join token for a node that will replace `node`, and revokes earlier tokens for the same replacement.
 pub(crate) struct PlanReplacement<'a> {
     pub(crate) token: &'a Tag,
     pub(crate) not_after: &'a ClusterTime,
@@ -170,7 +170,8 @@ impl Rule for PlanReplacement<'_> {
     }
 }
 
-/// `new` gets what `old` is, and `old` leaves, or is a learner from now on where it may come back.
+/// Gives `new` the vote of `old`, if `old` has one. `old` then leaves, or becomes a learner if `keep_old` says that it may come
+/// back.
 pub(crate) struct SucceedMember<'a> {
     pub(crate) old: &'a NodeId,
     pub(crate) new: &'a NodeId,
@@ -215,22 +216,22 @@ impl Rule for SucceedMember<'_> {
     }
 }
 
-/// Removes a member that is leaving. The leader proposes this once it has counted that no file relies on the node.
+/// Removes a leaving member. The leader proposes this once its count shows that no file relies on the node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReleaseMember {
-    /// The member that is leaving.
     #[n(0)]
     pub node: NodeId,
     /// The layout's version when the count began.
     #[n(1)]
     pub version: u32,
-    /// The node's receipts when the count began. A computer's backup may arrive during the count, and be on that node alone.
+    /// The node's receipts when the count began. A backup client's data may arrive during the count, and exist on that node
+    /// alone.
     #[n(2)]
     pub received: Amount,
 }
 
 impl ReleaseMember {
-    /// The command for a count that begins now.
+    /// Builds the command for a count of files that begins now.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -284,7 +285,7 @@ fn set_standing(case: &Case<'_>, change: MemberChange, reason: &str, changes: &m
     put_standing(case, change.node, row, changes)
 }
 
-/// The chunk directory of a removed node counts no more from here on.
+/// Writes the standing. If the node is removed, also retires its chunk directory.
 fn put_standing(case: &Case<'_>, node: NodeId, row: StandingRow, changes: &mut Changes) -> Result<(), ViewFault> {
     put(changes, rows::standing_key(node), &row);
     if row.standing == Standing::Removed
@@ -295,7 +296,7 @@ fn put_standing(case: &Case<'_>, node: NodeId, row: StandingRow, changes: &mut C
     Ok(())
 }
 
-/// What is staged and still would change something.
+/// Returns the staged changes that would still change a standing.
 fn kept(staged: &[MemberChange], now: &Standings) -> Vec<MemberChange> {
     let changes =
         |change: &&MemberChange| now.get(&change.node).is_some_and(|is| *is != Standing::Removed && *is != change.to);
@@ -308,7 +309,7 @@ fn put_layout(changes: &mut Changes, layout: LayoutRow) -> u32 {
     version
 }
 
-/// The trail gets an entry for each node.
+/// Adds an audit trail entry for each changed node.
 fn about(done: Done, changes: &[MemberChange]) -> Done {
     let of =
         |change: &MemberChange| About { object: Object::Node(change.node), patient: None, unit: None, version: None };

@@ -1,4 +1,4 @@
-//! The network and its nodes: how it begins, who joins, who is to be a member, and which chunk directories count.
+//! The cluster and its nodes: creation, joins, the desired membership, and which chunk directories count.
 //!
 //! ```text
 //! CreateCluster ─► CreateJoinToken ─► RedeemJoinToken ─► NoteRootHanded         `cluster`

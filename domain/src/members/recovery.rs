@@ -1,9 +1,8 @@
-//! What the state knows of recovered quorums: a majority was gone for good, and the network went on with what the kept
-//! nodes had, under a new incarnation. How log, vote and membership are rewritten is the node's
-//! (docs/decisions/replication.md).
+//! The replicated record of quorum recoveries: a majority was lost for good, and the cluster continued with the data of the kept
+//! nodes, under a new incarnation. The node, not this crate, rewrites log, vote and membership (docs/decisions/replication.md).
 //!
-//! Every node that had a number by then and was not kept has left: it comes back under a new one. So the newest recovery
-//! alone says who is gone, and its row needs no list of them.
+//! Every node that had an id at the time and was not kept has left, and can rejoin only under a new id. So the newest recovery
+//! alone decides which nodes are gone, and its row needs no list of them.
 
 use super::rows::{self, StoreRow};
 use super::stores::retire;
@@ -17,20 +16,20 @@ use crate::view::{Changes, View, ViewFault};
 
 pub use super::rows::{ClusterRow, Recovery, RecoveryRow};
 
-/// Recoveries that the cluster's row keeps: more than a network should ever see.
+/// The cluster's row keeps this many recoveries, more than a cluster should ever see.
 pub const RECOVERIES_MAX: usize = 16;
-/// The incarnation of a network that was never recovered.
+/// The incarnation of a cluster that was never recovered.
 pub const FIRST_INCARNATION: u32 = 1;
-/// Nodes that are read at a time.
+/// The number of node rows in one read.
 const PAGE: usize = 64;
 
 impl ClusterRow {
-    /// How often a lost majority was given up, counted from 1.
+    /// Returns the cluster's incarnation, which starts at 1 and grows with each quorum recovery.
     pub fn incarnation(&self) -> u32 {
         self.newest().map_or(FIRST_INCARNATION, |row| row.recovery.incarnation)
     }
 
-    /// Whether a recovery went on without this node.
+    /// Whether a quorum recovery dropped this node.
     pub fn went_on_without(&self, node: NodeId) -> bool {
         self.newest().is_some_and(|row| node < row.next_node && !row.recovery.kept.contains(&node))
     }
@@ -40,10 +39,10 @@ impl ClusterRow {
     }
 }
 
-/// The network went on without a majority. The chunk directories of the nodes that left are retired, so that their copies
-/// count no more and are made anew elsewhere.
+/// Records a quorum recovery. Retires the chunk directories of the dropped nodes, so that their copies no longer count and are
+/// rebuilt elsewhere.
 impl Rule for Recovery {
-    /// The network begins once more; the version in the trail is the incarnation.
+    /// A recovery counts as creating the cluster again. The audit trail records the incarnation as the version.
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
     }
@@ -81,7 +80,7 @@ impl Rule for Recovery {
     }
 }
 
-/// Chunk directories that still count, of nodes that are not kept.
+/// Returns the live chunk directories of the nodes that are not in `kept`.
 fn stores_of_others(view: &dyn View, kept: &[NodeId]) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
     let mut stores = Vec::new();
     let mut after = None;

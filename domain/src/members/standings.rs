@@ -1,4 +1,4 @@
-//! What every node is to be, by the rows, and what a change of it would come to.
+//! Computes every node's desired standing from the rows, and previews membership changes.
 
 use super::rows::{self, LayoutRow, MemberChange, NODES_MAX, NodeRow, Standing, StandingRow};
 use crate::id::NodeId;
@@ -8,14 +8,14 @@ use crate::time::ClusterTime;
 use crate::view::{View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Fewer voters than these bear no loss at all.
+/// A cluster with fewer voters cannot survive the loss of any voter.
 pub const VOTERS_SAFE_MIN: usize = 3;
 
-/// What every node that ever joined is to be.
+/// The desired standing of every node that ever joined.
 pub type Standings = BTreeMap<NodeId, Standing>;
 
-/// What every node that ever joined is to be: what was decided, else what it asked for and its token allowed. Nodes that a
-/// recovered quorum went on without are removed.
+/// Returns the desired standing of every node that ever joined: the latest decision, or else the role that the node requested and
+/// its token allowed. Nodes that a quorum recovery dropped count as removed.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -33,7 +33,7 @@ pub fn standings(view: &dyn View) -> Result<Standings, ViewFault> {
     Ok(nodes.iter().map(|(id, row)| (*id, standing(id, row))).collect())
 }
 
-/// Whether the node was removed for good, or a recovered quorum went on without it.
+/// Whether the node was removed for good, or dropped by a quorum recovery.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -52,7 +52,7 @@ pub fn units(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
     Ok(keyed.filter(|id| standings.get(id) != Some(&Standing::Removed)).collect())
 }
 
-/// The standing in which a member begins to leave. Programs below level 8 know no member that is leaving.
+/// Returns the standing that a departing member gets first. Binaries below level 8 do not know `Leaving`.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -91,15 +91,15 @@ pub fn staying_sites(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFa
     Ok(nodes.map(|(node, row)| (node, row.description.site)).collect())
 }
 
-/// Nodes that are to vote.
+/// Counts the desired voters.
 pub fn voters(standings: &Standings) -> usize {
     standings.values().filter(|standing| **standing == Standing::Voter).count()
 }
 
-/// `standings` after `changes`.
+/// Returns `standings` with `changes` applied.
 ///
 /// # Errors
-/// A node that is not known or was removed.
+/// A change names an unknown or removed node.
 pub fn after(standings: &Standings, changes: &[MemberChange]) -> Result<Standings, Rejection> {
     let mut after = standings.clone();
     for change in changes {
@@ -112,18 +112,16 @@ pub fn after(standings: &Standings, changes: &[MemberChange]) -> Result<Standing
     Ok(after)
 }
 
-/// What a change comes to.
+/// The effect that a membership change would have.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Preview {
-    /// The layout as it is.
+    /// The layout before the change.
     pub layout: LayoutRow,
-    /// Standings as they are.
     pub before: Standings,
-    /// Standings as they would be.
     pub after: Standings,
 }
 
-/// What [`crate::Command::ChangeMembers`] would come to now, or why it would be refused.
+/// Returns the effect that [`crate::Command::ChangeMembers`] would have now, or its rejection.
 ///
 /// # Errors
 /// The rows cannot be read.

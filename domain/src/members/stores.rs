@@ -1,5 +1,5 @@
-//! Chunk stores: which directory of a node counts. A directory that was lost or given up never counts again, so that a
-//! receipt says something about bytes that are still there.
+//! Chunk stores: which directory of a node counts. A lost or retired directory never counts again, so that a valid receipt always
+//! refers to bytes that still exist.
 
 use super::rows::{self, Amount, StoreRow};
 use super::standings::is_removed;
@@ -11,8 +11,8 @@ use crate::rule::{Case, Done, Right, Rule, Ruling};
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 
-/// The directory of the node that asks. A new one takes the place of the one before, whose receipts count no more; what
-/// the node should hold stays. The same one again may tell of another disk, to which it was moved.
+/// Registers the proposing node's chunk directory. A new directory replaces the previous one, whose receipts no longer count; the
+/// data that the node should hold stays the same. Registering the same directory again can report that it moved to another disk.
 pub(crate) struct RegisterStore<'a> {
     pub(crate) node: &'a NodeId,
     pub(crate) incarnation: &'a StoreIncarnation,
@@ -38,7 +38,7 @@ impl Rule for RegisterStore<'_> {
         if rows::node(case.view, node)?.is_none() {
             return Err(Rejection::Unknown { what: What::Node }.into());
         }
-        // Its copies would count for a node that nobody asks any more.
+        // A removed node's copies would count, although nobody reads from that node any more.
         if is_removed(case.view, node)? {
             return Err(Rejection::StoreRefused.into());
         }
@@ -55,7 +55,7 @@ impl Rule for RegisterStore<'_> {
                 StoreRow { disk, medium: self.medium.to_owned(), ..row }
             }
             before => {
-                // Lost before, or the copy of another node's directory.
+                // A known incarnation is a directory that was lost earlier, or a copy of another node's directory.
                 if rows::store_incarnation(case.view, incarnation)?.is_some() {
                     return Err(Rejection::StoreRefused.into());
                 }
@@ -76,7 +76,7 @@ impl Rule for RegisterStore<'_> {
     }
 }
 
-/// A directory is given up for good. The incarnation says which, so that a later one is not retired by mistake.
+/// Retires a chunk directory for good. The command names the incarnation, so that it cannot retire a later directory by mistake.
 pub(crate) struct RetireStore<'a> {
     pub(crate) node: &'a NodeId,
     pub(crate) incarnation: &'a StoreIncarnation,
@@ -105,7 +105,7 @@ impl Rule for RetireStore<'_> {
     }
 }
 
-/// A directory counts no more from here on, nor do its receipts.
+/// Marks the directory as retired, so that neither the directory nor its receipts count any more.
 pub(super) fn retire(case: &Case<'_>, changes: &mut Changes, node: NodeId, row: StoreRow) {
     let row = StoreRow { retired_at: Some(case.at), received: Amount::default(), ..row };
     put(changes, rows::store_key(node), &row);

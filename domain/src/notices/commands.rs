@@ -65,7 +65,7 @@ impl Rule for Mail {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         let mut changes = Changes::new();
         let mut former = Self { contact: self.contact.clone(), ..rows::mail(case.view)? };
-        // A first monitor silences nobody.
+        // Adding the first monitor cuts nobody off from notices, so it is not a sensitive change.
         former.monitor = former.monitor.or_else(|| self.monitor.clone());
         if !former.server.is_empty() && former != *self {
             let kind = if self.server.is_empty() { Sensitive::MailEnded } else { Sensitive::MailChanged };
@@ -82,7 +82,7 @@ pub struct QueueNotice {
     /// The topic's row as the proposer saw it.
     #[n(0)]
     pub seen: Option<Incident>,
-    /// Its next row.
+    /// The topic's new row.
     #[n(1)]
     pub incident: Incident,
     /// `None` changes only the row.
@@ -105,7 +105,7 @@ impl Rule for QueueNotice {
     fn check_limits(&self) -> Result<(), Rejection> {
         reason(&self.incident.topic)?;
         if let Some(notice) = &self.notice {
-            // Only the rules write these two.
+            // Only the rules may set `change` and `former_mail`.
             hold(notice.change.is_none() && notice.former_mail.is_none(), Field::Content)?;
             recipients(notice.served.as_deref().unwrap_or_default())?;
         }

@@ -1,4 +1,4 @@
-//! When trouble is worth a message. A line that keeps failing costs three: it failed, it is back, it is unstable.
+//! Decides when a problem is worth an e-mail. A flapping link causes only three: it failed, it is back, it is unstable.
 
 use crate::time::ClusterTime;
 use minicbor::{Decode, Encode};
@@ -12,23 +12,22 @@ pub struct Incident {
     /// Such as `silent-2`.
     #[n(0)]
     pub topic: String,
-    /// What happened, for the message at its end.
+    /// Describes the problem, for the e-mail that announces its end.
     #[n(1)]
     pub title: String,
     /// When the trouble began.
     #[n(2)]
     pub since: ClusterTime,
-    /// When it was last seen, once the incident is over.
+    /// When the trouble was last seen. `None` while the incident is open.
     #[n(3)]
     pub ended: Option<ClusterTime>,
-    /// It came soon after the previous one.
+    /// The incident began soon after the previous one ended.
     #[n(4)]
     pub is_relapse: bool,
 }
 
-/// What an observer sees of a topic.
+/// The observed state of a topic.
 #[derive(Clone, Copy, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Turn<'a> {
     Trouble { title: &'a str, since: ClusterTime },
     Calm { since: ClusterTime },

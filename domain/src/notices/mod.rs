@@ -1,4 +1,4 @@
-//! What the clinic hears about trouble: outages that nodes measured, incidents, and e-mails that wait to be sent.
+//! Reports of problems to the clinic: outages that nodes measured, incidents, and e-mails that wait to be sent.
 //!
 //! ```text
 //! QueueNotice: an incident's row changes and its message enters the outbox, in one entry ──► mail server ──► NoteSent

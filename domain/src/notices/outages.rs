@@ -1,23 +1,22 @@
-//! From what each node measured to what happened: one stoppage of the network, however many nodes report it.
+//! Merges the outages that nodes measured, so that one stoppage of the cluster counts once, however many nodes report it.
 
 use super::Outage;
 use crate::id::NodeId;
 use crate::time::Interval;
 
-/// A node may take this much longer than the others to notice that the network works again.
+/// A node may take this much longer than the others to notice that the cluster works again.
 const SLACK_MS: i64 = 5_000;
 
-/// A time without writes.
+/// A period without writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Stoppage {
-    /// When.
     pub during: Interval,
-    /// The one node that was cut off; `None` for the whole network.
+    /// The one node that was cut off; `None` if the whole cluster stopped.
     pub node: Option<NodeId>,
 }
 
 impl Outage {
-    /// Whether one of these stoppages of the whole network explains it.
+    /// Whether one of these cluster-wide stoppages explains the node's outage.
     #[must_use]
     pub fn is_part_of(&self, network: &[Interval]) -> bool {
         let own = self.during;
@@ -27,7 +26,7 @@ impl Outage {
     }
 }
 
-/// The network stands while too few voters for a majority can confirm a read. Oldest first.
+/// Returns the stoppages, oldest first. The whole cluster counts as stopped while a majority of its voters cannot confirm a read.
 #[must_use]
 pub fn stoppages(outages: &[Outage]) -> Vec<Stoppage> {
     let voters = outages.iter().filter_map(|outage| Some((outage.during, i64::from(outage.majority?))));

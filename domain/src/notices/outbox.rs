@@ -4,7 +4,7 @@ use super::rows::{self, Notice, OUTBOX_MAX};
 use crate::row::{delete, put};
 use crate::view::{Changes, View, ViewFault};
 
-/// The oldest notices make room for the new ones.
+/// Adds notices to the outbox. If the outbox is full, drops its oldest notices.
 pub(super) fn enqueue(view: &dyn View, changes: &mut Changes, notices: &[Notice]) -> Result<(), ViewFault> {
     let waiting = rows::outbox(view)?;
     for oldest in waiting.iter().take((waiting.len() + notices.len()).saturating_sub(OUTBOX_MAX)) {
@@ -16,7 +16,7 @@ pub(super) fn enqueue(view: &dyn View, changes: &mut Changes, notices: &[Notice]
     Ok(())
 }
 
-/// The rows that queue one notice; none while the clinic has no mail server.
+/// Returns the changes that queue one notice. They are empty if the clinic has no mail server.
 pub(crate) fn send(view: &dyn View, notice: Notice) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if !rows::mail(view)?.server.is_empty() {

@@ -1,4 +1,4 @@
-//! Rows of notices. None holds patients' data, and none is sealed with the root key: the off-site node sends mail too.
+//! Rows of notices. None holds patient data, and none is encrypted with the root key, because the off-site node sends mail too.
 //!
 //! ```text
 //! 90                          Mail          92 time[8] | id             Notice
@@ -13,17 +13,16 @@ use crate::time::{ClusterTime, Interval};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A mail server that is away for months must not fill the disks.
+/// Limits the outbox, so that a mail server that is down for months cannot fill the disks.
 pub(super) const OUTBOX_MAX: usize = 500;
 const OUTAGES_READ_MAX: usize = 20_000;
 
-/// Where notices go.
+/// The settings for sending notices.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct Mail {
-    /// `host:port`; empty sends nothing.
+    /// The mail server's `host:port`. Empty turns e-mail off.
     #[n(0)]
     pub server: String,
-    /// How TLS begins.
     #[n(1)]
     pub security: Security,
     /// PEM roots for a server that the system's roots do not cover.
@@ -32,7 +31,6 @@ pub struct Mail {
     /// Empty for a server without login.
     #[n(3)]
     pub user: String,
-    /// Of that user.
     #[n(4)]
     pub password: Password,
     /// The sender's address.
@@ -49,7 +47,7 @@ pub struct Mail {
     pub monitor: Option<Password>,
 }
 
-/// Kept out of debug output.
+/// A secret that is kept out of debug output.
 #[derive(Clone, PartialEq, Eq, Default, Encode, Decode)]
 #[cbor(transparent)]
 pub struct Password(#[n(0)] pub String);
@@ -64,14 +62,14 @@ impl std::fmt::Debug for Password {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Security {
-    /// After a greeting, usually on port 587. The node sends nothing without it.
+    /// TLS begins after the greeting, usually on port 587. The node sends nothing without TLS.
     #[default]
     #[n(0)]
     StartTls,
-    /// At once, usually on port 465.
+    /// TLS begins at once, usually on port 465.
     #[n(1)]
     Tls,
-    /// Never; for a relay on the node itself.
+    /// No TLS. Meant for a mail relay on the node's own server.
     #[n(2)]
     Plain,
 }
@@ -79,10 +77,10 @@ pub enum Security {
 /// One e-mail.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct Notice {
-    /// The local part of its Message-ID, the same at each attempt.
+    /// The local part of the Message-ID, which stays the same across retries.
     #[n(0)]
     pub id: String,
-    /// Its date, and its place in the outbox.
+    /// The e-mail's date, which also orders the outbox.
     #[n(1)]
     pub at: ClusterTime,
     /// One line.
@@ -94,7 +92,7 @@ pub struct Notice {
     /// The recipients who need no further attempt. Level 5.
     #[n(4)]
     pub served: Option<Vec<String>>,
-    /// The rules have no sentences, so the sender writes subject and body from this. Level 5.
+    /// The sender builds subject and body from this change, because the rules contain no text for people. Level 5.
     #[n(5)]
     pub change: Option<SensitiveChange>,
     /// Replaced settings, which apply to this notice instead of the current ones. Level 5.
@@ -103,7 +101,7 @@ pub struct Notice {
 }
 
 impl Notice {
-    /// The settings with which it is sent.
+    /// Returns the settings with which this notice is sent.
     #[must_use]
     pub fn mail<'a>(&'a self, current: &'a Mail) -> &'a Mail {
         self.former_mail.as_deref().unwrap_or(current)
@@ -116,19 +114,19 @@ impl Notice {
     }
 }
 
-/// A time in which one node could not confirm a read.
+/// A period in which one node could not confirm a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Outage {
-    /// The node that measured it.
+    /// The node that measured the outage.
     #[n(0)]
     pub node: NodeId,
-    /// In the network's time.
+    /// In cluster time.
     #[n(1)]
     pub during: Interval,
     /// How many voters make a majority; `None` if this node has no vote.
     #[n(2)]
     pub majority: Option<u32>,
-    /// The node was switched off for some of it.
+    /// The node was switched off for part of the outage.
     #[n(3)]
     pub was_stopped: bool,
 }
@@ -137,7 +135,6 @@ pub(crate) fn mail_key() -> Vec<u8> {
     key(prefix::MAIL, &[])
 }
 
-/// Where notices go.
 pub fn mail(view: &dyn View) -> Result<Mail, ViewFault> {
     Ok(read(view, &mail_key())?.unwrap_or_default())
 }
@@ -160,7 +157,7 @@ pub(crate) fn notice_key(at: ClusterTime, id: &str) -> Vec<u8> {
     key(prefix::NOTICE, &[&at.to_key(), id.as_bytes()])
 }
 
-/// The notices that wait, oldest first.
+/// Returns the unsent notices, oldest first.
 pub fn outbox(view: &dyn View) -> Result<Vec<Notice>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::NOTICE, &[])), Order::Ascending, OUTBOX_MAX)
 }

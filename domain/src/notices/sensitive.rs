@@ -1,6 +1,6 @@
-//! Changes that the clinic must hear of: those with which an operator could take over a manager's login or hide that, and
-//! the steps of a key rotation and of an erasure, who gets or ends a computer's backups, the use of the door, and the
-//! access of programs.
+//! Changes that must be announced to the clinic: those with which an operator could take over a manager's login or hide a
+//! takeover, the steps of a key rotation or an erasure, access to or deletion of a computer's backups, use of the gateway, and
+//! the access of programs.
 //!
 //! The entry that makes such a change also queues its announcement, so no later command can get in between.
 
@@ -14,21 +14,20 @@ use crate::time::ClusterTime;
 use crate::view::{Changes, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The rows only feed `plantao events`. The audit trail is the lasting record.
+/// Only this many rows are kept, because they only feed `plantao events`. The audit trail is the lasting record.
 const KEPT: u64 = 100;
 /// Bounds the rows that one change of the mail settings writes.
 const COPIES_MAX: usize = 20;
 
-/// One change that the clinic must hear of. It names no person.
+/// One change that must be announced to the clinic. It names no person.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SensitiveChange {
-    /// From 1 on, without gaps.
+    /// Counts from 1, without gaps.
     #[n(0)]
     pub number: u64,
-    /// The time of its entry in the audit trail.
+    /// The time of the change's entry in the audit trail.
     #[n(1)]
     pub at: ClusterTime,
-    /// What changed.
     #[n(2)]
     pub kind: Sensitive,
     /// The role of the actor.
@@ -43,10 +42,10 @@ pub enum Sensitive {
     /// A manager's access was ended.
     #[n(0)]
     ManagerEnded,
-    /// A manager's password and app were reset.
+    /// A manager's password and authenticator app were reset.
     #[n(1)]
     ManagerReset,
-    /// The server, its login, the sender or the recipients changed.
+    /// The mail server, its login, the sender or the recipients changed.
     #[n(2)]
     MailChanged,
     /// E-mail was turned off.
@@ -61,22 +60,22 @@ pub enum Sensitive {
     /// An operator asked for new keys.
     #[n(6)]
     RotationProposed,
-    /// A rotation without the paper or the stick waits. Repeated daily.
+    /// A key rotation without the recovery key or the CA drive is in its waiting period. Repeated daily.
     #[n(7)]
     RotationWaits,
-    /// Somebody cancelled it.
+    /// Somebody cancelled the key rotation.
     #[n(8)]
     RotationCancelled,
     /// The new keys are in use.
     #[n(9)]
     KeysRotated,
-    /// The officer asked for an erasure.
+    /// The data protection officer requested an erasure.
     #[n(10)]
     ErasureRequested,
-    /// A confirmed erasure waits. Repeated daily.
+    /// A confirmed erasure is in its waiting period. Repeated daily.
     #[n(11)]
     ErasureWaits,
-    /// A person or a change cancelled it.
+    /// A person, or another change, cancelled the erasure.
     #[n(12)]
     ErasureCancelled,
     /// There is a new erasure list, which the e-mail carries.
@@ -85,7 +84,7 @@ pub enum Sensitive {
     /// An operator asked for the passwords of a computer's backups.
     #[n(14)]
     HandoverAsked,
-    /// The operator got them.
+    /// The operator received the passwords of a computer's backups.
     #[n(15)]
     HandedOver,
     /// A computer's backups will be deleted in 30 days.
@@ -94,19 +93,19 @@ pub enum Sensitive {
     /// An operator lets restic delete a computer's backups.
     #[n(17)]
     PruningAllowed,
-    /// An operator opened the door, or gave it another name or port.
+    /// An operator turned the gateway on, or changed its name or port.
     #[n(18)]
     DoorOpened,
-    /// An operator closed it.
+    /// An operator turned the gateway off.
     #[n(19)]
     DoorClosed,
-    /// The first browser of a unit came through it in an outage.
+    /// A unit's first browser connected through the gateway during an outage.
     #[n(20)]
     DoorUsed,
     /// A manager asked for a program, a new secret or a wider right.
     #[n(21)]
     ProgramProposed,
-    /// A second person agreed.
+    /// A second person confirmed the request for a program.
     #[n(22)]
     ProgramConfirmed,
     /// A program's access was ended.
@@ -129,7 +128,7 @@ pub enum Sensitive {
     ManagerVouched,
 }
 
-/// As [`announce`], after the changes of `rows`.
+/// Like [`announce`], but reads from and writes to `rows`, so it sees their pending changes.
 pub(crate) fn announce_in(case: &Case<'_>, rows: &mut Edit<'_>, kind: Sensitive) -> Result<(), ViewFault> {
     let mut changes = Changes::new();
     announce(&Case { view: rows, ..*case }, &mut changes, kind)?;
@@ -155,7 +154,7 @@ pub(crate) fn announce(case: &Case<'_>, changes: &mut Changes, kind: Sensitive) 
     let id = format!("change-{number}.{}", case.at.millis());
     let mut notices = vec![Notice { id, at: case.at, change: Some(change), ..Notice::default() }];
     if matches!(kind, Sensitive::MailChanged | Sensitive::MailEnded) {
-        // Otherwise a quick change of the settings would divert an announcement that still waits.
+        // Waiting announcements are copied to the old recipients. Otherwise a quick change of the settings would divert them.
         let waiting = rows::outbox(case.view)?.into_iter();
         let diverted = waiting.filter(|notice| notice.change.is_some() && notice.former_mail.is_none());
         notices

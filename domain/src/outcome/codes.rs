@@ -1,4 +1,4 @@
-//! The number of each refusal.
+//! The error code of each rejection.
 
 use super::Rejection;
 use plantao_message::code;

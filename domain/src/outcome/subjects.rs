@@ -1,4 +1,4 @@
-//! What a refusal is about.
+//! The kinds of objects and the fields that a rejection can name.
 
 use minicbor::{Decode, Encode};
 use plantao_message::Phrase;
@@ -6,7 +6,6 @@ use plantao_message::Phrase;
 /// Kinds of objects, for messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum What {
     #[n(0)]
     Unit,
@@ -76,7 +75,6 @@ impl std::fmt::Display for What {
 /// Fields with bounds, for messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Field {
     #[n(0)]
     Slug,

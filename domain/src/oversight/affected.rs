@@ -1,7 +1,7 @@
-//! The patients whom an incident concerns. A node and `plantaod extract` find them in the same way.
-//! They come from the audit trail. An opened agenda is one entry, so the versions of its bookings say whom it showed. A program's
-//! list of one patient's bookings or records has an entry too. Its list of a whole agenda has none, because that holds ids and no
-//! names.
+//! Finds the patients whom an incident affects, in the same way for a node and for `plantaod extract`.
+//! The source is the audit trail. Opening an agenda leaves a single entry, so the versions of its bookings determine which
+//! patients it showed. A program that lists one patient's bookings or records leaves an entry too. A program that lists a whole
+//! agenda leaves none, because that list holds ids and no names.
 
 use crate::agenda::rows::{self as agenda, AgendaCursor, AgendaOf, AgendaShow};
 use crate::audit::rows::audit_newest;
@@ -18,42 +18,42 @@ use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
 const ACTORS_MAX: usize = 20;
-/// A read has the time of its node, whose clock may be ahead of the log's.
+/// A read is dated by its node's clock, which may be ahead of the log's time.
 const CLOCK_SLACK_MS: i64 = 86_400_000;
 
-/// The agendas that were opened in each unit: their days, and the time whose bookings they showed.
+/// The agendas that were opened in each unit: their days, and the instant as of which they showed the bookings.
 type Shown = BTreeMap<UnitId, BTreeSet<(Interval, ClusterTime)>>;
 
-/// Whose data an incident concerns.
+/// Describes which patients' data an incident affects.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Scope {
-    /// All that these actors, or anybody through these programs, read or changed.
+    /// Everything that these actors, or anybody acting through these programs, read or changed.
     #[n(0)]
     Actors {
         /// People or certificates.
         #[n(0)]
         ids: Vec<ActorId>,
-        /// By the time of each use itself.
+        /// Compared with the time at which each read or change was made, not the time at which it was logged.
         #[n(1)]
         period: Interval,
     },
-    /// A computer or a copy, each of which holds all patients.
+    /// A lost server or backup copy. Either holds all patients.
     #[n(1)]
     Lost {
-        /// Its name, in clear.
+        /// The name of the server or copy, in plaintext.
         #[n(0)]
         place: String,
-        /// It has no patient who was registered later.
+        /// The server or copy holds no patient who was registered after this time.
         #[n(1)]
         until: ClusterTime,
-        /// Its keys or the paper went too.
+        /// Its keys or the recovery key were lost with it.
         #[n(2)]
         keys_lost: bool,
     },
 }
 
 impl Scope {
-    /// The first instant after it.
+    /// Returns the end of the scope's period, exclusive.
     #[must_use]
     pub const fn end(&self) -> ClusterTime {
         match self {
@@ -62,7 +62,8 @@ impl Scope {
         }
     }
 
-    /// Whether `other` can have no patient that this one lacks, and lays no data open that this one calls safe.
+    /// Whether this scope includes every patient that `other` can have, and `other` exposes no data that this scope treats as
+    /// safe.
     pub(super) fn covers(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Actors { ids, period }, Self::Actors { ids: theirs, period: within }) => {
@@ -86,7 +87,8 @@ impl Scope {
     }
 }
 
-/// The main registration of each person, without erased ones. It reads the trail back to the scope's start, or all patients.
+/// Returns the main registration of each affected person, except erased ones. Reads the audit trail back to the scope's start, or
+/// all patients.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -150,13 +152,13 @@ fn touched(view: &dyn View, ids: &[ActorId], period: Interval) -> Result<BTreeSe
         let Some((last, _)) = page.last() else { break };
         before = Some(*last);
         for (_, entry) in &page {
-            // Reads arrive late, so only the time of a change says that all earlier entries are older.
+            // Reads are logged late, so only the time of a change proves that all earlier entries are older.
             if entry.action != Action::Read && entry.at.millis() < period.start.millis().saturating_sub(CLOCK_SLACK_MS)
             {
                 break 'trail;
             }
             match entry.object {
-                // An agenda may have shown it before it was moved.
+                // An agenda may have shown this booking before it was moved.
                 Object::Appointment(id) if !matches!(entry.action, Action::Read | Action::Create) => {
                     bookings.insert(id);
                 }
@@ -195,7 +197,7 @@ fn add_bookings_of_days(
     Ok(())
 }
 
-/// The patient of a booking, if an agenda was opened while one of its versions lay in it.
+/// Returns the patient of a booking, if an opened agenda showed any version of the booking.
 fn patient_if_shown(view: &dyn View, id: AppointmentId, shown: &Shown) -> Result<Option<PatientId>, ViewFault> {
     let Some(row) = agenda::appointment(view, id)? else { return Ok(None) };
     let mut end = ClusterTime::MAX;

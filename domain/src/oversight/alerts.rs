@@ -1,5 +1,5 @@
-//! Alerts on unusual use. The leader finds them in the trail, and these rules see to it that each is raised once, also when
-//! the next leader reads the same entries again.
+//! Alerts on unusual use. The leader finds such use in the audit trail. These rules ensure that each alert is raised only once,
+//! even if the next leader reads the same entries again.
 
 use super::matter::{Matter, Signed, check_id, known, matter_key, matters, right_on, saved};
 use crate::bounds::{contents, hold};
@@ -17,21 +17,20 @@ use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
 const HOUR_MS: i64 = 3_600_000;
-/// A program is compared with this many days before.
+/// A program's use is compared with its use in this many preceding days.
 const PEAK_DAYS: u32 = 30;
 const PEAKS_MAX: usize = 256;
-/// Only the newest alerts follow a use that goes on.
+/// Only this many of the newest alerts have their count updated when the use continues.
 const GROWING_MAX: usize = 100;
 const MAIL_BYTES_MAX: usize = 4 << 10;
 
-/// What was unusual.
+/// The kinds of unusual use.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum AlertKind {
     #[n(0)]
     ManyCharts = 0,
-    /// The same by a program, which may read for hours.
+    /// A program opened many charts. A program may keep reading for hours.
     #[n(1)]
     ManyChartsByProgram = 1,
     #[n(2)]
@@ -47,7 +46,7 @@ pub enum AlertKind {
 }
 
 impl AlertKind {
-    /// Uses of one kind and actor that are closer together are one event.
+    /// Uses of one kind by one actor count as one event if they are closer together than this.
     const fn quiet_ms(self) -> i64 {
         match self {
             Self::ManyChartsByProgram => 24 * HOUR_MS,
@@ -60,16 +59,15 @@ impl AlertKind {
 /// One unusual use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Use {
-    /// What.
     #[n(0)]
     pub kind: AlertKind,
-    /// `None` for the whole network.
+    /// `None` if the use concerns the whole cluster.
     #[n(1)]
     pub actor: Option<ActorId>,
-    /// Its own time, which a unit that was cut off reports late.
+    /// When the use happened. A unit that was cut off reports it later.
     #[n(2)]
     pub at: ClusterTime,
-    /// Charts, failures or refusals.
+    /// The number of charts, failures or refusals.
     #[n(3)]
     pub count: u32,
 }
@@ -87,7 +85,7 @@ pub fn is_raised(view: &dyn View, found: &Use) -> Result<bool, ViewFault> {
     Ok(!view.range(&found.mark(-quiet_ms), &found.mark(quiet_ms), Order::Ascending, 1)?.is_empty())
 }
 
-/// The alert that covers this use, if it has a lower count.
+/// Returns the alert that covers this use, if the alert's count is lower than the use's.
 pub fn outgrown(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFault> {
     if level(view)? < LEVEL_6 {
         return Ok(None);
@@ -98,22 +96,21 @@ pub fn outgrown(view: &dyn View, found: &Use) -> Result<Option<AlertRow>, ViewFa
     Ok(matters(view, None, GROWING_MAX)?.into_iter().find(covers).filter(|row| row.found.count < found.count))
 }
 
-/// One alert.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AlertRow {
     /// See [`Matter`].
     #[n(0)]
     pub number: u32,
-    /// As the trail names it.
+    /// The alert's id in the audit trail.
     #[n(1)]
     pub id: MatterId,
-    /// What it is about.
+    /// The use that raised the alert.
     #[n(2)]
     pub found: Use,
-    /// With the explanation, which is empty if an incident was opened instead.
+    /// The reviewer and the explanation. The explanation is empty if an incident was opened instead.
     #[n(3)]
     pub reviewed: Option<(Signed, Sealed)>,
-    /// The number of the incident that began with it.
+    /// The number of the incident that was opened from this alert.
     #[n(4)]
     pub incident: Option<u32>,
 }
@@ -130,13 +127,13 @@ impl Matter for AlertRow {
     }
 }
 
-/// What all leaders share.
+/// The replicated progress of the search for alerts, which each leader continues.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Watch {
-    /// The sequence of the trail at which the next leader begins to read; 0 before any has said so.
+    /// The audit trail sequence at which the next leader begins to read; 0 until a leader has reported one.
     #[n(0)]
     pub from: u64,
-    /// Alerts that nobody has reviewed.
+    /// The number of alerts that nobody has reviewed.
     #[n(1)]
     pub waiting: u32,
 }
@@ -145,7 +142,7 @@ fn watch_key() -> Vec<u8> {
     key(prefix::DESK, &[&[2]])
 }
 
-/// How far the trail is watched.
+/// Returns how far the audit trail has been searched for alerts.
 pub fn watch(view: &dyn View) -> Result<Watch, ViewFault> {
     Ok(read(view, &watch_key())?.unwrap_or_default())
 }
@@ -153,13 +150,13 @@ pub fn watch(view: &dyn View) -> Result<Watch, ViewFault> {
 /// The busiest hour of one program on one day.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Peak {
-    /// Its certificate.
+    /// The id of the program's certificate.
     #[n(0)]
     pub program: ActorId,
     /// Days since 1970, in UTC.
     #[n(1)]
     pub day: u32,
-    /// Of different patients.
+    /// The number of distinct patients whose charts the program read in that hour.
     #[n(2)]
     pub charts: u32,
 }
@@ -168,7 +165,7 @@ fn peak_key(program: ActorId, day: u32) -> Vec<u8> {
     key(prefix::PROGRAM_PEAK, &[program.as_bytes(), &day.to_be_bytes()])
 }
 
-/// The charts of a program's busiest hour in the thirty days before `day`.
+/// Returns the number of charts in a program's busiest hour of the thirty days before `day`.
 pub fn peak_before(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
     let range = KeyRange { from: peak_key(program, day.saturating_sub(PEAK_DAYS)), to: peak_key(program, day) };
     Ok(all(view, range, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
@@ -177,10 +174,10 @@ pub fn peak_before(view: &dyn View, program: ActorId, day: u32) -> Result<u32, V
 /// A new alert with its e-mail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Alert {
-    /// As the trail names it.
+    /// The alert's id in the audit trail.
     #[n(0)]
     pub id: MatterId,
-    /// What it is about.
+    /// The use that raises the alert.
     #[n(1)]
     pub found: Use,
     /// Subject and body, which name nobody.
@@ -188,16 +185,16 @@ pub struct Alert {
     pub mail: (String, String),
 }
 
-/// The leader reports what it has read in the trail.
+/// The leader reports what it has found in the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteUse {
-    /// See [`Watch::from`]. It never goes back.
+    /// See [`Watch::from`]. The stored value never decreases.
     #[n(0)]
     pub from: u64,
-    /// They only grow.
+    /// A stored peak never decreases.
     #[n(1)]
     pub peaks: Vec<Peak>,
-    /// If another alert covers it, it only raises the count of that one.
+    /// If an existing alert covers this use, only that alert's count is raised.
     #[n(2)]
     pub alert: Option<Alert>,
 }
@@ -224,7 +221,7 @@ impl Rule for NoteUse {
         for Peak { program, day, charts } in self.peaks.iter().copied() {
             let known: u32 = read(&edit, &peak_key(program, day))?.unwrap_or(0);
             edit.put(peak_key(program, day), &known.max(charts));
-            // Each new day removes up to two that no comparison needs any more.
+            // Each new day deletes up to two peaks that no comparison needs any more.
             let needed = peak_key(program, day.saturating_sub(2 * PEAK_DAYS));
             for (old, _) in edit.range(&peak_key(program, 0), &needed, Order::Ascending, 2)? {
                 edit.delete(old);
@@ -280,7 +277,7 @@ impl Rule for ReviewAlert {
     }
 }
 
-/// Ends the wait of an alert.
+/// Marks an alert as reviewed, and lowers the count of waiting alerts.
 pub(super) fn review(case: &Case<'_>, row: AlertRow, explanation: Sealed) -> Ruling {
     if let Some(reviewed) = row.found.actor {
         check_another_reviewer(case, reviewed, |_| true)?;

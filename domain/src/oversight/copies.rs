@@ -1,4 +1,5 @@
-//! A patient asks for a copy of their data. The officer cannot read charts, so the request names one clinician who may.
+//! A patient asks for a copy of their data. The data protection officer cannot read charts, so the request names one clinician
+//! who may.
 
 use super::matter::{Matter, Signed, check_id, known, matter, next_number, right_on, saved};
 use crate::bounds::times;
@@ -15,25 +16,23 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Twice the legal deadline. A request that somebody forgot must not keep a chart open for years.
+/// The clinician's permission lasts twice the legal deadline. A forgotten request must not keep a chart open for years.
 const PERMITTED_MS: i64 = 30 * 86_400_000;
 
-/// One request.
+/// A patient's request for a copy of their data.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CopyRow {
     /// See [`Matter`].
     #[n(0)]
     pub number: u32,
-    /// What the officer asked for.
     #[n(1)]
     pub asked: OpenCopy,
-    /// The officer.
     #[n(2)]
     pub opened: Signed,
-    /// The last whole export.
+    /// When the last complete export was made.
     #[n(3)]
     pub exported_at: Option<ClusterTime>,
-    /// With whether the patient got the copy.
+    /// Who ended the request, and whether the patient received the copy.
     #[n(4)]
     pub ended: Option<(Signed, bool)>,
 }
@@ -65,19 +64,19 @@ impl CopyRow {
     }
 }
 
-/// The officer opens a request.
+/// The data protection officer opens a patient's request for a copy of their data.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OpenCopy {
-    /// Random.
+    /// Chosen at random.
     #[n(0)]
     pub id: MatterId,
     /// Any registration of the person.
     #[n(1)]
     pub patient: PatientId,
-    /// A person, or a certificate, whose role the node has checked.
+    /// A person or a certificate. The node has checked the role of a certificate.
     #[n(2)]
     pub clinician: ActorId,
-    /// When the patient asked. The row never has a later time than that of its opening.
+    /// When the patient asked. The stored time is capped at the time at which the request is opened.
     #[n(3)]
     pub received_at: ClusterTime,
 }
@@ -115,7 +114,7 @@ impl Rule for OpenCopy {
     }
 }
 
-/// The named clinician has the whole copy of the request with this number.
+/// Records that the named clinician has exported the whole copy for the request with this number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteExported(#[n(0)] pub u32);
 
@@ -138,13 +137,12 @@ impl Rule for NoteExported {
     }
 }
 
-/// The officer ends a request.
+/// The data protection officer ends a copy request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct EndCopy {
-    /// Of the request.
     #[n(0)]
     pub number: u32,
-    /// Otherwise it is cancelled.
+    /// `false` cancels the request.
     #[n(1)]
     pub is_delivered: bool,
 }
@@ -174,7 +172,7 @@ impl Rule for EndCopy {
     }
 }
 
-/// The patient's own trail shows each step.
+/// The right names the patient, so that the patient's own audit trail shows each step.
 fn right(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
     let patient = matter::<CopyRow>(view, number)?.map(|row| row.asked.patient);
     Ok(Right { patient, ..right_on::<CopyRow>(view, number, action)? })

@@ -1,8 +1,8 @@
-//! The file of a security incident. Its entries are only ever added, and its head says what follows from them.
+//! The file of a security incident. Its entries are append-only, and its head row holds the state that results from them.
 //!
 //! A file can be closed without the declaration to the ANPD or a required note, so that scripts that close files keep working.
-//! The declaration stays due, the report lists the missing notes, and a closed file takes both. The key of people's names
-//! encrypts the texts, so no erasure reaches them.
+//! The declaration stays due, the report lists the missing notes, and a closed file accepts both. The texts are encrypted with
+//! the key for people's names, so no erasure makes them unreadable.
 
 use super::affected::Scope;
 use super::alerts::{self, AlertRow};
@@ -20,41 +20,40 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Of one entry. A whole file with its report and drafts then fits into one answer.
+/// The limit on one entry's text, chosen so that a whole file with its report and drafts fits into one response.
 pub const TEXT_BYTES_MAX: usize = 6_000;
 const SEALED_BYTES_MAX: usize = TEXT_BYTES_MAX + 256;
 const ENTRIES_MAX: u32 = 200;
-/// The last places of a full file are kept for the steps that close it.
+/// Only decisions may go beyond this many entries, so that a full file can still be closed.
 const NOTES_MAX: u32 = 180;
 
-/// The head of one file.
+/// The head row of an incident's file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct IncidentRow {
     /// See [`Matter`].
     #[n(0)]
     pub number: u32,
-    /// What the officer first said.
+    /// The command that opened the file.
     #[n(1)]
     pub first: OpenIncident,
-    /// The officer.
     #[n(2)]
     pub opened: Signed,
-    /// The deadline counts from here.
+    /// When the clinic learnt of the incident. The deadline counts from this time.
     #[n(3)]
     pub known_at: ClusterTime,
-    /// Of the latest note.
+    /// The phase of the latest note.
     #[n(4)]
     pub phase: Phase,
-    /// The latest one.
+    /// The latest scope, with its count of affected patients.
     #[n(5)]
     pub scope: Option<(Scope, Affected)>,
-    /// Each at most once.
+    /// Holds each decision at most once.
     #[n(6)]
     pub decisions: Vec<(Decision, ClusterTime)>,
-    /// How many there are.
+    /// The number of entries in the file.
     #[n(7)]
     pub entries: u32,
-    /// The settings when the file was closed. Later ones do not move its deadline.
+    /// The settings at the time the file was closed, so that later settings do not move its deadline.
     #[n(8)]
     pub closed_under: Option<Settings>,
 }
@@ -62,7 +61,6 @@ pub struct IncidentRow {
 /// The phases of a response, in their usual order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Phase {
     #[n(0)]
     Identification,
@@ -74,15 +72,14 @@ pub enum Phase {
     Recovery,
     #[n(4)]
     Communication,
-    /// Of the risk and the possible harm. Level 6.
+    /// The assessment of the risk and the possible harm. Level 6.
     #[n(5)]
     Assessment,
 }
 
-/// A step that settles a duty.
+/// A step that settles a legal duty of the incident response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Decision {
     #[n(0)]
     AuthorityTold,
@@ -90,22 +87,21 @@ pub enum Decision {
     AuthorityToldInPart,
     #[n(2)]
     SupplementSent,
-    /// A scope that may have further patients withdraws it.
+    /// The patients were notified. A new scope that may add patients withdraws this decision.
     #[n(3)]
     PatientsTold,
-    /// The officer finds no relevant risk. A later notice overrules it, and so does a scope that replaces another.
+    /// The officer finds no relevant risk. A later notice overrules this decision, and so does replacing the scope.
     #[n(4)]
     NoNotice,
     #[n(5)]
     Closed,
-    /// The authority has the declaration that the patients were told. A closed file takes it too. Level 6.
+    /// The authority has received the declaration that the patients were notified. A closed file accepts this too. Level 6.
     #[n(6)]
     DeclarationSent,
 }
 
-/// The people of a scope, as the node counted them when the officer set it.
+/// The patients in a scope, as the node counted them when the officer set the scope.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub struct Affected {
     #[n(0)]
     pub patients: u32,
@@ -117,33 +113,31 @@ pub struct Affected {
     pub without_age: u32,
 }
 
-/// What one entry does.
+/// The effect of one entry on an incident's file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Step {
-    /// It only adds its text.
+    /// Only adds the entry's text.
     #[n(0)]
     Note(#[n(0)] Phase),
-    /// It replaces the scope.
+    /// Replaces the scope.
     #[n(1)]
     Scope(#[n(0)] Scope, #[n(1)] Affected),
-    /// It settles a duty.
+    /// Settles a duty.
     #[n(2)]
     Decide(#[n(0)] Decision),
-    /// It corrects when the clinic learnt of the incident.
+    /// Corrects the time at which the clinic learnt of the incident.
     #[n(3)]
     Known(#[n(0)] ClusterTime),
-    /// It settles a duty that was met at this earlier time. Level 6.
+    /// Settles a duty that was met at this earlier time. Level 6.
     #[n(4)]
     Decided(#[n(0)] Decision, #[n(1)] ClusterTime),
 }
 
-/// One entry; never written again.
+/// One immutable entry of an incident's file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct EntryRow {
-    /// What it says.
     #[n(0)]
     pub entry: AddEntry,
-    /// The officer.
     #[n(1)]
     pub signed: Signed,
 }
@@ -161,13 +155,13 @@ impl Matter for IncidentRow {
 }
 
 impl IncidentRow {
-    /// When it happened, or else when the officer recorded it.
+    /// Returns when the decision was carried out, or else when the officer recorded it.
     #[must_use]
     pub fn decided(&self, decision: Decision) -> Option<ClusterTime> {
         self.decisions.iter().find(|(one, _)| *one == decision).map(|(_, at)| *at)
     }
 
-    /// The first notice to the authority, whole or in part.
+    /// Returns the time of the first notice to the authority, complete or partial.
     #[must_use]
     pub fn authority_told_at(&self) -> Option<ClusterTime> {
         self.decided(Decision::AuthorityTold).or(self.decided(Decision::AuthorityToldInPart))
@@ -180,7 +174,7 @@ impl IncidentRow {
         self.decided(Decision::NoNotice).is_some() && !has_told
     }
 
-    /// Whether the authority or the patients must still be told.
+    /// Whether the authority or the patients must still be notified.
     #[must_use]
     pub fn owes_notices(&self) -> bool {
         !self.is_without_notice() && self.authority_told_at().and(self.decided(Decision::PatientsTold)).is_none()
@@ -192,7 +186,7 @@ impl IncidentRow {
         self.decided(Decision::AuthorityToldInPart).filter(|_| self.decided(Decision::SupplementSent).is_none())
     }
 
-    /// Whether the patients were told, and the authority lacks the declaration of that.
+    /// Whether the patients were notified, and the authority has not yet received the declaration of that.
     #[must_use]
     pub fn lacks_declaration(&self) -> bool {
         self.decided(Decision::PatientsTold).is_some() && self.decided(Decision::DeclarationSent).is_none()
@@ -225,7 +219,7 @@ impl IncidentRow {
                         self.reopen_notices();
                     }
                 } else if level >= LEVEL_6 && affected.patients > 0 {
-                    // Notices from before the first scope did not know these patients.
+                    // Notices that were sent before the first scope was set did not cover these patients.
                     self.reopen_notices();
                 }
             }
@@ -238,7 +232,8 @@ impl IncidentRow {
         Ok(())
     }
 
-    /// The notices that were sent leave patients out: those must be told, and the authority needs a supplement.
+    /// Reopens the duties because the notices sent so far miss patients. Those must be notified, and the authority needs a
+    /// supplement.
     fn reopen_notices(&mut self) {
         self.decisions.retain(|(decision, _)| {
             !matches!(decision, Decision::PatientsTold | Decision::SupplementSent | Decision::DeclarationSent)
@@ -265,22 +260,21 @@ pub fn entries(view: &dyn View, number: u32) -> Result<Vec<EntryRow>, ViewFault>
     all(view, range, Order::Ascending, ENTRIES_MAX as usize)
 }
 
-/// The officer opens a file.
+/// The data protection officer opens an incident's file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OpenIncident {
-    /// Random.
+    /// Chosen at random.
     #[n(0)]
     pub id: MatterId,
-    /// Sealed.
     #[n(1)]
     pub title: Sealed,
-    /// When the clinic learnt of it.
+    /// When the clinic learnt of the incident.
     #[n(2)]
     pub known_at: ClusterTime,
-    /// Nothing has happened, and nobody is really told.
+    /// The incident is an exercise: nothing has happened, and nobody is really notified.
     #[n(3)]
     pub is_practice: bool,
-    /// The number of the alert that it begins with.
+    /// The number of the alert from which the incident is opened.
     #[n(4)]
     pub alert: Option<u32>,
 }
@@ -296,7 +290,7 @@ impl Rule for OpenIncident {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_id(self.id).and(times(&[self.known_at]))?;
-        // A practice must not make a real alert look settled.
+        // An exercise must not make a real alert look settled.
         hold(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
         hold((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
     }
@@ -332,19 +326,18 @@ impl Rule for OpenIncident {
     }
 }
 
-/// The officer adds to a file.
+/// The data protection officer adds an entry to an incident's file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AddEntry {
-    /// Random.
+    /// Chosen at random.
     #[n(0)]
     pub id: MatterId,
-    /// Of the incident.
+    /// The incident's number.
     #[n(1)]
     pub number: u32,
-    /// What it does.
     #[n(2)]
     pub step: Step,
-    /// Sealed, or empty.
+    /// Encrypted, or empty.
     #[n(3)]
     pub text: Sealed,
 }

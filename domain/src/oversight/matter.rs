@@ -1,4 +1,4 @@
-//! What copy requests, alerts, incidents and reviews share: a number for people, and an id for the trail.
+//! The parts that copy requests, alerts, incidents and reviews share: a number for people, and an id for the audit trail.
 
 use crate::id::{ActorId, MatterId};
 use crate::outcome::{Rejection, What};
@@ -9,18 +9,19 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A form that is sent twice comes again within seconds, so its id is among the newest ones.
+/// Only this many of the newest rows are searched for a repeated id, because a form that is submitted twice arrives again within
+/// seconds.
 const REPEATS_SEARCHED: usize = 32;
 
-/// A numbered row of the desk.
+/// A numbered row of the data protection officer's work: a copy request, an alert, an incident or a review.
 pub trait Matter: Encode<()> + for<'b> Decode<'b, ()> {
-    /// The second byte of its key.
+    /// The second byte of the row's key.
     const KIND: u8;
 
-    /// From 1 on, without gaps.
+    /// Counts from 1, without gaps.
     fn number(&self) -> u32;
 
-    /// As the trail names it.
+    /// Returns the object under which the audit trail names the row.
     fn object(&self) -> Object;
 }
 
@@ -30,7 +31,6 @@ pub struct Signed {
     /// The person or the certificate.
     #[n(0)]
     pub by: ActorId,
-    /// The network's time.
     #[n(1)]
     pub at: ClusterTime,
 }
@@ -45,12 +45,11 @@ pub(super) fn matter_key<T: Matter>(number: u32) -> Vec<u8> {
     key(prefix::MATTER, &[&[T::KIND], &number.to_be_bytes()])
 }
 
-/// One by its number.
 pub fn matter<T: Matter>(view: &dyn View, number: u32) -> Result<Option<T>, ViewFault> {
     read(view, &matter_key::<T>(number))
 }
 
-/// The newest first, below the number `before`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) rows with numbers below `before`, newest first.
 pub fn matters<T: Matter>(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<T>, ViewFault> {
     let range = KeyRange::with_start(key(prefix::MATTER, &[&[T::KIND]]));
     all(view, range.before(matter_key::<T>(before.unwrap_or(u32::MAX))), Order::Descending, limit.min(PAGE_ROWS_MAX))
@@ -60,7 +59,7 @@ pub(super) fn known<T: Matter>(view: &dyn View, number: u32) -> Result<T, Stop> 
     Ok(matter(view, number)?.ok_or(Rejection::Unknown { what: What::Matter })?)
 }
 
-/// The number for a new one; `Err` with the answer if that object was opened already.
+/// Returns the number for a new row, or `Err` with the outcome to return if `object` already has a row.
 pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<Result<u32, Done>, ViewFault> {
     let newest = matters::<T>(view, None, REPEATS_SEARCHED)?;
     Ok(match newest.iter().find(|row| row.object() == object) {
@@ -69,7 +68,7 @@ pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<
     })
 }
 
-/// The version of the outcome is the number.
+/// Saves the row. The outcome's version is the row's number.
 pub(super) fn saved<T: Matter>(row: &T) -> Done {
     Done { version: row.number(), ..Done::row(matter_key::<T>(row.number()), row) }
 }

@@ -1,4 +1,4 @@
-//! What the data protection officer oversees (docs/decisions/security.md). Its rights are those of the area `privacy`.
+//! The work of the data protection officer (docs/decisions/security.md). It uses the rights of the area `privacy`.
 //!
 //! ```text
 //! copies      OpenCopy ─► NoteExported, by the named clinician ─► EndCopy

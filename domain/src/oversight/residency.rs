@@ -14,13 +14,12 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A confirmed country.
+/// The confirmed country of a node or a copy.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Residence {
     /// Two capital letters.
     #[n(0)]
     pub country: String,
-    /// Who confirmed it.
     #[n(1)]
     pub signed: Signed,
 }
@@ -32,7 +31,7 @@ fn residence_key(holder: Holder) -> Vec<u8> {
     }
 }
 
-/// `None` while it is unconfirmed.
+/// Returns `None` while nobody has confirmed the holder's country.
 pub fn residence(view: &dyn View, holder: Holder) -> Result<Option<Residence>, ViewFault> {
     read(view, &residence_key(holder))
 }
@@ -68,13 +67,13 @@ impl Rule for DeclareCountry {
     }
 }
 
-/// Records the legal basis of a country. An empty one removes it.
+/// Records the legal basis for transferring data to a country. An empty basis removes the stored one.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SetBasis {
     /// Two capital letters.
     #[n(0)]
     pub country: String,
-    /// In clear.
+    /// In plaintext.
     #[n(1)]
     pub basis: String,
 }

@@ -1,4 +1,4 @@
-//! The quarterly review of access. The rule itself records who has access, so a record cannot leave anybody out.
+//! The quarterly review of access. The rule itself records who has access, so a review cannot leave anybody out.
 
 use super::matter::{Matter, Signed, check_id, next_number, saved};
 use crate::archive::restored_at;
@@ -19,7 +19,7 @@ use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// As many as there can be people and certificates.
+/// The most people and certificates that a cluster can have.
 const GRANTEES_MAX: usize = 30_000;
 
 /// One signed review.
@@ -28,10 +28,8 @@ pub struct ReviewRow {
     /// See [`Matter`].
     #[n(0)]
     pub number: u32,
-    /// What the reviewer said.
     #[n(1)]
     pub review: SignReview,
-    /// The reviewer.
     #[n(2)]
     pub signed: Signed,
 }
@@ -48,9 +46,8 @@ impl Matter for ReviewRow {
     }
 }
 
-/// Somebody who has access, or had it.
+/// A person or a program that has access, or had it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Grantee {
     #[n(0)]
     Person {
@@ -60,10 +57,10 @@ pub enum Grantee {
         duties: Duties,
         #[n(2)]
         is_unreviewed: bool,
-        /// Since the last recorded sign-in. This field and the next need level 6.
+        /// Days since the last recorded sign-in. This field and the next need level 6.
         #[n(3)]
         idle_days: Option<u32>,
-        /// Their invitation still waits for its confirmation or its use.
+        /// The person's invitation is not yet confirmed or not yet used.
         #[n(4)]
         is_invited: Option<bool>,
     },
@@ -72,7 +69,7 @@ pub enum Grantee {
     Program {
         #[n(0)]
         identity: String,
-        /// `None` if the network does not record its use.
+        /// `None` if the cluster does not record the use of these certificates.
         #[n(1)]
         idle_days: Option<u32>,
     },
@@ -90,7 +87,7 @@ pub enum Grantee {
     },
 }
 
-/// Every person and program, each with whether they have access now. Nodes are no programs.
+/// Returns every person and program, each with whether it has access now. Nodes are not included.
 pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)>, ViewFault> {
     let (clock, mut programs) = (lease_clock(view)?.advanced(now), BTreeMap::<_, (bool, Option<u32>)>::new());
     for row in certificates(view)?.into_iter().filter(|row| row.certificate.identity.split('/').nth(3) == Some("unit"))
@@ -124,7 +121,7 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
     Ok(people.chain(programs).chain(holders).collect())
 }
 
-/// Those who had access when a review was signed.
+/// Returns everybody who had access when the review with this number was signed.
 pub fn reviewed(view: &dyn View, number: u32) -> Result<Vec<Grantee>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::REVIEWED, &[&number.to_be_bytes()])), Order::Ascending, GRANTEES_MAX)
 }
@@ -132,10 +129,10 @@ pub fn reviewed(view: &dyn View, number: u32) -> Result<Vec<Grantee>, ViewFault>
 /// The officer or a manager signs a review.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SignReview {
-    /// Random.
+    /// Chosen at random.
     #[n(0)]
     pub id: MatterId,
-    /// Sealed, or empty.
+    /// Encrypted, or empty.
     #[n(1)]
     pub remarks: Sealed,
 }

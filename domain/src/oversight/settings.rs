@@ -1,4 +1,4 @@
-//! What the officer sets: the limits of alerts, the calendar of deadlines, and the statement of the inventory.
+//! The data protection officer's settings: alert thresholds, the calendar for deadlines, and the statement in the data inventory.
 
 use crate::bounds::{contents, hold};
 use crate::level::LEVEL_5;
@@ -14,25 +14,25 @@ use std::ops::RangeInclusive;
 const LIMITS: RangeInclusive<u32> = 5..=10_000;
 const HOLIDAYS_MAX: usize = 50;
 
-/// The limits of alerts and the calendar.
+/// The alert thresholds, and the calendar for deadlines.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Settings {
-    /// More than this raises an alert.
+    /// Opening more charts than this in an hour raises an alert.
     #[n(0)]
     pub charts_per_hour: u32,
-    /// The first hour of the night, and the first after it. Equal hours are no night.
+    /// The first hour of the night, and the first hour after it. Equal hours mean that there is no night.
     #[n(1)]
     pub night: (u8, u8),
-    /// This many in ten minutes raise an alert.
+    /// This many failed sign-ins in ten minutes raise an alert.
     #[n(2)]
     pub failed_sign_ins: u32,
-    /// The same, for one actor.
+    /// This many refused reads by one actor in ten minutes raise an alert.
     #[n(3)]
     pub refused_reads: u32,
     /// Doubles the days for an incident's notices.
     #[n(4)]
     pub is_small_business: bool,
-    /// Beside the national ones.
+    /// Local holidays, in addition to the national ones.
     #[n(5)]
     pub holidays: Vec<Holiday>,
 }
@@ -40,13 +40,13 @@ pub struct Settings {
 /// A local holiday.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Holiday {
-    /// `None`: every year.
+    /// `None` means every year.
     #[n(0)]
     pub year: Option<i16>,
-    /// From 1.
+    /// Counts from 1.
     #[n(1)]
     pub month: i8,
-    /// From 1.
+    /// Counts from 1.
     #[n(2)]
     pub day: i8,
 }
@@ -73,12 +73,12 @@ impl Settings {
     }
 }
 
-/// The defaults, until the officer sets others.
+/// Returns the officer's settings, or the defaults if there are none.
 pub fn settings(view: &dyn View) -> Result<Settings, ViewFault> {
     Ok(read(view, &key(prefix::DESK, &[&[0]]))?.unwrap_or_default())
 }
 
-/// The last statement.
+/// Returns the officer's latest statement for the data inventory.
 pub fn statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
     read(view, &key(prefix::DESK, &[&[1]]))
 }
@@ -107,13 +107,13 @@ impl Rule for SetSettings {
     }
 }
 
-/// Replaces what the officer states in the inventory.
+/// Replaces the officer's statement in the data inventory.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SetStatement {
-    /// It names people.
+    /// Encrypted, because the statement names people.
     #[n(0)]
     pub content: Sealed,
-    /// Its empty fields, so that a node without the root key knows what is due.
+    /// The number of empty fields in the statement, so that a node without the root key knows that some are still due.
     #[n(1)]
     pub missing: u32,
 }

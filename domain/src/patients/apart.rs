@@ -1,4 +1,4 @@
-//! Two similar registrations that are two people, such as twins. Each has a row that names the others.
+//! Marks similar registrations as different people, such as twins. Each registration has a row that lists the others.
 
 use super::commands::check_active;
 use crate::bounds::hold;
@@ -11,7 +11,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// A registration that resembles more patients needs a birth date.
+/// A registration can be told apart from at most this many others. If it resembles more, it needs a birth date.
 const OTHERS_MAX: usize = 64;
 
 /// Ends the warning that two registrations may be one person.
@@ -20,13 +20,13 @@ pub struct TellApart {
     /// In any order.
     #[n(0)]
     pub pair: [PatientId; 2],
-    /// The warning returns.
+    /// Removes the mark, so that the warning returns.
     #[n(1)]
     pub undo: bool,
 }
 
 impl Rule for TellApart {
-    /// The person who sees the patient can tell, wherever the two were registered.
+    /// Staff of any unit may decide, because whoever sees the patient can tell, wherever the two were registered.
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let right = Right::new(Module::Patients, Action::Review, Object::Patient(self.pair[1]));
         Ok(Right { is_for_any_unit: true, patient: Some(self.pair[0]), ..right })
@@ -61,7 +61,7 @@ pub(crate) fn apart_key(id: PatientId) -> Vec<u8> {
     key(prefix::TOLD_APART, &[id.as_bytes()])
 }
 
-/// The registrations that somebody has called another person than this one.
+/// Returns the registrations that somebody has marked as a different person from `id`.
 pub fn told_apart(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
     Ok(read(view, &apart_key(id))?.unwrap_or_default())
 }

@@ -15,13 +15,13 @@ use crate::time::ClusterTime;
 use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 
-/// Search tokens of one patient.
+/// The limit on search tokens for one patient.
 pub const TOKENS_MAX: usize = 16;
 
 const SCAN_ROWS: usize = 64;
 
-/// A new patient. The same registration again (unit and tokens as they were in version 1) changes nothing, even if the
-/// demographics were amended since: an import may be repeated.
+/// Registers a patient. Repeating the registration with the unit and tokens of version 1 changes nothing, even if the
+/// demographics were amended since, so that an import can be repeated.
 pub(crate) struct RegisterPatient<'a> {
     pub(crate) patient: &'a PatientId,
     pub(crate) unit: &'a UnitId,
@@ -65,7 +65,7 @@ impl Rule for RegisterPatient<'_> {
     }
 }
 
-/// New demographics: a new version, the old one stays.
+/// Writes a new version of a patient's demographics. The old version stays.
 pub(crate) struct AmendPatient<'a> {
     pub(crate) patient: &'a PatientId,
     pub(crate) seen_version: &'a u32,
@@ -108,7 +108,7 @@ impl Rule for AmendPatient<'_> {
     }
 }
 
-/// The row of a patient who takes new work.
+/// Returns the patient's row, and rejects a patient who is unknown, withdrawn or erased.
 pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, Stop> {
     let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: What::Patient })?;
     check_in_use(&row)?;
@@ -123,7 +123,7 @@ fn check_in_use(row: &PatientRow) -> Result<(), Rejection> {
     }
 }
 
-/// What changes when a registration goes out of use. No token finds it any more, so its CPF is free.
+/// Returns the changes that take a registration out of use. Its search tokens are deleted, which frees its CPF.
 pub(crate) fn withdraw(view: &dyn View, at: ClusterTime, id: PatientId, row: PatientRow) -> Result<Changes, ViewFault> {
     let current = rows::patient_version(view, id, row.version)?;
     let mut changes = Changes::new();
@@ -148,7 +148,7 @@ fn version(case: &Case<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionR
 
 fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), Stop> {
     let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
-    // From level 5 on, a person's CPF may stand in each of their merged registrations.
+    // From level 5 on, each of a person's merged registrations may hold the same CPF.
     let own = if level(view)? >= LEVEL_5 { rows::same_person(view, patient)? } else { vec![patient] };
     let mut after = None;
     loop {
@@ -169,7 +169,7 @@ fn write_tokens(changes: &mut Changes, patient: PatientId, before: &[Tag], after
     for token in before {
         delete(changes, rows::patient_token_key(token, patient));
     }
-    // Backwards, so that a token that stands first and again later stays the unique one.
+    // Iterate backwards, so that the first token stays marked as unique even if it appears again later.
     for (place, token) in after.iter().enumerate().rev() {
         if *token != NO_TOKEN {
             let row = PatientTokenRow { unique: place == 0 };

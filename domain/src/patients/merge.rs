@@ -1,4 +1,4 @@
-//! Two registrations of one person. A merge links them and rewrites nothing, so it can be undone.
+//! Merges two registrations of one person. A merge links them and rewrites nothing, so it can be undone.
 
 use super::commands::check_active;
 use super::rows;
@@ -13,19 +13,19 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Each list of a patient reads this many at most.
+/// The limit on merged registrations of one person, because each list of a patient reads all of them.
 const REGISTRATIONS_MAX: usize = 8;
 
 /// Links `duplicate` to `main`, or separates it again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Merge {
-    /// Searches stop showing it.
+    /// The registration that searches stop showing.
     #[n(0)]
     pub duplicate: PatientId,
-    /// Searches show this one.
+    /// The registration that searches show.
     #[n(1)]
     pub main: PatientId,
-    /// They are two people after all.
+    /// Separates the registrations again, because they are two people after all.
     #[n(2)]
     pub undo: bool,
 }
@@ -69,7 +69,8 @@ impl Rule for Merge {
             check_separable(case.view, self.duplicate, &group)?;
             put(&mut changes, rows::same_person_key(self.duplicate), &[self.duplicate]);
         } else {
-            // An undo takes out one registration, so no other may come along and stay in a stranger's chart.
+            // An undo separates only one registration. So the duplicate may not bring others along, which would stay in a
+            // stranger's chart.
             if rows::same_person(case.view, self.duplicate)?.len() > 1 {
                 return Err(Rejection::NotOnePerson.into());
             }
@@ -81,7 +82,7 @@ impl Rule for Merge {
     }
 }
 
-/// No two patients share a CPF, so two CPFs are two people.
+/// Rejects a group that is too large or has two different CPFs, which mean two people.
 fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
     let mut cpfs = Vec::new();
     for id in group {
@@ -91,7 +92,7 @@ fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), Stop> {
     if cpfs.len() > 1 || group.len() > REGISTRATIONS_MAX { Err(Rejection::NotOnePerson.into()) } else { Ok(()) }
 }
 
-/// Merged registrations may hold one CPF, and two patients may not.
+/// Rejects a separation that would leave two patients with one CPF. Only merged registrations may share a CPF.
 pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), Stop> {
     let Some(token) = cpf(view, leaving)? else { return Ok(()) };
     for id in staying {

@@ -1,8 +1,8 @@
 //! Patients: registration, demographics by version, search tokens.
 //!
-//! Tokens are opaque here. The first of a list stands for the CPF: no two patients hold the same one first, in any
-//! unit. Who has no CPF gets [`NO_TOKEN`](crate::bounds::NO_TOKEN) in its place. The others (telephones of a family) are
-//! shared freely.
+//! Search tokens are opaque here. A patient's first token stands for the CPF, and no two patients in any unit have the same first
+//! token. A patient without a CPF gets [`NO_TOKEN`](crate::bounds::NO_TOKEN) in its place. Patients may share the other tokens,
+//! such as a family's telephone number.
 
 mod apart;
 mod commands;

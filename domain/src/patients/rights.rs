@@ -1,5 +1,5 @@
-//! Who may find, register and amend patients. They move between units, so who works with patients finds them everywhere;
-//! below format level 4, only the unit that registered them amends them.
+//! Permissions to find, register and amend patients. Patients move between units, so staff can find the patients of every unit.
+//! Below format level 4, only the unit that registered a patient may amend them.
 
 use crate::rule::Scope;
 use crate::terms::Role;

@@ -17,13 +17,12 @@ use minicbor::{Decode, Encode};
 /// A patient: structure only. Demographics are in the row of each version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PatientRow {
-    /// The unit that registered them.
+    /// The unit that registered the patient.
     #[n(0)]
     pub unit: UnitId,
     /// The current version, from 1.
     #[n(1)]
     pub version: u32,
-    /// When they were registered.
     #[n(2)]
     pub registered_at: ClusterTime,
     /// When an erasure, or the undo of an import, took the registration out of use; final.
@@ -34,40 +33,36 @@ pub struct PatientRow {
     pub erased_at: Option<ClusterTime>,
 }
 
-/// One version of a patient's demographics; never written again.
+/// One immutable version of a patient's demographics.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PatientVersionRow {
-    /// When it was written.
     #[n(0)]
     pub at: ClusterTime,
-    /// By whom.
     #[n(1)]
     pub by: ActorId,
     /// Search tokens that this version held.
     #[n(2)]
     pub tokens: Vec<Tag>,
-    /// Demographics, sealed under the patient's key.
+    /// Demographics, encrypted with the patient's key.
     #[n(3)]
     pub content: Sealed,
-    /// Why it was written, sealed under the patient's key; `None` if nobody said why, and always below level 3.
+    /// The reason for the amendment, encrypted with the patient's key. `None` if none was given, and always below level 3.
     #[n(4)]
     pub reason: Option<Sealed>,
 }
 
-/// That a patient is found by a token.
+/// The index row by which a search token finds a patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PatientTokenRow {
-    /// Whether no other patient may hold it in this way (it is the first of the patient's tokens: the CPF's).
+    /// The token is the patient's first, which stands for the CPF. No other patient may have it as their first token.
     #[n(0)]
     pub unique: bool,
 }
 
-/// Key of a patient's row.
 pub fn patient_key(id: PatientId) -> Vec<u8> {
     key(prefix::PATIENT, &[id.as_bytes()])
 }
 
-/// A patient.
 pub fn patient(view: &dyn View, id: PatientId) -> Result<Option<PatientRow>, ViewFault> {
     read(view, &patient_key(id))
 }
@@ -82,12 +77,11 @@ pub fn is_erased(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
     Ok(patient(view, id)?.is_some_and(|row| row.erased_at.is_some()))
 }
 
-/// Key of one version of a patient.
 pub fn patient_version_key(id: PatientId, version: u32) -> Vec<u8> {
     key(prefix::PATIENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
 }
 
-/// One version of a patient, from 1.
+/// Returns one version of a patient's demographics. Versions count from 1.
 pub fn patient_version(view: &dyn View, id: PatientId, version: u32) -> Result<Option<PatientVersionRow>, ViewFault> {
     read(view, &patient_version_key(id, version))
 }
@@ -120,7 +114,6 @@ pub fn every_patient(view: &dyn View, after: Option<PatientId>, limit: usize) ->
     Ok(found.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
 }
 
-/// Key of the row by which a token finds a patient.
 pub fn patient_token_key(token: &Tag, id: PatientId) -> Vec<u8> {
     key(prefix::PATIENT_TOKEN, &[&token.0, id.as_bytes()])
 }

@@ -1,7 +1,7 @@
 //! Changing a person's name, duties and column in the agenda.
 //!
-//! New duties need the agreement that an invitation to them needs. Until a second person gives it, they wait as a
-//! proposal and the person works as before.
+//! New duties need the same approval as an invitation with those duties. Until a second person approves, they are only a
+//! proposal, and the person keeps the old duties.
 
 use super::approval::{Party, check_another_person};
 use super::duties::{Duties, Proposal};
@@ -25,7 +25,7 @@ use minicbor::{Decode, Encode};
 /// Changes a person. A part that is `None` stays as it is.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Amend {
-    /// The login never changes, and so neither does this.
+    /// Derived from the login, which never changes.
     #[n(0)]
     pub id: ActorId,
     /// The login, the new name and the former names.
@@ -34,17 +34,16 @@ pub struct Amend {
     /// Replaces all roles and units.
     #[n(2)]
     pub duties: Option<Duties>,
-    /// Counts only with new duties; see [`Proposal::invitation`].
+    /// Used only together with new duties; see [`Proposal::invitation`].
     #[n(3)]
     pub invitation: Tag,
-    /// The link between the login and the agenda. It gives no right.
+    /// Links the login to a professional in the agenda. The link grants no right.
     #[n(4)]
     pub column: Option<Column>,
 }
 
 /// The professional as whom a person appears in the agenda.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Column {
     #[n(0)]
     None,
@@ -95,10 +94,9 @@ impl Rule for Amend {
     }
 }
 
-/// Answers the proposal that waits for a person.
+/// Confirms or declines the pending proposal of new duties for a person.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Settle {
-    /// Whose duties.
     #[n(0)]
     pub id: ActorId,
     /// The proposal as the caller saw it, so that nobody confirms one that replaced it meanwhile.
@@ -143,7 +141,8 @@ impl Rule for Settle {
     }
 }
 
-/// The person who proposes a promotion holds its link, which would let them back in once somebody confirms it.
+/// Drops the proposals that `author` made. The author of a promotion holds its link, and could regain access once somebody
+/// confirms it.
 pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
@@ -153,7 +152,8 @@ pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorI
     Ok(())
 }
 
-/// As for an invitation: a manager decides alone about staff, and the first manager needs nobody.
+/// Whether new duties apply without a second person. As with invitations, a manager decides alone about staff, and the first
+/// manager needs no approval.
 fn needs_no_second(case: &Case<'_>, row: &PersonRow, duties: &Duties) -> Result<bool, ViewFault> {
     if case.actor.id == row.id {
         return Ok(false);
@@ -166,7 +166,7 @@ fn needs_no_second(case: &Case<'_>, row: &PersonRow, duties: &Duties) -> Result<
 
 fn take_effect(case: &Case<'_>, mut row: PersonRow, Proposal { duties, by, invitation }: Proposal) -> Ruling {
     if is_staff(row.role) && !is_staff(duties.role) {
-        // From here on, the password alone opens nothing.
+        // The new role needs a second factor, so sessions that began with only a password end.
         row.access.sessions.retain(|session| session.has_second_factor);
         if !row.access.has_authenticator() {
             row.access = Access {

@@ -15,14 +15,14 @@ pub(crate) const SUPERVISORS: &[Role] = &[Role::Manager, Role::Dpo];
 /// The person from whom an approver must differ.
 #[derive(Clone, Copy)]
 pub(crate) enum Party {
-    /// The person concerned, or one who agreed in their own session.
+    /// The person concerned, or a person who agreed in their own session.
     Login(ActorId),
     /// A caller who may have used a certificate. One human can hold two certificates, or an operator's certificate and an
     /// operator's login, so all of those count as one person.
     Caller(Actor),
 }
 
-/// Refuses an actor who is `party`.
+/// Rejects the command if its actor is the same person as `party`.
 pub(crate) fn check_another_person(case: &Case<'_>, party: Party) -> Result<(), Rejection> {
     let holds_certificates = |actor: Actor| actor.through.is_none() || actor.role == Role::Operator;
     let is_same = match party {
@@ -34,8 +34,8 @@ pub(crate) fn check_another_person(case: &Case<'_>, party: Party) -> Result<(), 
     if is_same { Err(Rejection::NeedsSecondPerson) } else { Ok(()) }
 }
 
-/// Refuses a review of the actor's own conduct while another supervisor is `in_charge`. An owner who works alone reviews
-/// her own, because the warning could otherwise never end.
+/// Rejects a review of the actor's own conduct while another supervisor is `in_charge`. An owner who works alone may review
+/// herself, because the warning could otherwise never end.
 pub(crate) fn check_another_reviewer(
     case: &Case<'_>,
     reviewed: ActorId,

@@ -1,4 +1,4 @@
-//! Who opens a patient's whole chart: a clinician whose unit treats the patient, or who has declared an emergency.
+//! Decides who may open a patient's whole chart: a clinician whose unit treats the patient, or who has declared an emergency.
 
 use super::approval::check_another_reviewer;
 use super::duties::includes;
@@ -24,8 +24,9 @@ use minicbor::{Decode, Encode};
 
 const EMERGENCY_MS: i64 = 3_600_000;
 
-/// A unit treats a patient who has a booking or record there within `reach_ms` of now. Nothing that the reader did counts:
-/// a booking that the reader made or moved opens the chart only when another person checks the patient in.
+/// Whether `reader` may open the patient's chart. A unit treats a patient who has a booking or record there within `reach_ms` of
+/// now. The reader's own actions do not count: a booking that the reader made or moved opens the chart only once another person
+/// checks the patient in.
 pub fn may_open_chart(
     view: &dyn View,
     reader: &Actor,
@@ -46,7 +47,7 @@ pub fn may_open_chart(
 /// Whether an emergency access of the reader opens this chart at this time.
 pub fn has_emergency(view: &dyn View, reader: &Actor, patient: PatientId, at: ClusterTime) -> Result<bool, ViewFault> {
     let (now, registrations) = (time_of_day(view, at)?, patients::same_person(view, patient)?);
-    // An access that is dated by clocks that were ahead has ended.
+    // An access that is dated far ahead, because the clocks were ahead at the time, counts as ended.
     let is_current = |row: &&EmergencyRow| now == at || row.at <= later(now, EMERGENCY_MS);
     Ok(rows::emergencies(view, later(now, -EMERGENCY_MS))?
         .iter()
@@ -108,7 +109,7 @@ fn is_own(reader: &Actor, unit: UnitId) -> bool {
     reader.unit.is_none_or(|own| own == unit)
 }
 
-/// Opens a patient's chart to the actor for an hour, with a sealed reason.
+/// Opens a patient's chart to the actor for an hour. The reason is encrypted.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BreakGlass(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
@@ -133,7 +134,8 @@ impl Rule for BreakGlass {
     fn decide(&self, case: &Case<'_>) -> Ruling {
         case.actor.through.ok_or(Rejection::Denied)?;
         patients::patient(case.view, self.0)?.ok_or(Rejection::Unknown { what: What::Patient })?;
-        // Two in one millisecond must both be listed. A delivered one keeps its time, or it would open the chart once more.
+        // Two accesses in one millisecond need distinct keys. An access that a cut-off unit delivers late keeps its original
+        // time, or it would open the chart again.
         let now = time_of_day(case.view, case.made_at.unwrap_or(case.at))?;
         let at = match (case.made_at.is_some() || now != case.at).then_some(now) {
             None => rows::emergencies(case.view, case.at)?.first().map_or(case.at, |newest| later(newest.at, 1)),

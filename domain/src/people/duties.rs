@@ -10,17 +10,17 @@ use crate::outcome::{Field, Rejection};
 use crate::terms::{Actor, Role, Tag};
 use minicbor::{Decode, Encode};
 
-/// The roles that people can have, strictest first. A person's first role decides about the second factor and the second
-/// person, and it is the one that programs see which know of one role only.
+/// The roles that people can have, strictest first. A person's strictest role decides whether they need a second factor and a
+/// second person's approval. Binaries that know only one role for each person see that role.
 const BY_STRICTNESS: [Role; 7] =
     [Role::Operator, Role::Manager, Role::Dpo, Role::Auditor, Role::Clinician, Role::Reception, Role::Finance];
 
-/// The order in which a node tries a person's roles for a call. The roles that work with patients come first, so that the
-/// rule about who opens a chart applies to everybody who treats.
+/// The order in which a node tries a person's roles for a request. The roles that work with patients come first, so that the rule
+/// on opening charts applies to everybody who treats patients.
 const BY_USE: [Role; 7] =
     [Role::Clinician, Role::Reception, Role::Manager, Role::Dpo, Role::Finance, Role::Auditor, Role::Operator];
 
-/// Each role holds in each unit.
+/// A person's roles and units. Every role applies in every one of the units.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Duties {
     /// The strictest role.
@@ -29,27 +29,25 @@ pub struct Duties {
     /// The other roles, strictest first.
     #[n(1)]
     pub other_roles: Vec<Role>,
-    /// Empty: the whole network.
+    /// Empty means the whole cluster.
     #[n(2)]
     pub units: Vec<UnitId>,
 }
 
-/// Duties that wait for a second person.
+/// New duties that await a second person's approval.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Proposal {
-    /// What the person is to hold.
     #[n(0)]
     pub duties: Duties,
-    /// Who asked for it.
     #[n(1)]
     pub by: Actor,
-    /// Digest of the secret in a link, for a person who needs a second factor from then on and has none.
+    /// The digest of the secret in an invitation link, used if the new duties need a second factor that the person lacks.
     #[n(2)]
     pub invitation: Tag,
 }
 
 impl Duties {
-    /// Puts the roles in order. `None` if there is none, or if one is not a role of people.
+    /// Sorts the roles by strictness. Returns `None` if `roles` is empty, or has a role that people cannot hold.
     #[must_use]
     pub fn new(roles: &[Role], units: Vec<UnitId>) -> Option<Self> {
         if !roles.iter().all(|role| BY_STRICTNESS.contains(role)) {
@@ -72,7 +70,8 @@ impl Duties {
         BY_USE.into_iter().filter(|role| roles.contains(role)).collect()
     }
 
-    /// Operators hold the certificates, so one who had another role too could be their own second person.
+    /// Whether the duties combine the operator role with another. Operators hold the certificates, so such a person could be
+    /// their own second approver.
     #[must_use]
     pub fn mixes_operator(&self) -> bool {
         self.role == Role::Operator && !self.other_roles.is_empty()
@@ -92,7 +91,7 @@ impl Duties {
     }
 }
 
-/// Whether `own` has all of `units`. An empty list means the whole network.
+/// Whether `own` has all of `units`. An empty list means the whole cluster.
 pub(crate) fn includes(own: &[UnitId], units: &[UnitId]) -> bool {
     own.is_empty() || (!units.is_empty() && units.iter().all(|unit| own.contains(unit)))
 }

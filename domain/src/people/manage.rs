@@ -19,19 +19,19 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Long enough for a weekend.
+/// An invitation stays valid long enough to outlast a weekend.
 pub(super) const INVITATION_MS: i64 = 3 * 86_400_000;
 
-/// A new person, or from format level 5 on one who comes back.
+/// Invites a new person or, from format level 5 on, a person who had left.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Invite {
-    /// From the login.
+    /// Derived from the login.
     #[n(0)]
     pub id: ActorId,
-    /// Their strictest role; not that of a program or node.
+    /// The person's strictest role. It cannot be the role of a program or a node.
     #[n(1)]
     pub role: Role,
-    /// Staff needs at least one.
+    /// A staff role needs at least one unit.
     #[n(2)]
     pub units: Vec<UnitId>,
     /// Login and name.
@@ -94,17 +94,17 @@ impl Rule for Invite {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Manage(#[n(0)] pub ActorId, #[n(1)] pub Change);
 
-/// What changes.
+/// The kinds of changes to a person's access.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Change {
     /// The second person agrees.
     #[n(0)]
     Confirm,
-    /// Both factors and all sessions end; this invitation sets new ones. From format level 5 on, it also brings back a
-    /// person who has left.
+    /// Clears both factors and ends all sessions. The person enrols again with this invitation. From format level 5 on, a reset
+    /// also brings back a person who has left.
     #[n(1)]
     Reset(#[n(0)] Tag),
-    /// The quarterly review finds the access right.
+    /// The quarterly review confirms that the person should keep their access.
     #[n(2)]
     Keep,
     /// The person leaves.
@@ -116,7 +116,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// A confirmation for which a node has checked the recovery key. Below level 8 the key counts for nothing.
+    /// Returns the confirmation to propose once a node has checked the recovery key. Below level 8, the key makes no difference.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -182,7 +182,7 @@ impl Rule for Manage {
     }
 }
 
-/// Saves a person with a new link.
+/// Saves a person who has a new invitation link, and starts the link's waiting period if it needs one.
 fn save_link(case: &Case<'_>, row: &PersonRow, news: Option<Sensitive>) -> Ruling {
     let mut edit = Edit::new(case.view);
     takeover::cancel_wait(&mut edit, row.id)?;
@@ -196,7 +196,7 @@ fn save(case: &Case<'_>, mut edit: Edit<'_>, row: &PersonRow, news: Option<Sensi
     Ok(Done::changed(1, edit.into_changes()))
 }
 
-/// The author of an invitation or a reset holds its link.
+/// Cancels the unused invitations and resets that `author` made, because the author holds their links.
 pub(crate) fn end_invitations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         let link_holder = row.access.invited_by.or(row.awaits_second_to.map(|first| first.id));
@@ -209,7 +209,7 @@ pub(crate) fn end_invitations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: Acto
     Ok(())
 }
 
-/// The name of a person whom a program named. The first one stays, so that a program cannot rewrite the trail.
+/// Records the name that a program asserted for a person. The first name stays, so that a program cannot rewrite the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteName(#[n(0)] pub ActorId, #[n(1)] pub Sealed);
 
@@ -234,7 +234,8 @@ impl Rule for NoteName {
     }
 }
 
-/// Whether the actor's units include all of these; none means the whole network. A program's word is not enough to manage people.
+/// Whether the actor's units include all of `units`, where an empty list means the whole cluster. A person whom a program merely
+/// asserts oversees nothing.
 pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool, ViewFault> {
     let own = match actor.through {
         None => Some(Vec::from_iter(actor.unit)),
@@ -269,7 +270,7 @@ pub(super) fn check_units(view: &dyn View, units: &[UnitId]) -> Result<(), Stop>
     Ok(())
 }
 
-/// A person who has not left.
+/// Returns the person's row, and rejects a person who is unknown or has left.
 pub(super) fn current(view: &dyn View, id: ActorId) -> Result<PersonRow, Stop> {
     let row = rows::person(view, id)?.filter(|row| row.ended_at.is_none());
     Ok(row.ok_or(Rejection::Unknown { what: What::Person })?)
@@ -283,7 +284,8 @@ pub(super) fn ticket(invitation: Tag, now: ClusterTime) -> Ticket {
     Ticket { digest: invitation, until: later(now, INVITATION_MS), has_second_factor: false }
 }
 
-/// The holder of the link can become this person, so a reset needs the same agreement as an invitation.
+/// Returns the row with a new invitation. The holder of the link can become this person, so a reset needs the same approval as an
+/// invitation.
 fn invited(case: &Case<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
     let is_enough = (is_staff(row.role) && case.actor.role == Role::Manager)
         || (is_only_manager(case.view, &row)? && !takeover::is_guarded(case.view, row.role)?);
@@ -303,7 +305,7 @@ pub(super) fn is_only_manager(view: &dyn View, row: &PersonRow) -> Result<bool, 
     Ok(row.role == Role::Manager && !has_other_manager(view, row)?)
 }
 
-/// Managers who await confirmation count too; otherwise resetting them one by one would make the last one the only one.
+/// Managers who await confirmation count too. Otherwise, resetting the managers one by one would make the last one the only one.
 pub(super) fn has_other_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
     let is_other = |one: &PersonRow| one.id != row.id && one.role == Role::Manager && one.ended_at.is_none();
     Ok(rows::people(view)?.iter().any(is_other))

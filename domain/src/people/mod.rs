@@ -1,4 +1,4 @@
-//! People: who may sign in, as what, and who opens a chart.
+//! People: who may sign in, with which roles, and who may open a chart.
 //!
 //! ```text
 //! Invite ─► (Confirm, by a second person) ─► Enrol ─► SignIn ─► session ─► SignOut
@@ -7,7 +7,8 @@
 //!
 //! Amend ─► (Settle, by a second person) ─► other roles or units
 //! ```
-//! A node checks passwords and codes, which are sealed. The rules count failures and spend codes, so all nodes agree on both.
+//! A node checks passwords and codes, because their secrets are encrypted. The rules count failures and mark codes as used, so
+//! all nodes agree on both.
 
 mod amend;
 mod approval;

@@ -5,7 +5,7 @@
 //!
 //! a4 program[16]      ProgramRow
 //! ```
-//! A program's name is in the row of asserted names, so everything that names an actor finds it.
+//! A program's name is stored with the asserted names, so all code that looks up an actor's name finds it.
 
 use super::approval::{Party, check_another_person, check_first_person, check_own_session};
 use super::manage::{check_oversees, check_units};
@@ -25,39 +25,40 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// For how long a token works.
+/// The lifetime of an access token.
 pub const TOKEN_MS: i64 = 3_600_000;
-/// As for the certificates of programs.
+/// A secret stops working after this many days without use, as a program's certificate does.
 pub const IDLE_DAYS_MAX: u32 = 90;
-/// Each of a vendor's servers may have its own. One more ends the oldest.
+/// Each of a vendor's servers may have its own token. A token beyond this limit evicts the oldest.
 const TOKENS_MAX: usize = 64;
-/// With those that have ended.
+/// Includes programs whose access has ended.
 const PROGRAMS_MAX: usize = 500;
 
-/// What a program may do.
+/// A program's permissions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Grant {
     /// `Integration` or `Reception`.
     #[n(0)]
     pub role: Role,
-    /// `None`: the whole network.
+    /// `None` means the whole cluster.
     #[n(1)]
     pub unit: Option<UnitId>,
-    /// It changes nothing, whatever its role allows.
+    /// The program may not write, whatever its role allows.
     #[n(2)]
     pub is_read_only: bool,
-    /// Whether it reads its patients' allergies in the other units too. `None` until a manager has decided, and below level 7.
+    /// Whether the program may also read its patients' allergies in other units. `None` until a manager has decided, and below
+    /// level 7.
     #[n(3)]
     pub all_allergies: Option<bool>,
 }
 
 impl Grant {
-    /// Whether it reads charts, and nobody has decided about the other units' allergies.
+    /// Whether the program reads one unit's charts, and nobody has decided whether it may read the other units' allergies.
     pub fn awaits_allergies(self) -> bool {
         self.role == Role::Integration && self.unit.is_some() && self.all_allergies.is_none()
     }
 
-    /// Without the rights that `other` takes away. Of two different units, its own stays.
+    /// Returns this grant without the rights that `other` takes away. If the two name different units, this grant's unit stays.
     fn narrowed_by(self, other: Self) -> Self {
         Self {
             role: if self.role == Role::Integration { other.role } else { self.role },
@@ -71,85 +72,83 @@ impl Grant {
     }
 }
 
-/// A program. The row stays after its end, for reviews and incidents.
+/// A program that signs in with a secret. The row stays after its access ends, for reviews and incidents.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ProgramRow {
-    /// A keyed digest of its name.
+    /// A keyed digest of the program's name.
     #[n(0)]
     pub id: ActorId,
-    /// Grows with each step of a person, so that a confirmation names what its author saw.
+    /// Grows with each change by a person, so that a confirmation can name the version that its author saw.
     #[n(1)]
     pub version: u32,
-    /// Where its vendor keeps the data.
+    /// The country in which the program's vendor keeps the data.
     #[n(2)]
     pub country: String,
-    /// It counts only while there is a secret.
+    /// Takes effect only while the program has a confirmed secret.
     #[n(3)]
     pub grant: Grant,
     /// The digest of the confirmed secret.
     #[n(4)]
     pub secret: Option<Tag>,
-    /// What waits for a second person.
+    /// A change that awaits a second person's confirmation.
     #[n(5)]
     pub proposal: Option<Proposed>,
-    /// The digest and the end of each, oldest first.
+    /// The digest and the expiry of each access token, oldest first.
     #[n(6)]
     pub tokens: Vec<(Tag, ClusterTime)>,
-    /// The last token, or the confirmation of the secret.
+    /// When the last token was issued, or the secret was confirmed.
     #[n(7)]
     pub used_at: ClusterTime,
-    /// Only a new registration clears it.
+    /// The program's access was ended. Only a new registration clears this flag.
     #[n(8)]
     pub is_ended: bool,
     /// The manager to whom the web app has shown the secret. This field and the next need format level 8.
     #[n(9)]
     pub seen_by: Option<ActorId>,
-    /// Set while somebody may know the secret who is no manager any more.
+    /// Set while a former manager may know the secret.
     #[n(10)]
     pub is_exposed: Option<bool>,
 }
 
-/// A new secret or a wider grant.
+/// A proposal of a new secret or a wider grant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Proposed {
-    /// What the program is to hold.
     #[n(0)]
     pub grant: Grant,
     /// `None` keeps the secret.
     #[n(1)]
     pub secret: Option<Tag>,
-    /// Who asked for it.
     #[n(2)]
     pub by: Actor,
 }
 
 impl ProgramRow {
-    /// Whole days since its last use.
+    /// Returns the whole days since the program's last use.
     pub fn idle_days(&self, now: ClusterTime) -> u32 {
         u32::try_from((now.millis() - self.used_at.millis()) / 86_400_000).unwrap_or(0)
     }
 
-    /// Whether its secret gets a token now.
+    /// Whether the program's secret can obtain a token at `now`.
     pub fn has_access(&self, now: ClusterTime) -> bool {
         self.secret.is_some() && self.idle_days(now) < IDLE_DAYS_MAX
     }
 
-    /// Whether it works with a secret that a former manager may know.
+    /// Whether the program has access with a secret that a former manager may know.
     pub fn needs_new_secret(&self, now: ClusterTime) -> bool {
         self.has_access(now) && self.is_exposed.is_some()
     }
 
-    /// Whether the secret with this digest gets a token now.
+    /// Whether the secret with this digest can obtain a token at `now`.
     pub fn takes_secret(&self, digest: Tag, now: ClusterTime) -> bool {
         self.has_access(now) && self.secret == Some(digest)
     }
 
-    /// A token that is dated by clocks that were ahead has ended.
+    /// Whether the token is valid. A token that expires too far ahead, because the clocks were ahead when it was issued, is not.
     pub fn takes_token(&self, digest: Tag, now: ClusterTime) -> bool {
         self.tokens.iter().any(|(token, until)| *token == digest && now < *until && *until < later(now, 2 * TOKEN_MS))
     }
 
-    /// The trail and the rules see it as they see a program with a certificate.
+    /// Returns the program as an actor. The audit trail and the rules treat it like a program with a certificate.
     pub const fn actor(&self) -> Actor {
         Actor { id: self.id, role: self.grant.role, unit: self.grant.unit, through: None }
     }
@@ -174,17 +173,17 @@ fn program_key(id: ActorId) -> Vec<u8> {
     key(prefix::PROGRAM, &[id.as_bytes()])
 }
 
-/// One program.
 pub fn program(view: &dyn View, id: ActorId) -> Result<Option<ProgramRow>, ViewFault> {
     read(view, &program_key(id))
 }
 
-/// All that were ever registered.
+/// Returns all programs that were ever registered.
 pub fn programs(view: &dyn View) -> Result<Vec<ProgramRow>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::PROGRAM, &[])), Order::Ascending, PROGRAMS_MAX)
 }
 
-/// For a restore. A backup does not know which secrets leaked and were ended after it was made.
+/// Returns the changes that clear every program's secret in a restore. A backup cannot know which secrets leaked and were revoked
+/// after it was made.
 pub fn without_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     for then in programs(restored)? {
@@ -201,7 +200,8 @@ pub(crate) fn end_proposals_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorI
     Ok(())
 }
 
-/// Ending a secret would stop its program, so it is only marked. Any manager may have seen a secret from below level 8.
+/// Marks the secrets that a former manager may know. Revoking a secret would stop its program, so it is only marked. Any manager
+/// may have seen a secret from below level 8.
 pub(crate) fn expose_secrets(edit: &mut Edit<'_>, former_manager: ActorId) -> Result<(), ViewFault> {
     for row in programs(edit)? {
         if row.secret.is_some() && row.seen_by.is_none_or(|manager| manager == former_manager) {
@@ -215,11 +215,10 @@ pub(crate) fn expose_secrets(edit: &mut Edit<'_>, former_manager: ActorId) -> Re
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ManageProgram(#[n(0)] pub ActorId, #[n(1)] pub ProgramStep);
 
-/// Tags are digests of secrets.
+/// A change to a program's access. Each `Tag` is the digest of a secret.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum ProgramStep {
-    /// Also of a program that has ended.
+    /// Registers a new program, or one whose access was ended.
     #[n(0)]
     Register {
         #[n(0)]
@@ -234,7 +233,7 @@ pub enum ProgramStep {
     /// The former secret works until this one is confirmed.
     #[n(1)]
     NewSecret(#[n(0)] Tag),
-    /// What it takes away ends at once, and what it adds waits for a second person.
+    /// Changes the grant. Removed rights end at once, and added rights wait for a second person.
     #[n(2)]
     Regrant(#[n(0)] Grant),
     /// Agrees to the proposal of this version.
@@ -303,7 +302,8 @@ impl Rule for ManageProgram {
 }
 
 impl ManageProgram {
-    /// A proposal replaces the one that waits. If it took over its secret, the person who knows that secret could confirm it.
+    /// Returns the row after this step. A new proposal replaces the pending one, and does not inherit its secret: otherwise the
+    /// person who knows that secret could confirm it.
     fn changed(&self, case: &Case<'_>, current: Option<ProgramRow>) -> Result<ProgramRow, Stop> {
         let propose = |grant, secret| Some(Proposed { grant, secret, by: case.actor });
         Ok(match (self.1.clone(), current) {
@@ -355,13 +355,12 @@ impl ProgramStep {
 /// A program trades its secret for a token.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct IssueToken {
-    /// Whose.
     #[n(0)]
     pub program: ActorId,
-    /// The digest of what it has sent.
+    /// The digest of the secret that the program sent.
     #[n(1)]
     pub secret: Tag,
-    /// The digest of what it gets.
+    /// The digest of the token that the program receives.
     #[n(2)]
     pub token: Tag,
 }

@@ -1,4 +1,4 @@
-//! Who manages people. The rules narrow these rights to the actor's units.
+//! Permissions to manage people. The rules narrow these rights to the actor's units.
 
 use crate::rule::Scope;
 use crate::terms::Role;
@@ -15,7 +15,7 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
     }
 }
 
-/// One manager invites these roles alone, and they need no second factor inside the clinic.
+/// Whether this is a staff role: one manager can invite such a person alone, and they need no second factor inside the clinic.
 #[must_use]
 pub const fn is_staff(role: Role) -> bool {
     matches!(role, Role::Reception | Role::Clinician | Role::Finance)

@@ -14,7 +14,7 @@ use crate::time::{ClusterTime, Interval};
 use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// With those who have left.
+/// Includes people who have left.
 pub(super) const PEOPLE_MAX: usize = 20_000;
 const DAY_MS: i64 = 86_400_000;
 const REVIEW_EVERY_MS: i64 = 91 * DAY_MS;
@@ -22,28 +22,28 @@ const REVIEW_EVERY_MS: i64 = 91 * DAY_MS;
 /// A person. The row stays after they leave, so that the trail keeps their name.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PersonRow {
-    /// As the trail names them.
+    /// The person's id in the audit trail.
     #[n(0)]
     pub id: ActorId,
     /// The strictest of their roles.
     #[n(1)]
     pub role: Role,
-    /// Empty: the whole network.
+    /// Empty means the whole cluster.
     #[n(2)]
     pub units: Vec<UnitId>,
     /// Login and name.
     #[n(3)]
     pub profile: Sealed,
-    /// Who invited or reset them, or the restore that brought them back, until a second person confirms.
+    /// Set until a second person confirms: the actor who invited or reset this person, or the restore that brought them back.
     #[n(4)]
     pub awaits_second_to: Option<Actor>,
-    /// The invitation, or the last review.
+    /// The time of the last access review, or else of the invitation.
     #[n(5)]
     pub reviewed_at: ClusterTime,
-    /// Only a new invitation clears it.
+    /// When the person left. Only a new invitation clears this.
     #[n(6)]
     pub ended_at: Option<ClusterTime>,
-    /// A reset or an end replaces all of it.
+    /// A reset, or the end of the person's access, replaces this whole value.
     #[n(7)]
     pub access: Access,
     /// Their other roles, strictest first. This field and the following ones need format level 5.
@@ -52,7 +52,7 @@ pub struct PersonRow {
     /// Their column in the agenda.
     #[n(9)]
     pub practitioner: Option<PractitionerId>,
-    /// Other duties, until a second person answers.
+    /// Proposed duties that await a second person's answer.
     #[n(10)]
     pub proposal: Option<Proposal>,
     /// Their last sign-in. Format level 6.
@@ -63,25 +63,25 @@ pub struct PersonRow {
     pub was_manager: Option<bool>,
 }
 
-/// How a person gets in.
+/// A person's credentials and sessions.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Access {
-    /// Until it is used.
+    /// Kept until the person uses the invitation.
     #[n(0)]
     pub invitation: Option<Ticket>,
     /// The password's hash and the authenticator's key; empty before enrolment.
     #[n(1)]
     pub secrets: Sealed,
-    /// Digests of the unused ones.
+    /// The digests of the unused recovery codes.
     #[n(2)]
     pub recovery_codes: Vec<Tag>,
     /// The authenticator's last accepted time step; no earlier code works.
     #[n(3)]
     pub last_step: u64,
-    /// In a row.
+    /// The number of consecutive failed sign-ins.
     #[n(4)]
     pub failures: u32,
-    /// After ten failures.
+    /// The end of the lockout that follows ten failures.
     #[n(5)]
     pub locked_until: Option<ClusterTime>,
     /// Oldest first.
@@ -90,7 +90,7 @@ pub struct Access {
     /// Set by a key rotation: the holder of the former keys may know the authenticator's key. Format level 5.
     #[n(7)]
     pub is_exposed: Option<bool>,
-    /// Who has the link of the invitation. Format level 7.
+    /// The actor who holds the invitation's link. Format level 7.
     #[n(8)]
     pub invited_by: Option<ActorId>,
     /// As `failures` and `locked_until`, for attempts from outside the clinic. Format level 8.
@@ -98,16 +98,15 @@ pub struct Access {
     pub outside: Option<(u32, Option<ClusterTime>)>,
 }
 
-/// A secret that somebody holds.
+/// A secret that somebody holds: an invitation or a session.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Ticket {
-    /// Of the secret.
     #[n(0)]
     pub digest: Tag,
-    /// It works before this time.
+    /// The expiry, exclusive.
     #[n(1)]
     pub until: ClusterTime,
-    /// Only such a session works from outside the clinic.
+    /// Only a session that began with a second factor works from outside the clinic.
     #[n(2)]
     pub has_second_factor: bool,
 }
@@ -115,19 +114,18 @@ pub struct Ticket {
 /// One emergency access.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct EmergencyRow {
-    /// It lasts an hour from here.
+    /// The start of the access, which lasts an hour.
     #[n(0)]
     pub at: ClusterTime,
     /// The clinician.
     #[n(1)]
     pub actor: Actor,
-    /// Whose chart.
     #[n(2)]
     pub patient: PatientId,
-    /// Sealed under the patient's key.
+    /// Encrypted with the patient's key.
     #[n(3)]
     pub reason: Sealed,
-    /// Not the clinician, if anybody else may review.
+    /// The reviewer. It can be the clinician only if nobody else may review.
     #[n(4)]
     pub reviewed_by: Option<ActorId>,
 }
@@ -139,7 +137,7 @@ impl Access {
         !self.secrets.0.is_empty()
     }
 
-    /// An enrolment with an authenticator proves one of its codes, and so spends a step.
+    /// Whether the person has an authenticator. Enrolling one proves one of its codes, which sets `last_step`.
     #[must_use]
     pub const fn has_authenticator(&self) -> bool {
         self.last_step > 0
@@ -147,13 +145,12 @@ impl Access {
 }
 
 impl PersonRow {
-    /// Their roles and units.
     #[must_use]
     pub fn duties(&self) -> Duties {
         Duties { role: self.role, other_roles: self.other_roles.clone().unwrap_or_default(), units: self.units.clone() }
     }
 
-    /// The running session with this digest.
+    /// Returns the unexpired session with this digest.
     #[must_use]
     pub fn session(&self, digest: &Tag, now: ClusterTime) -> Option<Ticket> {
         self.access.sessions.iter().find(|session| session.digest == *digest && now < session.until).copied()
@@ -166,13 +163,14 @@ impl PersonRow {
             && self.access.invitation.is_some_and(|ticket| ticket.digest == *digest && now < ticket.until)
     }
 
-    /// Whether too many failures keep them out.
+    /// Whether the person is locked out after too many failed sign-ins.
     #[must_use]
     pub fn is_locked(&self, now: ClusterTime) -> bool {
         self.access.locked_until.is_some_and(|until| now < until)
     }
 
-    /// This row for a network that is restored to its time: only what opens both it and the `newest` row still works.
+    /// Returns this row for a cluster that is restored to the row's time. Only credentials that are valid in both this row and
+    /// the `newest` row still work.
     #[must_use]
     pub fn restored(self, newest: Self) -> Self {
         let keeps_duties = newest.duties().covers(&self.duties());
@@ -190,25 +188,24 @@ impl PersonRow {
         self.ended_at.is_none() && now.millis() - self.reviewed_at.millis() > REVIEW_EVERY_MS
     }
 
-    /// Whether any review is due: the quarterly one, or the one after the network's last restore. It locks nobody out.
+    /// Whether any review is due: the quarterly one, or the one after the cluster's last restore. An overdue review locks nobody
+    /// out.
     #[must_use]
     pub fn needs_review(&self, now: ClusterTime, restored_at: Option<ClusterTime>) -> bool {
         self.is_review_due(now) || (self.ended_at.is_none() && restored_at.is_some_and(|at| self.reviewed_at <= at))
     }
 }
 
-/// Key of a person's row.
 #[must_use]
 pub fn person_key(id: ActorId) -> Vec<u8> {
     key(prefix::PERSON, &[id.as_bytes()])
 }
 
-/// One person.
 pub fn person(view: &dyn View, id: ActorId) -> Result<Option<PersonRow>, ViewFault> {
     read(view, &person_key(id))
 }
 
-/// Everybody.
+/// Returns all people, including those who have left.
 pub fn people(view: &dyn View) -> Result<Vec<PersonRow>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::PERSON, &[])), Order::Ascending, PEOPLE_MAX)
 }

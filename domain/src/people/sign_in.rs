@@ -18,14 +18,16 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
 const FAILURES_MAX: u32 = 10;
-/// For how long ten failures in a row lock a login.
+/// Ten consecutive failures lock a login for this long.
 pub const LOCKOUT_MS: i64 = 15 * 60_000;
-/// A day, so that a unit that is cut off in the morning still knows yesterday's sessions. Idle pages lock much earlier.
+/// A session lasts a day, so that a unit that is cut off in the morning still knows yesterday's sessions. An idle web app locks
+/// much earlier.
 const SESSION_MS: i64 = 24 * 3_600_000;
 const SESSIONS_MAX: usize = 16;
 const RECOVERY_CODES_MAX: usize = 16;
 
-/// What a node found in what a person typed. The third field is set for an attempt from outside the clinic.
+/// The result of a node's check of the credentials that a person typed. The third field is set for an attempt from outside the
+/// clinic.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Authenticate(#[n(0)] pub ActorId, #[n(1)] pub Step, #[n(2)] pub Option<bool>);
 
@@ -38,7 +40,7 @@ impl Authenticate {
         Ok(Self(person, step, (is_outside && level(view)? >= LEVEL_8).then_some(true)))
     }
 
-    /// For an attempt from outside, swaps the two counts of failures. A second call swaps them back.
+    /// For an attempt from outside, swaps the inside and outside counts of failures. A second call swaps them back.
     fn swap_counts(&self, mut row: PersonRow) -> PersonRow {
         if self.2.is_some() {
             let access = &mut row.access;
@@ -54,8 +56,8 @@ impl Authenticate {
     }
 }
 
-/// Whether visitors with the address of the router or of the server itself still count as inside the clinic. The operator learns
-/// who they are before finalizing the upgrade to level 8.
+/// Whether clients with the address of the router or of the server itself still count as inside the clinic. The operator learns
+/// who those clients are before finalizing the upgrade to level 8.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -63,9 +65,8 @@ pub fn trusts_router(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(level(view)? < LEVEL_8)
 }
 
-/// Tags are digests of secrets.
+/// One step of authentication. Each `Tag` is the digest of a secret.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Step {
     /// `step` is that of the code with which the person proved the authenticator.
     #[n(0)]
@@ -79,7 +80,7 @@ pub enum Step {
         #[n(3)]
         step: u64,
     },
-    /// The password fits the secrets whose digest is `checked`.
+    /// The password matches the secrets whose digest is `checked`.
     #[n(1)]
     SignIn {
         #[n(0)]
@@ -89,12 +90,12 @@ pub enum Step {
         #[n(2)]
         session: Tag,
     },
-    /// Anything was wrong. An unknown login takes this way too, and as long.
+    /// The attempt failed, for any reason. An unknown login takes the same path, and takes as long.
     #[n(2)]
     Fail,
     #[n(3)]
     SignOut(#[n(0)] Tag),
-    /// The old password fits the secrets whose digest is `checked`. All sessions but this one end.
+    /// The old password matches the secrets whose digest is `checked`. All sessions but this one end.
     #[n(4)]
     ChangePassword {
         #[n(0)]
@@ -104,7 +105,7 @@ pub enum Step {
         #[n(2)]
         session: Tag,
     },
-    /// A manager's sign-in that lets the unit work until `term_ms` after its last contact.
+    /// A manager's sign-in that lets a cut-off unit keep working until `term_ms` after its last contact.
     #[n(5)]
     Extend {
         #[n(0)]
@@ -118,10 +119,9 @@ pub enum Step {
     },
 }
 
-/// What came with the password.
+/// The second factor that came with the password.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Factor {
-    /// Nothing.
     #[n(0)]
     None,
     /// The authenticator's code of this time step.
@@ -130,7 +130,7 @@ pub enum Factor {
     /// A recovery code with this digest.
     #[n(2)]
     Recovery(#[n(0)] Tag),
-    /// The session itself, which runs already: the person unlocks a page.
+    /// An existing session, when the person unlocks the web app.
     #[n(3)]
     Session,
 }
@@ -203,7 +203,7 @@ impl Rule for Authenticate {
 }
 
 impl Access {
-    /// Ends each term no later than it would if it had begun at `now`.
+    /// Caps the expiry of each lockout, invitation and session at what it would be if it had begun at `now`.
     pub(crate) fn begun_by(mut self, now: ClusterTime) -> Self {
         let cut = |until: &mut ClusterTime, term_ms: i64| *until = later(now, term_ms).min(*until);
         let outside = self.outside.iter_mut().flat_map(|(_, locked_until)| locked_until);
@@ -222,15 +222,15 @@ impl Access {
 }
 
 impl Step {
-    /// A sign-in that a cut-off unit has accepted did happen, so it never counts as a failure. `None`: its session ends here,
-    /// because the password or the access has changed.
+    /// Returns the access after a sign-in that a cut-off unit accepted. The sign-in did happen, so it never counts as a failure.
+    /// `None` ends its session, because the password or the access has changed.
     fn delivered(&self, row: &PersonRow, made_at: ClusterTime) -> Option<Access> {
         let Self::SignIn { checked, factor, session } = *self else { return None };
         let mut access = Access { failures: 0, ..row.access.clone() };
         if access.secrets.0.is_empty() || checked.0 != digest::of_bytes(&access.secrets.0) {
             return None;
         }
-        // A code that the network has spent too may have been copied. Such a session works only inside the clinic.
+        // A code that was also used in the rest of the cluster may have been copied. Such a session works only inside the clinic.
         let has_second_factor = match factor {
             Factor::Session => return Some(access),
             Factor::None if !is_staff(row.role) => return None,
@@ -245,7 +245,7 @@ impl Step {
         Some(access)
     }
 
-    /// The person's access afterwards; `None` refuses.
+    /// Returns the person's access after this step, or `None` if the step is refused.
     fn accepted(&self, row: &PersonRow, now: ClusterTime) -> Option<Access> {
         let mut access = row.access.clone();
         let opens = |checked: Tag| {

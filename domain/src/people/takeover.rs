@@ -6,9 +6,9 @@
 //!
 //! ee person[16]     u64: the minute of the wait clock at which the link begins to work
 //! ```
-//! The wait runs only if no manager could confirm. After a restore, every login waits for a manager or the recovery key too.
-//! A restore uses the mark of an invitation for that, so a cluster at level 7 can hold it. At that level an operator can confirm
-//! too.
+//! The waiting period applies only if no manager could confirm. After a restore, every login also waits for a manager or the
+//! recovery key. A restore reuses the mark of an unconfirmed invitation for that, so that a cluster at level 7 can store it. At
+//! that level an operator can confirm too.
 
 use super::approval::is_signed_in;
 use super::manage::ticket;
@@ -22,14 +22,14 @@ use crate::terms::{Actor, Role, Through};
 use crate::view::{Changes, View, ViewFault};
 use crate::waits;
 
-/// The first person of a confirmation after a restore. It looks like a person whom a program names, because the rules below level 8
-/// then let the operator confirm, who has the recovery key on that day.
+/// The placeholder for the first approver of the logins that await confirmation after a restore. It looks like a person whom a
+/// program asserts, because the rules below level 8 then let the operator confirm, who has the recovery key on that day.
 pub(super) const RESTORE: Actor = {
     let nobody = ActorId::from_bytes([0; 16]);
     Actor { id: nobody, role: Role::Node, unit: None, through: Some(Through { program: nobody, is_asserted: true }) }
 };
 
-/// Whether a link to a login of this role needs more than an operator.
+/// Whether an invitation link for this role needs more than an operator's approval.
 pub(super) fn is_guarded(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
     Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_managed))
 }
@@ -38,7 +38,7 @@ fn has_managed(row: &PersonRow) -> bool {
     row.was_manager.is_some() || row.role == Role::Manager && (row.access.is_enrolled() || row.signed_in_at.is_some())
 }
 
-/// Otherwise an operator could end the only manager, and invite a "first" one.
+/// Records that the person was a manager. Otherwise an operator could end the only manager's access, and invite a "first" one.
 pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
     if has_managed(before) {
         edit.put(rows::person_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
@@ -58,7 +58,7 @@ fn is_manager(actor: &Actor) -> bool {
     actor.role == Role::Manager && is_signed_in(actor)
 }
 
-/// Begins the wait of a new link if it needs one, and returns whether it does.
+/// Starts the waiting period of a new link if it needs one, and returns whether it does.
 pub(super) fn begin_wait(case: &Case<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
     let could_confirm = |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_admitted();
     let waits = is_guarded(case.view, row.role)? && !rows::people(case.view)?.iter().any(could_confirm);
@@ -75,7 +75,7 @@ pub(super) fn cancel_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), Vi
     Ok(())
 }
 
-/// Lets the links work whose wait is over at this minute.
+/// Activates the links whose waiting period is over at this minute.
 pub(crate) fn finish_waits(case: &Case<'_>, edit: &mut Edit<'_>, minute: u64) -> Result<(), ViewFault> {
     for (person, _) in waiting_managers(case.view)?.into_iter().filter(|(_, due)| *due <= minute) {
         edit.delete(wait_key(person));
@@ -87,7 +87,7 @@ pub(crate) fn finish_waits(case: &Case<'_>, edit: &mut Edit<'_>, minute: u64) ->
     Ok(())
 }
 
-/// The managers whose links wait, each with the minute at which its wait ends.
+/// Returns the managers whose links are in their waiting period, each with the minute at which it ends.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -104,7 +104,8 @@ fn wait_key(person: ActorId) -> Vec<u8> {
     key(prefix::WAIT_CLOCK, &[person.as_bytes()])
 }
 
-/// For a restore. A backup does not know who left after it was made, so everybody but `manager` awaits a confirmation.
+/// Returns the changes that make everybody but `manager` await a confirmation after a restore. A backup cannot know who left
+/// after it was made.
 ///
 /// # Errors
 /// The rows cannot be read.

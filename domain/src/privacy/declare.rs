@@ -1,4 +1,5 @@
-//! What became of a computer or a copy that is out of use. Only an operator can know that, and the erasure reports repeat it.
+//! Declares the fate of a server or a copy that is out of use. Only an operator can know it, and the erasure reports repeat the
+//! declaration.
 
 use super::rows::{self, Holder};
 use crate::archive::rows::{archive_copies, forgotten_copies};

@@ -18,10 +18,10 @@ use crate::{imports, patients, people, purge, waits};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// Objects that one entry deletes: about as many rows as a hundred bookings write.
+/// One log entry deletes at most this many objects: about as many rows as a hundred bookings write.
 const SWEPT_MAX: usize = 128;
 
-/// Checks every rule again, and destroys the keys of the erasure with this number. If a rule fails, it is cancelled.
+/// Checks every rule again, and destroys the keys of the erasure with this number. If a check fails, cancels the erasure instead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Erase(#[n(0)] pub u32);
 
@@ -62,11 +62,11 @@ fn obstacle(case: &Case<'_>, row: &ErasureRow) -> Result<Option<Interruption>, V
     }
     let mut left = BTreeSet::new();
     for Chosen { patient, .. } in &row.patients {
-        // A list that was loaded meanwhile may have erased some.
+        // An erasure list that was loaded meanwhile may have erased some of the patients.
         left.extend((!patients::rows::is_erased(case.view, *patient)?).then_some(*patient));
     }
     match choose(case, row.basis, &Vec::from_iter(left.iter().copied())) {
-        // A list names each registration by itself.
+        // An erasure list names each registration separately, so it need not include the merged ones.
         Ok(now) if row.basis == Basis::Doubted || now.iter().all(|one| left.contains(&one.patient)) => Ok(None),
         Err(Stop::Fault(fault)) => Err(fault),
         Err(Stop::Rejected(Rejection::OnHold { .. })) => Ok(Some(Interruption::Hold)),
@@ -126,7 +126,7 @@ impl Rule for Sweep {
     }
 }
 
-/// The officer lets imports bring the label of an erased patient again, under a new id.
+/// The officer allows imports to bring in the source label of an erased patient again, under a new id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Release(#[n(0)] pub PatientId);
 

@@ -14,7 +14,8 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Sets a hold with its sealed reason. Setting it again replaces the reason, and forgets a first person who would lift it.
+/// Sets a hold with an encrypted reason. Setting it again replaces the reason, and discards a first person's agreement to lift
+/// it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SetHold(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
@@ -68,8 +69,8 @@ impl Rule for LiftHold {
     }
 }
 
-/// The person whose agreement to lift this hold counts now. The row may name one who has lost the role, or who left
-/// before the network reached [`LEVEL_6`].
+/// Returns the first person who agreed to lift this hold, if that agreement still counts. The row may name a person who has lost
+/// the role, or who left before the cluster reached [`LEVEL_6`].
 ///
 /// # Errors
 /// The rows cannot be read.

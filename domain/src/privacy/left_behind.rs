@@ -1,6 +1,7 @@
-//! The computers and copies that a restore leaves behind. They still hold patients' keys, so every report must list them.
+//! The servers and copies that a restore leaves behind. They still hold patients' keys, so every erasure report must list them.
 //!
-//! A computer whose number the restored rows do not have, or give to another one, is recorded as a copy that is out of use.
+//! If the restored rows lack a server's node id, or assign it to another server, the server is recorded as a copy that is out of
+//! use.
 
 use super::rows::{self, Holder, Stage};
 use crate::archive::rows::{
@@ -14,7 +15,7 @@ use crate::row::Edit;
 use crate::time::{ClusterTime, Interval};
 use crate::view::{Changes, View, ViewFault};
 
-/// Records the computer that had the number `node`, which the first node of a restored network takes over.
+/// Records the server that had the id `node`, which the first node of a restored cluster takes over.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -35,8 +36,8 @@ pub fn replace_computer(view: &dyn View, node: NodeId, at: ClusterTime) -> Resul
     Ok(edit.into_changes())
 }
 
-/// Records a disk or a bucket from which the network is restored. A copy is noted in the rows only after its update, so
-/// one that was updated once does not know itself.
+/// Records the disk or bucket from which the cluster is restored. A copy enters the rows only after its update, so the rows on a
+/// copy that was updated only once do not list that copy.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -52,8 +53,8 @@ pub fn note_source(view: &dyn View, copy: CopyId, mut place: String, at: Cluster
     Ok(edit.into_changes())
 }
 
-/// Records the time of the oldest keys on a copy from which the network is restored. The rows on a copy describe it as it was
-/// before its last update.
+/// Records the time of the oldest keys on the copy from which the cluster is restored. The rows on a copy describe the copy as it
+/// was before its last update.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -68,7 +69,7 @@ pub fn note_oldest_keys(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -
     Ok(edit.into_changes())
 }
 
-/// Records the last update of a copy from which the network is restored, which its own rows cannot know.
+/// Records the last update of the copy from which the cluster is restored. The rows on that copy cannot know it.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -81,7 +82,7 @@ pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Resul
     Ok(edit.into_changes())
 }
 
-/// Records the computers and the copies that came after the restored time.
+/// Records the servers and the copies that were added after the restored time.
 pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
     if level::level(edit)? < LEVEL_5 {
         return Ok(());
@@ -101,7 +102,7 @@ pub(super) fn note_later(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime
     Ok(())
 }
 
-/// Ends the place of a copy that stands for a computer from before a restore.
+/// The suffix of the `place` of a copy that stands for a server from before a restore.
 pub const FORMER_COMPUTER: &str = " (computador anterior, former computer)";
 
 fn id_of_computer(node: NodeId, row: &NodeRow) -> CopyId {
@@ -111,7 +112,8 @@ fn id_of_computer(node: NodeId, row: &NodeRow) -> CopyId {
     CopyId::from_bytes(id)
 }
 
-/// `known` has the node's last purge. The computer stays clean of the erasures before it.
+/// Records a former server as a forgotten copy. `known` has the node's last purge; the server counts as clean of all erasures
+/// before it.
 fn note_computer(
     edit: &mut Edit<'_>,
     known: &dyn View,

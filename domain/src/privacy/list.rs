@@ -1,4 +1,4 @@
-//! The erasure list in a running network: signing it, and loading one that is newer than a restored archive.
+//! The erasure list in a running cluster: signing it, and loading a list that is newer than a restored archive.
 
 use super::erase::erase;
 use super::request::{done, stopped};
@@ -23,7 +23,7 @@ use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Lines of a list that one entry loads.
+/// One log entry loads at most this many lines of an erasure list.
 pub const LISTED_MAX: usize = 100;
 
 /// One line of an erasure list.
@@ -32,15 +32,15 @@ pub struct Listed {
     /// The key that was destroyed.
     #[n(0)]
     pub key: KeyId,
-    /// When.
+    /// When the key was destroyed.
     #[n(1)]
     pub at: ClusterTime,
-    /// The patient who has that key here, if any.
+    /// The patient who has that key in this cluster, if any.
     #[n(2)]
     pub patient: Option<PatientId>,
 }
 
-/// Finds the patient of each key. It reads every patient's key, unless the list is empty.
+/// Finds the patient of each listed key. Reads every patient's key, unless the list is empty.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -71,7 +71,7 @@ pub(super) fn living(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, V
     Ok(chosen)
 }
 
-/// Those of them whom no doubted erasure hides yet.
+/// The patients of these lines who are neither erased nor hidden by a doubted erasure.
 pub(super) fn visible(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, ViewFault> {
     let mut chosen = Vec::new();
     for one in living(view, lines)? {
@@ -80,8 +80,8 @@ pub(super) fn visible(view: &dyn View, lines: &[Listed]) -> Result<Vec<Chosen>, 
     Ok(chosen)
 }
 
-/// Whether a restored network has written to this patient, or put them on hold, since it came back. The two people who
-/// decided the erasure knew nothing of that, so their decision does not cover it.
+/// Whether the cluster has written to this patient, or put them on hold, since it was restored. The two people who decided the
+/// erasure knew nothing of that, so their decision does not cover it.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -109,14 +109,15 @@ pub fn is_changed_since(view: &dyn View, line: &Listed) -> Result<bool, ViewFaul
     Ok(false)
 }
 
-/// The officer loads a part of a list. Two people have already decided a list that the network signed, so its patients are
-/// erased at once, except those of [`is_changed_since`]: the node sends their lines as unverified. The version of the outcome is the number of the erasure that this opens, or 0.
+/// The officer loads a part of an erasure list. Two people have already decided a list that the cluster signed, so its patients
+/// are erased at once. The node sends the lines for which [`is_changed_since`] holds as unverified. The outcome's version is the
+/// number of the erasure that this command opens, or 0.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LoadList {
-    /// None at all say that no newer list exists.
+    /// An empty list states that no newer erasure list exists.
     #[n(0)]
     pub lines: Vec<Listed>,
-    /// The node has verified the list with the network's current key.
+    /// The node has verified the list with the cluster's current key.
     #[n(1)]
     pub is_verified: bool,
 }
@@ -152,7 +153,7 @@ impl Rule for LoadList {
         if patients.is_empty() {
             Ok(Done::changed(0, edit.into_changes()))
         } else if self.is_verified {
-            // Nobody is asked to decide about patients who are gone.
+            // Cancel undecided erasures whose patients are all erased, so that nobody is asked to decide about them.
             for other in rows::open_erasures(case.view)?.into_iter().filter(ErasureRow::is_undecided) {
                 let mut is_settled = true;
                 for one in &other.patients {
@@ -167,7 +168,8 @@ impl Rule for LoadList {
             let row = ErasureRow::new(case.view, Basis::Listed, patients, case.at)?;
             erase(case, edit, ErasureRow { requested_by: Some(case.actor), ..row })
         } else {
-            // A registration is in one undecided erasure at most. A step of the other one would end the hiding.
+            // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
+            // the patient.
             for one in &patients {
                 let number = rows::undecided_erasure_of(&edit, one.patient)?;
                 if let Some(other) = number.map(|number| rows::erasure(&edit, number)).transpose()?.flatten() {
@@ -182,7 +184,7 @@ impl Rule for LoadList {
     }
 }
 
-/// A unit has signed the list as it is now. The clinic gets it by e-mail.
+/// Stores a unit's signature of the current erasure list, and e-mails the list to the clinic.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SignList(#[n(0)] pub ListSignature);
 

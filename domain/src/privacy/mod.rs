@@ -4,7 +4,7 @@
 //! Request: the officer ─► Confirm: a manager ─► seven days ─► NoteDrained: every unit ─► Erase ─► Sweep … ─► purge
 //!    └── Cancel, a hold, a change of the patient, a reset of either login ──────────────┘  keys     rows
 //! ```
-//! Expiry deletes nothing. The erasure list (`list`) makes restores repeat each erasure.
+//! The end of a retention period deletes nothing by itself. The erasure list (`list`) makes restores repeat each erasure.
 
 mod declare;
 mod erase;

@@ -19,14 +19,14 @@ use crate::{patients, people, waits};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// People in one erasure: as many as a manager can look through.
+/// The limit on people in one erasure: as many as a manager can review.
 pub const PATIENTS_MAX: usize = 100;
 /// The days between the confirmation and the erasure.
 pub const WAIT_DAYS: u64 = 7;
-/// Erasures that are open at once. Each change of a login reads them all.
+/// The limit on open erasures, because each change of a login reads them all.
 const OPEN_MAX: usize = 50;
 
-/// The officer asks for the erasure of these people. The version of the outcome is its number.
+/// The data protection officer requests the erasure of these people. The outcome's version is the erasure's number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Request {
     /// Any registration of each person.
@@ -67,7 +67,8 @@ impl Rule for Request {
     }
 }
 
-/// A manager agrees to the erasure with this number, and the wait begins. An officer takes up a doubted one first.
+/// A manager confirms the erasure with this number, which starts the waiting period. An officer must first adopt a doubted
+/// erasure with the same command.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Confirm(#[n(0)] pub u32);
 
@@ -105,7 +106,7 @@ impl Rule for Confirm {
     }
 }
 
-/// Cancels the erasure with this number. That brings the patients of a doubted one back, so it needs two people there.
+/// Cancels the erasure with this number. Cancelling a doubted erasure unhides its patients, so that needs two people.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Cancel(#[n(0)] pub u32);
 
@@ -136,7 +137,8 @@ impl Rule for Cancel {
     }
 }
 
-/// Cancels the erasures that another command has overtaken. `apply` asks this after every command that succeeded.
+/// Cancels undecided erasures whose patients another command has changed or put on hold. `apply` calls this after every
+/// successful command.
 pub(crate) fn interrupt(case: &Case<'_>, right: &Right, done: &mut Done) -> Result<(), ViewFault> {
     let cause = match (right.module, right.action) {
         _ if !done.changed || case.actor.role == Role::Node => return Ok(()),
@@ -172,7 +174,7 @@ pub(crate) fn end_erasures_by(case: &Case<'_>, edit: &mut Edit<'_>, author: Acto
     stop_all(case, edit, theirs, Interruption::AccessChanged)
 }
 
-/// Forgets the first of two agreements to keep the patients of a doubted erasure.
+/// Discards `author`'s agreement to cancel a doubted erasure, if it still awaits the second person.
 pub(crate) fn end_cancellations_by(_: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::open_erasures(edit)? {
         if row.is_undecided() && row.cancelled_by.is_some_and(|first| first.id == author) {
@@ -190,7 +192,7 @@ fn stop_all(case: &Case<'_>, edit: &mut Edit<'_>, all: Vec<ErasureRow>, cause: I
     announce_in(case, edit, Sensitive::ErasureCancelled)
 }
 
-/// A doubted erasure goes on hiding its patients, and two people decide again.
+/// Returns the erasure as cancelled. A doubted erasure instead keeps hiding its patients, and two people must decide again.
 pub(super) fn stopped(row: ErasureRow, case: &Case<'_>, cause: Interruption) -> ErasureRow {
     match row.basis {
         Basis::Doubted => undecide(row),
@@ -202,7 +204,7 @@ pub(super) fn undecide(row: ErasureRow) -> ErasureRow {
     ErasureRow { requested_by: None, confirmed: None, stage: Stage::Requested, ..row }
 }
 
-/// Every registration of these people, if the rules allow their erasure now.
+/// Returns every registration of these people, if the rules allow their erasure now.
 pub(super) fn choose(case: &Case<'_>, basis: Basis, people: &[PatientId]) -> Result<Vec<Chosen>, Stop> {
     let (pending, mut chosen) = (with_pending_items(case.view)?, Vec::<Chosen>::new());
     for &person in people {
@@ -236,7 +238,7 @@ pub(super) fn choose(case: &Case<'_>, basis: Basis, people: &[PatientId]) -> Res
     Ok(chosen)
 }
 
-/// A pending item may hold a chart entry that nobody has seen yet.
+/// Returns the patients with a pending item. Such an item may hold a chart entry that nobody has seen yet.
 fn with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault> {
     let mut patients = BTreeSet::new();
     each(view, KeyRange::with_start(vec![prefix::PENDING.byte()]), &mut |key, value| {
@@ -260,7 +262,7 @@ pub(super) fn step(case: &Case<'_>, row: &ErasureRow, news: Option<Sensitive>) -
     Ok(done(row, edit))
 }
 
-/// The trail of each patient gets an entry, whose version is the erasure's number.
+/// Builds the result. Each patient's audit trail gets an entry, whose version is the erasure's number.
 pub(super) fn done(row: &ErasureRow, edit: Edit<'_>) -> Done {
     let about = |Chosen { patient, .. }: &Chosen| About {
         object: Object::Patient(*patient),

@@ -1,4 +1,4 @@
-//! What a restore changes so that it brings no erased patient back. These are no commands: no node runs yet.
+//! The changes that keep a restore from bringing back an erased patient. They are not commands, because no node runs yet.
 
 use super::left_behind::note_later;
 use super::list::{holders, visible};
@@ -17,7 +17,7 @@ use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Erases the patients of a verified list, and gives how many registrations the rows still had.
+/// Erases the patients of a verified erasure list, and returns how many of their registrations were not yet erased.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -35,7 +35,7 @@ pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Res
     Ok((edit.into_changes(), erased))
 }
 
-/// Hides the patients of a list that cannot be verified, and gives how many registrations.
+/// Hides the patients of an erasure list that cannot be verified, and returns the number of hidden registrations.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -52,7 +52,7 @@ pub fn hide(
     Ok((edit.into_changes(), hidden.len() as u64))
 }
 
-/// Cancels the erasures that wait: nobody knows what happened to their patients after the restored time.
+/// Cancels the undecided erasures, because nobody knows what happened to their patients after the restored time.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -68,8 +68,8 @@ pub fn stop_waiting(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFau
     Ok(edit.into_changes())
 }
 
-/// Gives rows that are restored to an earlier time what the `newest` rows of the archive know: later holds, the erasures with
-/// their reports, and the stubs that keep imports from bringing an erased patient back.
+/// Copies privacy state from the archive's `newest` rows into rows that are restored to an earlier time: later holds, the
+/// erasures with their reports, and the stubs that keep imports from bringing an erased patient back.
 ///
 /// # Errors
 /// The rows cannot be read.

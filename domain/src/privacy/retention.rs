@@ -1,4 +1,4 @@
-//! How long a person's data must be kept. One key seals all of it, so one term covers the whole person.
+//! How long a person's data must be kept. One key encrypts all of it, so one retention period covers the whole person.
 //!
 //! A chart entry counts from the time at which it was authored or photographed. An amendment or an undated entry counts from the
 //! time at which the cluster stored it.
@@ -22,26 +22,26 @@ use crate::view::{Order, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// The term of people without a chart: that of a consumer's claims (Lei 8.078/1990, art. 27).
+/// The retention period for people without a chart: the limitation period of consumer claims (Lei 8.078/1990, art. 27).
 const OTHER_YEARS: u16 = 5;
 const CHART_YEARS_MAX: u16 = 100;
 
-/// The term of one person.
+/// The retention period of one person.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Retention {
     /// All registrations of the person, the main one first.
     pub registrations: Vec<PatientId>,
     /// The person has a record, an image, a document or an attended booking.
     pub has_chart: bool,
-    /// The last chart entry. Without a chart it is the last booking, or else the registration.
+    /// The time of the last chart entry. Without a chart, the time of the last booking, or else of the registration.
     pub last_entry: ClusterTime,
-    /// The first instant at which the term is over.
+    /// The end of the retention period, exclusive.
     pub until: ClusterTime,
     /// The last booking that holds its slot, and its start.
     pub(super) last_held: Option<(ClusterTime, AppointmentId)>,
 }
 
-/// Reads every item of the person. `None` for a patient who is unknown or erased.
+/// Computes the retention period by reading every item of the person. Returns `None` for an unknown or erased patient.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -53,7 +53,7 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
     for id in &registrations {
         let Some(row) = patients::patient(view, *id)? else { continue };
         latest.registration = latest.registration.max(Some(row.registered_at));
-        // The undo of an import took back all that it had brought, so that is no chart of this clinic.
+        // Undoing an import withdrew everything that it had brought, so that data is not a chart of this clinic.
         if row.withdrawn_at.is_none() {
             latest.add_bookings(view, *id)?;
             latest.add_records(view, *id)?;
@@ -70,8 +70,8 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
     Ok(Some(Retention { registrations, has_chart: latest.chart.is_some(), last_entry, until, last_held: latest.held }))
 }
 
-/// The terms that are over, of the main registrations among `page`, which is sorted. A recent record or booking rules most
-/// patients out, so only the others' rows are read.
+/// Returns the expired retention periods of the main registrations in `page`, which must be sorted. A recent record or booking
+/// rules most patients out, so only the other patients' rows are read.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -123,7 +123,7 @@ impl Latest {
         }
     }
 
-    /// An amendment counts when it was written.
+    /// An amendment counts from the time at which it was stored.
     fn add_records(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
         let mut after = None;
         loop {
@@ -161,12 +161,12 @@ impl Latest {
 
 pub(super) const EVER: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
 
-/// Programs send 0 for an item without a date.
+/// Returns `None` for the time 0, which programs send for an item without a date.
 fn dated(time: ClusterTime) -> Option<ClusterTime> {
     (time.millis() != 0).then_some(time)
 }
 
-/// The same date and hour in UTC. A 29 February that the later year lacks becomes 1 March.
+/// Returns the same date and hour in UTC, `years` later. A 29 February that the later year lacks becomes 1 March.
 fn years_after(time: ClusterTime, years: u16) -> ClusterTime {
     const DAY_MS: i64 = 86_400_000;
     // Years that begin on 1 March have the leap day at their end, so a day's number in its year gives its date.
@@ -207,7 +207,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_term_ends_on_the_same_date() {
+    fn years_after_keeps_the_calendar_date() {
         let day = |days: i64| ClusterTime::saturating_from_millis(days * 86_400_000 + 3_600_000);
         // Days since 1970: 2006-12-27 and 2026-12-27; 2004-02-29, 2024-02-29 and 2009-03-01; 1900-03-01 and 1920-03-01.
         assert_eq!(years_after(day(13_509), 20), day(20_814));

@@ -1,6 +1,6 @@
-//! Who may keep and erase patients. Operators see erasures and may stop one, but begin none.
+//! Permissions for retention and erasure. Operators can see and cancel erasures, but cannot request one.
 //!
-//! `Move` records countries, and `Commit` the export of a patient's copy.
+//! `Move` is the right to record countries, and `Commit` the right to record the export of a patient's copy.
 
 use crate::rule::Scope;
 use crate::terms::Role;

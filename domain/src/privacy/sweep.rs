@@ -1,4 +1,4 @@
-//! What an erasure does to the rows of one registration. The patient's own row stays as a stub, and the audit trail stays.
+//! Deletes the rows of an erased registration. The patient's own row stays as a stub, and the audit trail stays.
 
 use super::retention::EVER;
 use super::rows;
@@ -38,8 +38,8 @@ pub(super) fn list_key(edit: &mut Edit<'_>, key: KeyId, at: ClusterTime) -> Resu
     Ok(())
 }
 
-/// Deletes at most `limit` objects, and gives how many. Fewer mean that nothing is left. `sources` gains the names of the
-/// imports' sources that had brought them.
+/// Deletes at most `limit` of the patient's objects, and returns their number. A number below `limit` means that nothing is left.
+/// Adds the names of the import sources that had brought the objects to `sources`.
 pub(super) fn sweep(
     edit: &mut Edit<'_>,
     patient: PatientId,
@@ -94,7 +94,8 @@ pub(super) fn sweep(
     Ok(held + gone.len())
 }
 
-/// A list names each registration by itself, so after a restore an erased one may be merged with some that stay.
+/// Unlinks an erased registration from the others. An erasure list names each registration separately, so after a restore an
+/// erased one may be merged with some that stay.
 fn separate(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
     let mut staying = Vec::new();
     for id in patients::rows::same_person(edit, erased)? {
@@ -107,7 +108,7 @@ fn separate(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
         others.retain(|id| *id != erased);
         edit.put(patients::apart_key(other), &others);
     }
-    // Below level 7, every version must make the same changes.
+    // Delete only a row that exists: below level 7, all versions of the binary must produce the same changes.
     if edit.get(&patients::apart_key(erased))?.is_some() {
         edit.delete(patients::apart_key(erased));
     }

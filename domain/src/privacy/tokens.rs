@@ -5,7 +5,8 @@
 //! 35 zeros[32] | label[16]      mark: the officer has released this label
 //! 36 digest[32]                 sealed key of another cluster's tokens
 //! ```
-//! A unit writes them just before the erasure, while it can still open the registration. They have no effect until then.
+//! A unit writes the tokens just before the erasure, while it can still decrypt the registration. They take effect with the
+//! erasure.
 //!
 //! A restore to an earlier time takes the tokens from the backup's newest rows. A restore from a disk that is older than the
 //! erasure computes them before it drops the keys that the erasure list names.
@@ -26,7 +27,7 @@ use minicbor::{Decode, Encode};
 
 const ELSEWHERE: PatientId = PatientId::from_bytes([0; 16]);
 const RELEASED: Tag = Tag([0; 32]);
-/// Each move to a new cluster adds one key.
+/// Each migration to a new cluster adds one key.
 const FOREIGN_KEYS_MAX: usize = 16;
 
 /// Stores the tokens of a registration that is about to be erased.
@@ -38,16 +39,16 @@ pub struct NoteErasureTokens {
     /// At most [`Self::TOKENS_MAX`].
     #[n(1)]
     pub tokens: Vec<Tag>,
-    /// The officer sends it while loading an erasure list. Otherwise a node does.
+    /// Set when the officer sends the command while loading an erasure list. Otherwise a node sends it.
     #[n(2)]
     pub is_listed: bool,
 }
 
 impl NoteErasureTokens {
-    /// Two for each of sixteen identifiers, under four spellings of the name.
+    /// Allows two tokens for each of sixteen identifiers, under four spellings of the name.
     pub const TOKENS_MAX: usize = 128;
 
-    /// The rows that it adds to restored ones. Rows below format level 7 stay as they are.
+    /// Returns the rows that this command adds in a restore. Restored rows below format level 7 stay as they are.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -81,16 +82,16 @@ impl Rule for NoteErasureTokens {
     }
 }
 
-/// An import of another cluster's extract brings the tokens of the patients who were erased there.
+/// Stores the tokens of patients who were erased in another cluster, as part of importing that cluster's extract.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteForeignTokens {
-    /// Which import. Its undo leaves the tokens.
+    /// Undoing the import leaves the tokens in place.
     #[n(0)]
     pub import: ImportId,
     /// The keys with which the tokens were made, each with a digest that names it.
     #[n(1)]
     pub keys: Vec<(Tag, Sealed)>,
-    /// At most a page.
+    /// At most one page of rows.
     #[n(2)]
     pub tokens: Vec<Tag>,
 }
@@ -123,7 +124,7 @@ impl Rule for NoteForeignTokens {
     }
 }
 
-/// The sealed keys of the tokens that other clusters have made.
+/// Returns the encrypted keys with which other clusters made their tokens.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -131,8 +132,8 @@ pub fn foreign_erasure_keys(view: &dyn View) -> Result<Vec<Sealed>, ViewFault> {
     all(view, KeyRange::with_start(key(prefix::ERASURE_KEY, &[])), Order::Ascending, FOREIGN_KEYS_MAX)
 }
 
-/// Whether one of the tokens is of an erased or hidden patient. An import gives the id of its `label`, which the officer may have
-/// released.
+/// Whether any of the tokens belongs to an erased or hidden patient. An import passes the id of its `label`, which the officer
+/// may have released.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -172,7 +173,7 @@ pub(super) fn release(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewF
     Ok(())
 }
 
-/// A release gives the label of the erased registration itself a new id, at every level.
+/// Whether the officer has released `label`. At every level, a release gives the erased registration's own label a new id.
 fn is_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
     Ok(current_id(view, erased)? == label || view.get(&token_key(RELEASED, label))?.is_some())
 }
@@ -199,7 +200,7 @@ pub fn with_erasure_token(view: &dyn View, token: Tag) -> Result<Vec<PatientId>,
     found.iter().map(|(key, _)| last_id(key).map(PatientId::from_bytes)).collect()
 }
 
-/// Gives rows that are restored to an earlier time the `newest` tokens.
+/// Copies the `newest` tokens into rows that are restored to an earlier time.
 pub(super) fn carry_tokens(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
     let mut changes = Changes::new();
     each(newest, KeyRange::with_start(key(prefix::ERASURE_TOKEN, &[])), &mut |key, _| {

@@ -1,4 +1,4 @@
-//! What a confirmed erasure waits for: seven days, and the provisional work of every unit.
+//! The waits before a confirmed erasure: seven days, and the delivery of every unit's provisional work.
 
 use super::rows::{self, Drained, Stage};
 use crate::bounds::hold;
@@ -15,16 +15,17 @@ use crate::view::{Changes, View, ViewFault};
 use crate::{people, rotation, waits};
 use minicbor::{Decode, Encode};
 
-/// A unit's word that it has no provisional work counts for this long. It may be cut off and take new work afterwards.
+/// A unit's report that it has no provisional work is trusted for this long. The unit may be cut off and accept new work
+/// afterwards.
 pub const DRAINED_MS_MAX: i64 = 10 * 60 * 1_000;
 
 /// The leader advances the wait clock, unless another leader has done so meanwhile.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CountMinutes {
-    /// The minute from which it counted.
+    /// The value of the wait clock from which the leader counted.
     #[n(0)]
     pub seen: u64,
-    /// At most a day, so that no daily e-mail is left out.
+    /// At most a day, so that no daily e-mail is skipped.
     #[n(1)]
     pub minutes: u64,
 }
@@ -66,7 +67,7 @@ pub fn is_waiting(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(dues(view)?.into_iter().any(|(due, _)| due > now))
 }
 
-/// The last minute of each wait, with its daily e-mail.
+/// Returns the minute at which each wait ends, with the kind of its daily e-mail.
 fn dues(view: &dyn View) -> Result<Vec<(u64, Sensitive)>, ViewFault> {
     let erasures = rows::open_erasures(view)?.into_iter().filter_map(|row| match row.stage {
         Stage::Waiting(due) => Some((due, Sensitive::ErasureWaits)),
@@ -77,7 +78,7 @@ fn dues(view: &dyn View) -> Result<Vec<(u64, Sensitive)>, ViewFault> {
     Ok(erasures.chain(rotation.map(|row| (row.due_minute, Sensitive::RotationWaits))).chain(managers).collect())
 }
 
-/// The unit that sends this had no provisional work after it had applied this minute of the wait clock.
+/// The proposing unit reports that it had no provisional work after it had applied this minute of the wait clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteDrained(#[n(0)] pub u64);
 
@@ -101,8 +102,8 @@ impl Rule for NoteDrained {
     }
 }
 
-/// The units that may still hold provisional work, for an erasure whose wait ends at the minute `due`. A unit that was
-/// removed from the network counts as lost.
+/// Returns the units that may still hold provisional work, for an erasure whose wait ends at the minute `due`. A unit that was
+/// removed from the cluster counts as lost.
 ///
 /// # Errors
 /// The rows cannot be read.

@@ -1,10 +1,9 @@
-//! The kinds of work that a unit takes while it is cut off.
+//! The kinds of work that a unit accepts while it is cut off.
 
 use super::{Manner, Topic};
 
-/// What a provisional request does.
+/// The kind of a provisional request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Action {
     RegisterPatient,
     AmendPatient,
@@ -20,13 +19,13 @@ pub enum Action {
     AddFile,
     Emergency,
     EndAccess,
-    /// Also a failed one, an unlock and a sign-out.
+    /// Includes a failed sign-in, an unlock and a sign-out.
     SignIn,
     NoteName,
 }
 
 impl Action {
-    /// As operators and scripts read it.
+    /// Returns the name that operators and scripts see.
     pub const fn name(self) -> &'static str {
         match self {
             Self::RegisterPatient => "register_patient",
@@ -48,7 +47,7 @@ impl Action {
         }
     }
 
-    /// What delivery does with it if its author has lost their access.
+    /// Returns how delivery treats such a request if its author has lost their access.
     pub(crate) const fn manner(self) -> Manner {
         match self {
             Self::RegisterPatient | Self::Book | Self::AddRecord | Self::AddFile => Manner::Adds,
@@ -59,7 +58,7 @@ impl Action {
         }
     }
 
-    /// Of the pending item that it becomes if it is refused; `None` if it never becomes one.
+    /// Returns the topic of the pending item that such a request becomes if it is rejected; `None` if it never becomes one.
     pub const fn topic(self) -> Option<Topic> {
         Some(match self {
             Self::RegisterPatient | Self::AmendPatient => Topic::Patient,

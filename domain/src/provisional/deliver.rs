@@ -1,4 +1,4 @@
-//! Delivers one provisional request. Its own rule decides, as if it had been sent just now.
+//! Delivers one provisional request. The wrapped command's own rule decides, as if the command had just been sent.
 
 use super::rows::{self, Fate, PendingRow, ResultRow, Topic};
 use crate::bounds::{NO_TOKEN, hold, ids};
@@ -15,25 +15,25 @@ use crate::view::{Changes, View, ViewFault};
 use crate::{certificates, digest, people};
 use minicbor::{Decode, Encode};
 
-/// Twenty bytes in hexadecimal, as X.509 allows.
+/// An X.509 serial number has up to twenty bytes, written here in hexadecimal.
 const SERIAL_BYTES_MAX: usize = 42;
 
 /// Where and when a provisional request was made.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Origin {
-    /// The id that its client gave it.
+    /// The id that the client gave the request.
     #[n(0)]
     pub request: RequestId,
-    /// Which content it has.
+    /// Identifies the request's content.
     #[n(1)]
     pub tag: Tag,
     /// The unit that was cut off.
     #[n(2)]
     pub unit: UnitId,
-    /// By that unit's clock, which nobody checked. It never decides an order.
+    /// Read from that unit's unchecked clock, so it never decides the order of requests.
     #[n(3)]
     pub made_at: ClusterTime,
-    /// The serial number of the certificate that the call showed.
+    /// The serial number of the certificate that the client presented.
     #[n(4)]
     pub certificate: String,
 }
@@ -49,7 +49,7 @@ impl Origin {
         put(changes, rows::result_key(self.request), &row);
     }
 
-    /// An item that stands for this request alone.
+    /// Builds a pending item for this request alone.
     pub(super) fn item(&self, case: &Case<'_>, topic: Topic, object: Object) -> PendingRow {
         let made_at = self.made_at.min(case.at);
         PendingRow {
@@ -70,14 +70,14 @@ impl Origin {
     }
 }
 
-/// What delivery does with a command whose author has lost their access meanwhile.
+/// How delivery treats a command whose author has lost their access in the meantime.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Manner {
-    /// It takes nothing away, or protects a patient. It enters, and a manager reviews it.
+    /// The command only adds data, or protects a patient. It is applied, and a manager reviews it.
     Adds,
-    /// It replaces something, so it waits for approval.
+    /// The command replaces data, so it waits for approval.
     Changes,
-    /// The node records what it saw, such as a sign-in. No person ever decides about it.
+    /// The command records an event that the node saw, such as a sign-in. It never needs a person's decision.
     Records,
 }
 
@@ -125,7 +125,7 @@ impl Rule for Deliver<'_> {
         let fate = match &done.refusal {
             Some(rejection) => Fate::Refused { code: rejection.code() },
             None if done.changed => Fate::Confirmed { version: done.version },
-            // Sealed contents never compare here. The node compares them, and then notes the result.
+            // The rules cannot compare encrypted contents. The node compares them, and then records the result.
             None => return Ok(done),
         };
         self.origin.put_result(&mut done.changes, case.at, fate);
@@ -137,7 +137,8 @@ impl Rule for Deliver<'_> {
 }
 
 impl Deliver<'_> {
-    /// A refusal would strand the patient's notes. The CPF's token moves to the second place, where it is found and not unique.
+    /// Registers a patient whose CPF another patient has, and opens a pending item. A rejection would strand the patient's notes.
+    /// The CPF's token moves to the second place, where it is searchable but need not be unique.
     fn register_beside(&self, case: &Case<'_>, new: &RegisterPatient<'_>, other: PatientId) -> Ruling {
         let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(new.tokens).copied().take(TOKENS_MAX).collect();
         let mut done: Done = RegisterPatient { tokens: &tokens, ..*new }.decide(case)?;
@@ -147,7 +148,7 @@ impl Deliver<'_> {
         Ok(done)
     }
 
-    /// All that one author added in one unit is one item.
+    /// Counts this request in a review item. All additions by one author in one unit share one item.
     fn count_for_review(&self, case: &Case<'_>, changes: &mut Changes) -> Result<(), ViewFault> {
         let of = digest::of_bytes(&[b"review", &case.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
         let id = RequestId::from_bytes(of.first_chunk().copied().unwrap_or_default());

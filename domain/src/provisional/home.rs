@@ -1,4 +1,4 @@
-//! A node says which unit it serves, where its site and its name do not.
+//! A node declares which unit it serves, if neither its site nor its name identifies the unit.
 //!
 //! The setting `outbox.unit` becomes a row, because other nodes need it to warn their staff when this node is silent.
 
@@ -13,7 +13,7 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The node that sends this takes provisional work of that unit. `None` goes back to its site and its name.
+/// The proposing node accepts the provisional work of this unit. With `None`, the node's site or name identifies the unit again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ServeUnit(#[n(0)] pub Option<UnitId>);
 

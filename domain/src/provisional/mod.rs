@@ -1,4 +1,4 @@
-//! Provisional work: what a unit did while it was cut off, as the log receives it.
+//! Provisional work: the requests that a unit accepted while it was cut off, as the Raft log receives them.
 //!
 //! ```text
 //! Deliver ── applied ─────────────────────────────────────────► result: confirmed

@@ -1,4 +1,4 @@
-//! A node notes the result of a request that changed nothing when it was delivered, or that it did not propose at all.
+//! A node records the result of a request that changed nothing when it was delivered, or that the node did not propose at all.
 //!
 //! A refused request needs two log entries, the attempt and this note, because a clinical note of 48 KiB would not fit into one
 //! entry both as a command and as a request. A crash between the two loses nothing: the request stays in the outbox until it has
@@ -19,36 +19,34 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// The requests of one item. With the largest documents, an item still fits into one answer.
+/// The limit on requests in one pending item. With the largest documents, an item still fits into one response.
 pub const STEPS_MAX: u32 = 32;
 
-/// Gives a request its result. A request that has one keeps it.
+/// Records the result of a provisional request. An existing result stays, except as `is_after_approval` says.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteDelivery {
-    /// The request.
     #[n(0)]
     pub origin: Origin,
-    /// What the node found.
     #[n(1)]
     pub verdict: Verdict,
-    /// A person has approved this file, and the node has tried again. The result replaces that approval.
+    /// A person has approved this file, and the node has retried it. The new result replaces that approval.
     #[n(2)]
     pub is_after_approval: bool,
 }
 
-/// What a node found of a request.
+/// A node's conclusion about a provisional request.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Verdict {
-    /// The network has what it asked for, at this version.
+    /// The cluster already has the requested state, at this version.
     #[n(0)]
     Confirmed(#[n(0)] u32),
-    /// It was refused with this number, and no person decides about it.
+    /// The request was rejected with this error code, and needs no person's decision.
     #[n(1)]
     Refused(#[n(0)] u32),
-    /// It waits for a person.
+    /// The request waits for a person's decision.
     #[n(2)]
     Held(#[n(0)] Box<Held>),
-    /// Work from the origin's time until this one may be lost.
+    /// Work from the origin's time until this time may be lost.
     #[n(3)]
     Lost(#[n(0)] ClusterTime, #[n(1)] Object),
 }
@@ -56,28 +54,25 @@ pub enum Verdict {
 /// A request that could not be applied.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Held {
-    /// What it is about.
     #[n(0)]
     pub topic: Topic,
-    /// The number of its refusal.
+    /// The error code of the rejection.
     #[n(1)]
     pub code: u32,
-    /// Who made it.
     #[n(2)]
     pub author: Actor,
-    /// Whose data it concerns.
     #[n(3)]
     pub patient: Option<PatientId>,
-    /// What it would have changed.
+    /// The object that the request would have changed.
     #[n(4)]
     pub object: Object,
-    /// The item of the request that it built on. It opens one of its own if that one is closed or full.
+    /// The pending item of the request that this one built on. If that item is closed or full, this request opens its own.
     #[n(5)]
     pub joins: Option<RequestId>,
-    /// Whose key seals `content`.
+    /// The owner of the key that encrypts `content`.
     #[n(6)]
     pub owner: KeyOwner,
-    /// The request.
+    /// The encrypted request.
     #[n(7)]
     pub content: Sealed,
 }
@@ -134,7 +129,7 @@ impl NoteDelivery {
         Done::unlisted(changes)
     }
 
-    /// The item with this request counted in.
+    /// Returns the pending item that includes this request: the one that it joins, or a new one.
     fn item_for(&self, case: &Case<'_>, held: &Held) -> Result<PendingRow, ViewFault> {
         let Held { topic, code, author, patient, object, .. } = *held;
         let new = PendingRow { code, author, patient, ..self.origin.item(case, topic, object) };

@@ -1,4 +1,5 @@
-//! A person closes a pending item. What they decided to apply has been sent before, as ordinary requests in their own name.
+//! A person closes a pending item. Any requests that they chose to apply were already sent, as ordinary requests in their own
+//! name.
 
 use super::rows::{self, Fate, ResultRow};
 use crate::id::RequestId;
@@ -13,13 +14,12 @@ use minicbor::{Decode, Encode};
 /// Closes an item, and deletes the requests that it held.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Resolve {
-    /// Which.
     #[n(0)]
     pub id: RequestId,
-    /// How many requests the person saw in it. Nobody decides about one that joined later.
+    /// The number of requests that the person saw in the item, so that nobody decides about a request that joined later.
     #[n(1)]
     pub seen_count: u32,
-    /// Otherwise they were applied.
+    /// `false` means that the requests were applied.
     #[n(2)]
     pub discard: bool,
 }

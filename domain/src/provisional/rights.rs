@@ -1,4 +1,5 @@
-//! Who resolves pending items. The table lets a role near the items of its unit, and the item's topic narrows that.
+//! Permissions to resolve pending items. The table of rights admits a role to its unit's items, and the item's topic narrows
+//! that.
 
 use super::rows::{PendingRow, Topic};
 use crate::outcome::Rejection;
@@ -17,12 +18,12 @@ pub(crate) const fn scope(role: Role, action: Action) -> Scope {
 }
 
 impl PendingRow {
-    /// Whether its author had lost their access. No program decides about such an item.
+    /// Whether the item's author had lost their access. No program may resolve such an item.
     pub fn needs_approval(&self) -> bool {
         self.code == Rejection::NeedsApproval.code()
     }
 
-    /// Whether this role may let its requests take effect.
+    /// Whether this role may apply the item's requests.
     pub fn may_apply(&self, role: Role) -> bool {
         let is_program = role == Integration && !self.needs_approval();
         match self.topic {
@@ -37,7 +38,8 @@ impl PendingRow {
         }
     }
 
-    /// Whether this role may drop them. The data protection officer decides about a photograph whose consent has ended.
+    /// Whether this role may discard the item's requests. The data protection officer decides about a photograph whose consent
+    /// has ended.
     pub fn may_discard(&self, role: Role) -> bool {
         let lacks_consent = [Rejection::Revoked.code(), Rejection::NotCovered.code()].contains(&self.code);
         if self.topic == Topic::File && lacks_consent { role == Dpo } else { self.may_apply(role) }

@@ -17,59 +17,58 @@ use crate::view::{Changes, Order, View, ViewFault};
 use crate::{directory, members};
 use minicbor::{Decode, Encode};
 
-/// What became of a provisional request.
+/// The result of a provisional request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ResultRow {
-    /// Which content the request had.
+    /// Identifies the request's content.
     #[n(0)]
     pub tag: Tag,
-    /// When the unit took it.
+    /// When the unit accepted the request.
     #[n(1)]
     pub made_at: ClusterTime,
     /// When `fate` was last written.
     #[n(2)]
     pub decided_at: ClusterTime,
-    /// How it stands.
     #[n(3)]
     pub fate: Fate,
 }
 
-/// How a delivered request stands.
+/// The state of a delivered request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Fate {
-    /// It took effect, or everything was as it asked.
+    /// The request took effect, or the state was already as it asked.
     #[n(0)]
     Confirmed {
-        /// Replaces its provisional version in the requests that built on it.
+        /// Replaces the request's provisional version in the requests that built on it.
         #[n(0)]
         version: u32,
     },
-    /// It waits for a person.
+    /// The request waits for a person's decision.
     #[n(1)]
     Held {
-        /// The item that holds it.
+        /// The pending item that holds the request.
         #[n(0)]
         pending: RequestId,
-        /// The number of its refusal.
+        /// The error code of the rejection.
         #[n(1)]
         code: u32,
     },
-    /// A person applied it.
+    /// A person applied the request.
     #[n(2)]
     Resolved,
-    /// A person discarded it.
+    /// A person discarded the request.
     #[n(3)]
     Discarded,
-    /// It was refused, and there is nothing for a person to decide: a sign-in.
+    /// The request was rejected, and a person has nothing to decide, as with a sign-in.
     #[n(4)]
     Refused {
-        /// The number of the refusal.
+        /// The error code of the rejection.
         #[n(0)]
         code: u32,
     },
 }
 
-/// What a pending item is about. It decides who resolves the item.
+/// The subject of a pending item, which decides who may resolve the item.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Topic {
@@ -79,7 +78,7 @@ pub enum Topic {
     /// A registration, or a correction of one.
     #[n(1)]
     Patient,
-    /// The patient entered, and another one has the same CPF.
+    /// The patient was registered, but another patient has the same CPF.
     #[n(2)]
     SameCpf,
     /// A record or a consent.
@@ -91,16 +90,16 @@ pub enum Topic {
     /// The end of a person's access.
     #[n(5)]
     Access,
-    /// New objects entered although their author had lost their access.
+    /// New objects were stored although their author had lost their access.
     #[n(6)]
     Review,
-    /// Work may be lost with a node or a damaged file.
+    /// Work may have been lost with a node or a damaged file.
     #[n(7)]
     Lost,
 }
 
 impl Topic {
-    /// As operators and scripts read it.
+    /// Returns the name that operators and scripts see.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Booking => "booking",
@@ -115,46 +114,43 @@ impl Topic {
     }
 }
 
-/// Something that waits for a person: a *Pendência*.
+/// A pending item (*Pendência*): provisional work that waits for a person's decision.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PendingRow {
-    /// Its id.
     #[n(0)]
     pub id: RequestId,
-    /// Where the work was done.
+    /// The unit in which the work was done.
     #[n(1)]
     pub unit: UnitId,
-    /// What it is about.
     #[n(2)]
     pub topic: Topic,
-    /// The number of the refusal, or 0.
+    /// The error code of the rejection, or 0.
     #[n(3)]
     pub code: u32,
-    /// When its first request was made.
+    /// When the item's first request was made.
     #[n(4)]
     pub made_at: ClusterTime,
-    /// When its last one was.
+    /// When the item's last request was made.
     #[n(5)]
     pub last_made_at: ClusterTime,
-    /// When the log received it.
+    /// When the item entered the Raft log.
     #[n(6)]
     pub opened_at: ClusterTime,
-    /// The node that delivered it.
+    /// The node that delivered the request.
     #[n(7)]
     pub node: NodeId,
-    /// Who made its first request.
+    /// The author of the item's first request.
     #[n(8)]
     pub author: Actor,
-    /// Whose data it concerns.
     #[n(9)]
     pub patient: Option<PatientId>,
-    /// What its requests are about.
+    /// The object that the item's requests concern.
     #[n(10)]
     pub object: Object,
     /// The patient with the same CPF.
     #[n(11)]
     pub other_patient: Option<PatientId>,
-    /// How many requests it stands for.
+    /// The number of requests that the item stands for.
     #[n(12)]
     pub count: u32,
 }
@@ -162,10 +158,9 @@ pub struct PendingRow {
 /// One request that a pending item holds.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StepRow {
-    /// Its id.
     #[n(0)]
     pub request: RequestId,
-    /// Whose key seals it: the patient's, or the unit's if the network does not know the patient.
+    /// The owner of the key that encrypts `content`: the patient, or the unit if the cluster does not know the patient.
     #[n(1)]
     pub owner: KeyOwner,
     /// The request as the outbox had it.
@@ -177,7 +172,7 @@ pub(super) fn result_key(request: RequestId) -> Vec<u8> {
     key(prefix::REQUEST_RESULT, &[request.as_bytes()])
 }
 
-/// What became of a provisional request; `None` until it is delivered.
+/// Returns the result of a provisional request; `None` until the request is delivered.
 pub fn request_result(view: &dyn View, request: RequestId) -> Result<Option<ResultRow>, ViewFault> {
     read(view, &result_key(request))
 }
@@ -190,7 +185,6 @@ pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) -> Vec<u8> {
     key(prefix::PENDING_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
 }
 
-/// One open item.
 pub fn pending_item(view: &dyn View, id: RequestId) -> Result<Option<PendingRow>, ViewFault> {
     read(view, &pending_key(id))
 }
@@ -237,13 +231,13 @@ pub(super) fn served_unit_key(node: NodeId) -> Vec<u8> {
     key(prefix::SERVED_UNIT, &[&node.0.to_be_bytes()])
 }
 
-/// The unit that a node has said it serves.
+/// Returns the unit that a node has declared that it serves.
 pub fn served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
     read(view, &served_unit_key(node))
 }
 
-/// The unit whose provisional work a node takes: the one that it has said it serves, else the one that is named like its site,
-/// else like the node. An off-site node has none.
+/// Returns the unit whose provisional work a node accepts: the declared unit, or else the one named like the node's site, or else
+/// the one named like the node. An off-site node has none.
 pub fn home_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
     let Some(row) = members::rows::node(view, node)?.filter(|row| row.description.keyed) else { return Ok(None) };
     if let Some(unit) = served_unit(view, node)? {

@@ -15,7 +15,8 @@ use crate::view::{Changes, View, ViewFault};
 use crate::{directory, patients};
 use minicbor::{Decode, Encode};
 
-/// A new document. The same again (patient, unit, kind, time) changes nothing; its sealed bytes never compare.
+/// Adds a record. Repeating the command with the same patient, unit, kind and time changes nothing; the encrypted content is
+/// never compared.
 pub(crate) struct AddRecord<'a> {
     pub(crate) record: &'a RecordId,
     pub(crate) patient: &'a PatientId,
@@ -72,7 +73,7 @@ impl Rule for AddRecord<'_> {
     }
 }
 
-/// A correction: a new version with author and reason; the old one stays.
+/// Corrects a record with a new version, which has an author and a reason. The old version stays.
 pub(crate) struct AmendRecord<'a> {
     pub(crate) record: &'a RecordId,
     pub(crate) seen_version: &'a u32,
@@ -108,7 +109,7 @@ impl Rule for AmendRecord<'_> {
 }
 
 impl AmendRecord<'_> {
-    /// The record, if nobody has changed it since the author saw it.
+    /// Returns the record, if nobody has changed it since the author saw it.
     fn seen_row(&self, view: &dyn View) -> Result<RecordRow, Stop> {
         let row = rows::record(view, *self.record)?.ok_or(Rejection::Unknown { what: What::Record })?;
         if row.version != *self.seen_version && !planted(Bug::StaleRecord) {
@@ -143,22 +144,21 @@ impl AmendRecord<'_> {
 /// Takes a record out of the chart, or brings it back. Either is a new version with author and reason.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
-    /// Which.
     #[n(0)]
     pub record: RecordId,
     /// The version that the author saw.
     #[n(1)]
     pub seen_version: u32,
-    /// Why. Must not be empty.
+    /// Must not be empty.
     #[n(2)]
     pub reason: Sealed,
-    /// The document, sealed again: a frame opens only as the version that it was sealed for.
+    /// The document, encrypted again, because a frame decrypts only as the version that it was encrypted for.
     #[n(3)]
     pub content: Sealed,
-    /// The record belongs in the chart after all.
+    /// Brings the record back into the chart.
     #[n(4)]
     pub undo: bool,
-    /// The date of the document, if an undo brings back one that had another.
+    /// The date to restore, if an undo brings back a document that had a different date.
     #[n(5)]
     pub authored_at: Option<ClusterTime>,
 }

@@ -17,68 +17,62 @@ use std::ops::RangeInclusive;
 /// A record: structure only. The document is in the row of each version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RecordRow {
-    /// About whom.
     #[n(0)]
     pub patient: PatientId,
-    /// Who keeps it.
+    /// The unit that keeps the record.
     #[n(1)]
     pub unit: UnitId,
     /// Kind of document, e.g. `Observation`.
     #[n(2)]
     pub kind: String,
-    /// When it was written or observed, as its author says.
+    /// When the document was written or observed, according to its author.
     #[n(3)]
     pub authored_at: ClusterTime,
     /// The current version, from 1.
     #[n(4)]
     pub version: u32,
-    /// The version that took it out of the chart; `None` while it counts, and always below level 5.
+    /// The version that took the record out of the chart. `None` while the record is in the chart, and always below level 5.
     #[n(5)]
     pub withdrawn_in: Option<u32>,
 }
 
-/// One version of a record; never written again.
+/// One immutable version of a record.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RecordVersionRow {
-    /// When it was written.
     #[n(0)]
     pub at: ClusterTime,
-    /// Its author.
     #[n(1)]
     pub by: ActorId,
-    /// Why the version before was corrected; `None` for the first.
+    /// Why the previous version was corrected; `None` for the first version.
     #[n(2)]
     pub reason: Option<Sealed>,
-    /// The sender's bytes, sealed under the patient's key.
+    /// The sender's bytes, encrypted with the patient's key.
     #[n(3)]
     pub content: Sealed,
-    /// What [`RecordRow::withdrawn_in`] was at this version.
+    /// The value of [`RecordRow::withdrawn_in`] at this version.
     #[n(4)]
     pub withdrawn_in: Option<u32>,
-    /// When a unit that was cut off took it; `at` is the time of its delivery.
+    /// When a cut-off unit accepted this version. `at` is then the time of its delivery.
     #[n(5)]
     pub made_at: Option<ClusterTime>,
-    /// What [`RecordRow::authored_at`] was before, if this version has changed it.
+    /// The previous value of [`RecordRow::authored_at`], if this version changed it.
     #[n(6)]
     pub former_date: Option<ClusterTime>,
 }
 
-/// Key of a record's row.
 pub fn record_key(id: RecordId) -> Vec<u8> {
     key(prefix::RECORD, &[id.as_bytes()])
 }
 
-/// A record.
 pub fn record(view: &dyn View, id: RecordId) -> Result<Option<RecordRow>, ViewFault> {
     read(view, &record_key(id))
 }
 
-/// Key of one version of a record.
 pub fn record_version_key(id: RecordId, version: u32) -> Vec<u8> {
     key(prefix::RECORD_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
 }
 
-/// One version of a record, from 1.
+/// Returns one version of a record. Versions count from 1.
 pub fn record_version(view: &dyn View, id: RecordId, version: u32) -> Result<Option<RecordVersionRow>, ViewFault> {
     read(view, &record_version_key(id, version))
 }
@@ -93,22 +87,20 @@ pub fn former_date(view: &dyn View, id: RecordId, version: u32) -> Result<Option
     Ok(None)
 }
 
-/// Key of the mark by which a patient's records are found in order of time.
+/// The key of the index row that orders a patient's records by time.
 pub fn record_by_patient_key(patient: PatientId, authored_at: ClusterTime, id: RecordId) -> Vec<u8> {
     key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes(), &authored_at.to_key(), id.as_bytes()])
 }
 
-/// A place in a patient's records: the last one of a page.
+/// A cursor into a patient's records: the last record of a page.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct RecordCursor {
-    /// When that record was authored.
     pub authored_at: ClusterTime,
-    /// That record.
     pub record: RecordId,
 }
 
-/// Records of a patient by the time they were authored, oldest first or newest first, within `authored` if given,
-/// beyond `after` in that order, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) of a patient's records, sorted in `order` by the time they were authored.
+/// Starts beyond `after`, and stays within `authored` if given.
 pub fn records_of_patient(
     view: &dyn View,
     patient: PatientId,

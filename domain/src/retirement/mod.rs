@@ -1,7 +1,7 @@
-//! Taking a unit, a professional or a room out of use, and back. This is an area of its own because the rule reads the
-//! agenda, which itself stands on the directory.
+//! Takes a unit, a professional or a room out of use, or puts it back. This is an area of its own because the rule reads the
+//! agenda, which itself depends on the directory.
 //!
-//! A retired entry keeps its past. Only bookings that end after the retirement are refused (`agenda::is_retired`).
+//! A retired entry keeps its history. Only bookings that end after the retirement are refused (`agenda::is_retired`).
 
 use crate::agenda::join_unit_blocks;
 use crate::agenda::rows::{self as agenda, AgendaOf, AgendaShow};
@@ -17,13 +17,12 @@ use crate::trail::Action;
 use crate::view::{View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Retires an entry of the directory. No patient may still be expected there.
+/// Retires an entry of the directory. The entry must have no open bookings.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Retire {
-    /// What goes out of use.
     #[n(0)]
     pub entry: EntryId,
-    /// Puts it back into use.
+    /// Puts the entry back into use.
     #[n(1)]
     pub undo: bool,
 }
@@ -63,7 +62,7 @@ impl Rule for Retire {
     }
 }
 
-/// The earliest booking that is neither over nor finished.
+/// Returns the earliest booking that has neither ended nor been closed.
 fn first_open_booking(view: &dyn View, entry: EntryId, now: ClusterTime) -> Result<Option<AppointmentId>, ViewFault> {
     let of = match entry {
         EntryId::Unit(id) => AgendaOf::Unit(id),
@@ -73,6 +72,6 @@ fn first_open_booking(view: &dyn View, entry: EntryId, now: ClusterTime) -> Resu
     let coming = Interval { start: now, end: ClusterTime::MAX };
     let held = agenda::agenda(view, of, coming, AgendaShow::Held, None, PAGE_ROWS_MAX)?;
     let open = held.iter().find(|(_, row)| row.state != AppointmentState::Closed);
-    // A full page of finished bookings may hide an open one behind it.
+    // A full page of closed bookings may hide an open one behind it.
     Ok(open.or(held.get(PAGE_ROWS_MAX - 1)).map(|(id, _)| *id))
 }

@@ -1,4 +1,4 @@
-//! The steps before the switch: who asks for new keys, who agrees, and who stops it.
+//! The steps of a key rotation before the switch: proposing, confirming and cancelling it.
 
 use super::rows::{self, Cause, RotationRow, Stage};
 use crate::bounds::{MEMBERS_MAX, contents, hold, ids};
@@ -17,22 +17,21 @@ use crate::{keys, people, waits};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// The keys of all rotations fit one page of rows.
+/// Limits the epochs, so that the keys of all rotations fit into one page of rows.
 const EPOCHS_MAX: u32 = 400;
 
-/// An operator asks for new keys. Unless it is lost, the node has checked the current paper passphrase.
+/// An operator requests new keys. The node has checked the current recovery key, unless that key is lost.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Propose {
-    /// Names the new root key.
+    /// The id of the new root key.
     #[n(0)]
     pub root: KeyId,
-    /// That key under the new paper passphrase.
+    /// The new root key, encrypted with the new recovery key.
     #[n(1)]
     pub recovery_slot: Sealed,
-    /// Why.
     #[n(2)]
     pub cause: Cause,
-    /// The units that the operator vouches for. They must be all that are members, because each member can fetch the key.
+    /// The units that the operator vouches for. They must be exactly the member units, because each member can fetch the key.
     #[n(3)]
     pub units: Vec<NodeId>,
 }
@@ -77,17 +76,17 @@ impl Rule for Propose {
         };
         let mut edit = Edit::new(case.view);
         edit.put(rows::rotation_key(), &row);
-        // A machine that joined with an older token would get the new key without the operator's word.
+        // A server that joined with an older token would get the new key although the operator has not vouched for it.
         join_tokens(case.view, PAGE_ROWS_MAX)?.iter().for_each(|row| edit.delete(join_token_key(&row.token)));
         announce_in(case, &mut edit, Sensitive::RotationProposed)?;
         Ok(Done::changed(epoch, edit.into_changes()))
     }
 }
 
-/// A node has opened a recovery slot with what an operator typed.
+/// Records that a node has decrypted a recovery slot with the recovery key that an operator typed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NotePaper {
-    /// The root key of a proposed rotation; `None` for the current paper passphrase.
+    /// The root key of the proposed rotation whose recovery key was typed; `None` for the current recovery key.
     #[n(0)]
     pub proposed: Option<KeyId>,
 }
@@ -182,7 +181,8 @@ fn cancel(case: &Case<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(),
     announce_in(case, edit, Sensitive::RotationCancelled)
 }
 
-/// The operator of a rotation knows its recovery key, so it is cancelled. Without its manager, it waits for another one.
+/// Reacts to the end of `author`'s access. A rotation that they proposed is cancelled, because they know its recovery key. One
+/// that they confirmed waits for another manager.
 pub(crate) fn end_rotation_by(case: &Case<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     let Some(row) = rows::rotation(edit)?.filter(|row| row.stage == Stage::Proposed) else { return Ok(()) };
     if row.proposed_by.id == author {
@@ -193,7 +193,7 @@ pub(crate) fn end_rotation_by(case: &Case<'_>, edit: &mut Edit<'_>, author: Acto
     Ok(())
 }
 
-/// The unit that sends this has that root key in a slot. No unit hands it the key again.
+/// The proposing unit reports that it has this root key in a slot. No unit hands it the key again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteRoot(#[n(0)] pub KeyId);
 

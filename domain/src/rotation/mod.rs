@@ -1,11 +1,11 @@
-//! Replaces the root key, the epoch and the paper passphrase of a running network (docs/decisions/security.md).
+//! Replaces the root key, the epoch and the recovery key of a running cluster (docs/decisions/security.md).
 //!
 //! ```text
-//! Propose ─► NotePaper: typed back ─► Confirm: a manager ─► a wait, if the paper or the stick is lost
+//! Propose ─► NotePaper: typed back ─► Confirm: a manager ─► a wait, if the recovery key or the CA drive is lost
 //!    └──────────────── Cancel ─────────────────┘              │
 //!                                                           Switch ─► Rewrap … ─► the former epoch is gone ─► purge
 //! ```
-//! The root key itself never enters the log. Units fetch it from each other, and say so with `NoteRoot`.
+//! The root key itself never enters the log. Units fetch it from each other, and report that with `NoteRoot`.
 
 mod decision;
 mod restore;

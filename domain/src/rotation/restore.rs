@@ -1,4 +1,4 @@
-//! Fits the rows of rotations to the keys that a restore has put back, which may be newer than the restored time.
+//! Adjusts the rotation rows to the keys that a restore has put back, which may be newer than the restored time.
 
 use super::rows::{self, RotationRow, Stage};
 use crate::keys::rows::{self as keys, KeyOwner};
@@ -9,8 +9,8 @@ use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
 use minicbor::bytes::ByteVec;
 
-/// `epoch` is that of the keys in `view`. A rotation that has not switched is cancelled, because no restored node has its
-/// root key. A rewrapping begins again.
+/// Returns the changes that fit the rotation rows to `epoch`, the epoch of the keys in `view`. A rotation that has not switched
+/// is cancelled, because no restored node has its root key. An unfinished rewrapping starts over.
 ///
 /// # Errors
 /// The rows cannot be read.

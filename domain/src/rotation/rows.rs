@@ -4,8 +4,8 @@
 //! de epoch u32    ClusterTime: when a rotation without an exposure began this epoch
 //! ea              RotationRow: the latest one
 //! eb node u64     KeyId: the newest root key that the node has in a slot
-//! ef              ClusterTime: when the paper passphrase was last typed
-//! ef epoch u32    ClusterTime: when the paper of that epoch was made, from format level 6 on
+//! ef              ClusterTime: when the recovery key was last typed
+//! ef epoch u32    ClusterTime: when the recovery key of that epoch was made, from format level 6 on
 //! ```
 
 use crate::id::{KeyId, NodeId};
@@ -18,85 +18,82 @@ use crate::view::{View, ViewFault};
 use crate::waits;
 use minicbor::{Decode, Encode};
 
-/// A loss of the paper is noticed within a year.
+/// A yearly check reveals a lost recovery key within a year.
 const PAPER_CHECK_EVERY_MS: i64 = 365 * 86_400_000;
 
 /// Why the keys change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Cause {
-    /// Somebody may have the secrets: a thief, a former operator, or a person who saw the paper.
+    /// Somebody may have the secrets: a thief, a former operator, or a person who saw the recovery key.
     #[n(0)]
     Exposed,
-    /// Nobody has the paper passphrase, so the authority's stick is useless too.
+    /// The recovery key is lost, which makes the CA drive useless too.
     #[n(1)]
     PaperLost,
-    /// Nobody has the authority's stick.
+    /// The CA drive is lost.
     #[n(2)]
     StickLost,
-    /// Only the paper is to change, because it is worn, for example. Authenticators and accounts stay valid.
+    /// Only the recovery key needs replacing, for example because its paper is worn. Authenticators and accounts stay valid.
     #[n(3)]
     NotExposed,
 }
 
-/// How far a rotation is.
+/// The progress of a key rotation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Stage {
-    /// The former keys are still in use, and it can be cancelled.
+    /// The former keys are still in use, and the rotation can be cancelled.
     #[n(0)]
     Proposed,
-    /// Nothing changed.
+    /// The rotation was cancelled at this time, and no key changed.
     #[n(1)]
     Cancelled(#[n(0)] ClusterTime),
     /// The new keys are in use since `at`.
     #[n(2)]
     Switched {
-        /// The time of the switch.
         #[n(0)]
         at: ClusterTime,
-        /// Set once no key is wrapped under the former epoch: the purge that removes it from the nodes' files.
+        /// The number of the purge that removes the former epoch from the nodes' files. Set once no key is wrapped under that
+        /// epoch.
         #[n(1)]
         purge: Option<u64>,
     },
 }
 
-/// One rotation.
+/// One key rotation.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RotationRow {
-    /// The epoch that it begins.
+    /// The epoch that the rotation begins.
     #[n(0)]
     pub epoch: u32,
-    /// Names the new root key, and with it this rotation.
+    /// The id of the new root key, which also identifies this rotation.
     #[n(1)]
     pub root: KeyId,
-    /// That key under the new paper passphrase.
+    /// The new root key, encrypted with the new recovery key.
     #[n(2)]
     pub recovery_slot: Sealed,
-    /// Why.
     #[n(3)]
     pub cause: Cause,
-    /// The operator.
+    /// The operator who proposed the rotation.
     #[n(4)]
     pub proposed_by: Actor,
-    /// When.
     #[n(5)]
     pub proposed_at: ClusterTime,
-    /// The operator has typed the new paper passphrase back.
+    /// The operator has typed the new recovery key back in.
     #[n(6)]
     pub is_paper_typed: bool,
-    /// The manager.
+    /// The manager who confirmed the rotation.
     #[n(7)]
     pub confirmed_by: Option<Actor>,
-    /// The minute of the wait clock from which it may switch; set with the confirmation.
+    /// The minute of the wait clock from which the rotation may switch. The confirmation sets it.
     #[n(8)]
     pub due_minute: u64,
-    /// How far it is.
     #[n(9)]
     pub stage: Stage,
 }
 
 impl RotationRow {
-    /// Whether it is neither cancelled nor finished.
+    /// Whether the rotation is neither cancelled nor finished.
     pub const fn is_under_way(&self) -> bool {
         matches!(self.stage, Stage::Proposed | Stage::Switched { purge: None, .. })
     }
@@ -143,7 +140,7 @@ pub(super) fn paper_checked_key() -> Vec<u8> {
     key(prefix::PAPER_CHECKED, &[])
 }
 
-/// When somebody last typed the current paper passphrase. The installation counts as the first time.
+/// Returns when somebody last typed the current recovery key. The installation counts as the first time.
 pub fn paper_checked_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
     Ok(read(view, &paper_checked_key())?.or(cluster(view)?.map(|row| row.created_at)))
 }
@@ -152,7 +149,7 @@ pub(super) fn paper_made_key(epoch: u32) -> Vec<u8> {
     key(prefix::PAPER_CHECKED, &[&epoch.to_be_bytes()])
 }
 
-/// When the paper with this number was made, if that is known. A paper has the number of its epoch.
+/// Returns when the recovery key with this number was made, if that is known. A recovery key has the number of its epoch.
 pub fn paper_made_at(view: &dyn View, number: u32) -> Result<Option<ClusterTime>, ViewFault> {
     if number == 1 {
         return Ok(cluster(view)?.map(|row| row.created_at));
@@ -161,7 +158,7 @@ pub fn paper_made_at(view: &dyn View, number: u32) -> Result<Option<ClusterTime>
     Ok(read(view, &paper_made_key(number))?.or(latest.map(|row| row.proposed_at)))
 }
 
-/// Whether the operator should type the paper passphrase again.
+/// Whether the operator should type the recovery key again.
 pub fn is_paper_check_due(view: &dyn View, now: ClusterTime) -> Result<bool, ViewFault> {
     let now = time_of_day(view, now)?;
     Ok(paper_checked_at(view)?.is_some_and(|at| now.millis().saturating_sub(at.millis()) > PAPER_CHECK_EVERY_MS))

@@ -1,4 +1,4 @@
-//! The entry that switches to the new keys, and the batches that wrap every data key anew.
+//! The entry that switches to the new keys, and the batches that rewrap every data key.
 
 use super::decision::proposed;
 use super::rows::{self, Cause, RotationRow, Stage};
@@ -19,16 +19,16 @@ use crate::{people, purge};
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
-/// So many wrapped keys fit one log entry.
+/// This many wrapped keys fit into one log entry.
 pub const REWRAP_KEYS_MAX: usize = 256;
 
 /// A unit that holds both root keys puts the new one into use. Each key here is wrapped under the new epoch.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Switch {
-    /// Names the rotation.
+    /// The id of the new root key, which identifies the rotation.
     #[n(0)]
     pub root: KeyId,
-    /// The new epoch's key under the new root key.
+    /// The new epoch's key, encrypted with the new root key.
     #[n(1)]
     pub epoch_key: Sealed,
     /// See [`KeyOwner::FormerEpoch`].
@@ -40,7 +40,7 @@ pub struct Switch {
     /// See [`KeyOwner::Archive`].
     #[n(4)]
     pub archive: WrappedKey,
-    /// For nodes and disks that have no root key.
+    /// The cluster's keys for nodes and disks that have no root key.
     #[n(5)]
     pub network_keys: NetworkKeys,
 }
@@ -101,8 +101,8 @@ impl Rule for Switch {
     }
 }
 
-/// Data keys under the current epoch. The rule itself looks for keys that are left, and deletes the former epoch only when
-/// it has found none, so no batch can leave a key behind.
+/// Stores data keys that were rewrapped under the current epoch. The rule itself searches for remaining keys, and deletes the
+/// former epoch only when it finds none, so no batch can leave a key behind.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Rewrap(#[n(0)] pub Vec<(KeyOwner, WrappedKey)>);
 
@@ -148,7 +148,7 @@ impl Rule for Rewrap {
     }
 }
 
-/// The keys for the next [`Rewrap`], which may be none; `None` if no rotation needs one.
+/// Returns the keys for the next [`Rewrap`], which may be an empty list, or `None` if no rotation needs rewrapping.
 ///
 /// # Errors
 /// The rows cannot be read.

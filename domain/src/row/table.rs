@@ -11,7 +11,7 @@
 macro_rules! with_table {
     ($reader:ident) => {
         $reader! {
-            // The network, its keys and its members
+            // The cluster, its keys and its members
             CLUSTER = 0x10: (cluster::ClusterRow, 1, Untouched);
             RECOVERY_SLOT = 0x11: (Sealed, 1, Untouched);
             EPOCH_KEY = 0x12: (Sealed, 1, Untouched);
@@ -67,7 +67,7 @@ macro_rules! with_table {
             OBJECTION = 0x5b: (rows::ObjectionRow, 5, Deleted);
             CONSENT_UNDONE = 0x5c: (Mark, 5, Deleted);
 
-            // Kept answers and the audit trail
+            // Stored outcomes and the audit trail
             OUTCOME = 0x60: (rows::StoredOutcome, 1, DeletedLater);
             OUTCOME_EXPIRY = 0x61: (Mark, 1, Updated);
             AUDIT = 0x70: (audit::AuditRun, 1, Kept);
@@ -159,7 +159,7 @@ macro_rules! with_table {
             PENDING_STEP = 0xd3: (rows::StepRow, 5, KeptSealed);
             SERVED_UNIT = 0xd4: (UnitId, 5, Untouched);
 
-            // The door
+            // The gateway
             DOOR = 0xd8: (door::Door, 6, Untouched);
             BROWSER = 0xd9: (door::Browser, 6, Untouched);
 
@@ -170,7 +170,7 @@ macro_rules! with_table {
             // Rotations without an exposure
             UNEXPOSED_EPOCH = 0xde: (ClusterTime, 6, Untouched);
 
-            // Network time that is ahead
+            // Cluster time that is ahead
             TIME_OF_DAY = 0xdf: (time_of_day::TimeOfDayRow, 6, Untouched);
 
             // Erasure, rotation and purge

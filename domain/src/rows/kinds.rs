@@ -19,40 +19,39 @@ use std::fmt;
 /// The declaration of one kind of row.
 #[derive(Clone, Copy, Debug)]
 pub struct RowKind {
-    /// The name of its constant in [`prefix`].
+    /// The name of the kind's constant in [`prefix`].
     pub name: &'static str,
-    /// The first byte of its keys.
+    /// The first byte of the kind's keys.
     pub prefix: u8,
-    /// The second byte of its keys, if several kinds share the first.
+    /// The second byte of the kind's keys, if several kinds share the first.
     pub second: Option<u8>,
-    /// The key says everything, and the value is empty.
+    /// The row is a marker: its key holds all the information, and its value is empty.
     pub is_mark: bool,
-    /// A network below this format level has no such row.
+    /// A cluster below this format level has no such row.
     pub level: u32,
-    /// What the erasure of a patient does to it.
     pub on_erasure: OnErasure,
     reencode: fn(&[u8]) -> Result<Reencoded, DecodeError>,
 }
 
-/// What the erasure of a patient does to a kind of row. A *patient's row* holds the id of the patient, or that of one of their
+/// The effect of a patient's erasure on a kind of row. A *patient's row* holds the id of the patient, or that of one of their
 /// bookings, records, consents, files or pending items.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OnErasure {
-    /// No row is a patient's, and an erasure changes none.
+    /// No row belongs to a patient, and an erasure changes none.
     Untouched,
-    /// No row is a patient's, but an erasure changes counters or records its own progress here.
+    /// No row belongs to a patient, but an erasure changes counters or records its own progress here.
     Updated,
     /// The patient's rows are gone after the last sweep.
     Deleted,
-    /// The patient's rows go after the sweep, when the nodes delete the chunks or when a kept answer expires.
+    /// The patient's rows are deleted after the sweep, when the nodes delete the chunks or when a stored outcome expires.
     DeletedLater,
-    /// Some of the patient's rows are deleted. The others stay, and hold no sealed content.
+    /// Some of the patient's rows are deleted. The others stay, and hold no encrypted content.
     PartlyDeleted,
     /// The patient's row is replaced by one that says "erased".
     Stub,
-    /// The patient's rows stay. They hold no sealed content.
+    /// The patient's rows stay. They hold no encrypted content.
     Kept,
-    /// The patient's rows stay with their sealed content, which is unreadable only if the patient's key sealed it.
+    /// The patient's rows stay with their encrypted content, which becomes unreadable only if the patient's key encrypted it.
     KeptSealed,
 }
 
@@ -122,7 +121,7 @@ impl fmt::Display for RowKind {
 /// A value that was decoded and encoded again.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reencoded {
-    /// The value as this program writes it.
+    /// The value as this binary encodes it.
     pub bytes: Vec<u8>,
     /// Whether `bytes` decode to an equal value. If not, the encoder loses something.
     pub is_same_value: bool,
@@ -155,7 +154,7 @@ impl<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>> Value for T {
     }
 }
 
-/// The empty value of a row whose key says everything.
+/// The empty value of a marker row, whose key holds all the information.
 enum Mark {}
 
 impl Value for Mark {

@@ -11,21 +11,20 @@ use crate::trail::{Action, Module, Object};
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// Programs that one command tells of: above any network.
+/// The limit on nodes that one command reports on, far above the size of any cluster.
 pub const PROGRAMS_MAX: usize = 256;
 
-/// What one node's program can read and write.
+/// The format levels that one node's binary supports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Capability {
-    /// Which node.
     #[n(0)]
     pub node: NodeId,
-    /// The newest level that it reads and writes.
+    /// The newest level that the binary reads and writes.
     #[n(1)]
     pub newest: u32,
 }
 
-/// Nodes whose programs count: members, and those that joined and are not members yet.
+/// Returns the nodes whose binaries must support a new level: the members, and nodes that joined but are not members yet.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -34,7 +33,7 @@ pub fn nodes(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
     Ok(standings.into_iter().filter(|(_, standing)| *standing != Standing::Removed).map(|(node, _)| node).collect())
 }
 
-/// The level rises for good, if nobody changed it since `seen` and each node of the network was found to read the new one.
+/// Raises the format level for good, if it is still `seen` and every node of the cluster was found to support the new one.
 pub(crate) struct RaiseLevel<'a> {
     pub(crate) seen: &'a u32,
     pub(crate) to: &'a u32,
@@ -43,7 +42,7 @@ pub(crate) struct RaiseLevel<'a> {
 }
 
 impl Rule for RaiseLevel<'_> {
-    /// The version in the trail is the level.
+    /// The audit trail records the new level as the version.
     fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
@@ -52,7 +51,7 @@ impl Rule for RaiseLevel<'_> {
         *self.to
     }
 
-    /// It is written before the level is there, or it could never be raised.
+    /// The command must be writable below its own level, or the level could never be raised.
     fn level_to_write(&self) -> u32 {
         LEVEL_FIRST
     }

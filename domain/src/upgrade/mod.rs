@@ -1,6 +1,6 @@
-//! Raising the format level. A level is raised once every node that is a member, or is to be one, was found to run a program
-//! that reads it: programs are found out by whoever proposes, and here it is held against the rows that no such node was
-//! left out. It never falls. What the levels are and what waits for them is in [`level`](mod@crate::level).
+//! Raises the format level, once every present or future member was found to run a binary that supports the new level. The
+//! proposer collects what the binaries support, and the rule checks against the rows that no such node was left out. The level
+//! never falls. [`level`](mod@crate::level) lists the levels and their features.
 
 mod commands;
 

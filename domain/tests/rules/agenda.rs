@@ -1,4 +1,4 @@
-//! The overlap rule and the life cycle against a quadratic list of bookings.
+//! Checks the overlap rule and the appointment life cycle against a naive model: a list of bookings, compared pair by pair.
 
 use crate::world::*;
 use plantao_domain::agenda::{Overlap, Slot};
@@ -32,7 +32,7 @@ impl Booking {
     }
 }
 
-/// A list, and every rule said as plainly as possible.
+/// The naive model: a list of bookings, with every rule written as plainly as possible.
 #[derive(Default)]
 struct Naive(Vec<Booking>);
 
@@ -137,7 +137,7 @@ impl Naive {
         }
     }
 
-    /// Promise 2 of the design, looked at pair by pair.
+    /// Checks promise 2 of the design pair by pair.
     fn assert_nobody_is_booked_twice(&self) {
         for (n, a) in self.0.iter().enumerate() {
             for b in &self.0[..n] {
@@ -179,12 +179,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 150, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn every_answer_is_the_naive_list_s(raws in prop::collection::vec(any::<[u8; 8]>(), 1..100)) {
+    fn every_outcome_matches_the_naive_model(raws in prop::collection::vec(any::<[u8; 8]>(), 1..100)) {
         let mut world = World::new();
         let mut naive = Naive::default();
         for mut raw in raws {
             raw[0] %= 11;
-            // Ids are not nil: the list does not know that bound.
+            // Avoid nil ids, because the naive model does not check for them.
             raw[1] = 1 + raw[1] % 15;
             let command = command_of(raw);
             let expected = naive.decide(&command);
@@ -218,7 +218,7 @@ proptest! {
 }
 
 #[test]
-fn one_booking_ends_when_the_next_begins() {
+fn back_to_back_bookings_do_not_overlap() {
     let mut world = World::new();
     assert_eq!(world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse)), confirmed(1, true));
     assert_eq!(world.send(book(2, 1, slot(1, 1, 1, hours(10, 11)), Overlap::Refuse)), confirmed(1, true));
@@ -226,7 +226,7 @@ fn one_booking_ends_when_the_next_begins() {
 }
 
 #[test]
-fn a_refusal_names_what_is_taken_and_by_whom_across_units() {
+fn rejection_names_the_taken_resource_and_its_holder_across_units() {
     let mut world = World::new();
     world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     let taken = |resource| rejected(Rejection::SlotTaken { resource, holder: appointment(1) });
@@ -242,16 +242,16 @@ fn a_refusal_names_what_is_taken_and_by_whom_across_units() {
         assert_eq!(world.send(command), taken(resource));
     }
     assert_eq!(world.send(book(2, 2, slot(1, 1, 1, at_both), encaixe())), confirmed(1, true));
-    // What overlaps an encaixe must be one too.
+    // A booking that overlaps an overbooking (encaixe) must be an overbooking too.
     let after = book(3, 3, slot(1, 1, 2, hours(10, 11)), Overlap::Refuse);
     let resource = Resource::Practitioner(practitioner(1));
     assert_eq!(world.send(after), rejected(Rejection::SlotTaken { resource, holder: appointment(2) }));
 }
 
-/// The search is one range per resource: a booking of full length that began a day before must still be found, and
-/// more rows than one scan reads must not hide one.
+/// The search reads one range per resource. It must find a booking of the maximum length that began a day earlier, and a booking
+/// behind more rows than one scan reads.
 #[test]
-fn the_longest_booking_and_the_busiest_day_are_seen() {
+fn overlap_search_finds_the_longest_booking_and_covers_the_busiest_day() {
     let mut world = World::new();
     world.send(book(1, 1, slot(1, 1, 1, hours(0, 24)), Overlap::Refuse));
     let last = Interval { start: time(START + 24 * HOUR - 1), end: time(START + 25 * HOUR) };
@@ -269,9 +269,9 @@ fn the_longest_booking_and_the_busiest_day_are_seen() {
     assert_eq!(world.send(book(2, 2, slot(1, 1, 2, interval), Overlap::Refuse)), taken(209));
 }
 
-/// Whoever books again what was called off must not be told that it is booked.
+/// A client that repeats a booking which no longer holds its slot must not get a confirmation.
 #[test]
-fn the_same_booking_again_is_done_only_while_it_holds() {
+fn repeated_booking_is_confirmed_only_while_it_holds_its_slot() {
     let mut world = World::new();
     let same = || book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse);
     assert_eq!(world.send(same()), confirmed(1, true));
@@ -281,7 +281,7 @@ fn the_same_booking_again_is_done_only_while_it_holds() {
 }
 
 #[test]
-fn a_booking_costs_few_rows() {
+fn booking_writes_few_rows() {
     let mut world = World::new();
     let envelope = world.envelope(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     let rows = world.apply(&envelope).changes.values().filter(|value| value.is_some()).count();

@@ -1,4 +1,4 @@
-//! What the agenda can do from format level 5 on: corrections, blocks over bookings, and check-ins that open a chart.
+//! The agenda's features from format level 5 on: corrections, blocks over bookings, and check-ins that open a chart.
 
 use crate::world::*;
 use plantao_domain::agenda::{AmendAppointment, Amendment, Block, BlockTime, Earlier, Overlap, Returned};
@@ -129,7 +129,7 @@ fn document(seen_version: u32, text: &str) -> Command {
 }
 
 #[test]
-fn a_corrected_document_needs_level_7_is_found_by_its_tokens_and_goes_with_an_undo() {
+fn corrected_document_needs_level_7_is_found_by_its_tokens_and_is_reverted_by_an_undo() {
     assert_eq!(
         crate::erasure::clinic_at(6).send(document(1, "new")),
         rejected(Rejection::LevelTooLow { needs: 7, level: 6 })
@@ -146,7 +146,7 @@ fn a_corrected_document_needs_level_7_is_found_by_its_tokens_and_goes_with_an_un
 }
 
 #[test]
-fn a_cancelled_encaixe_returns_only_to_a_free_time() {
+fn cancelled_overbooking_returns_only_to_a_free_slot() {
     use plantao_domain::command::AppointmentState::{Booked, Cancelled};
     let (mut world, place) = (crate::erasure::clinic_at(7), slot(1, 1, 1, hours(9, 10)));
     for command in [book(1, 1, place, encaixe()), state(1, 1, Cancelled), book(2, 2, place, Overlap::Refuse)] {

@@ -1,4 +1,4 @@
-//! Every approval by two people, in one table.
+//! Checks every two-person approval, from one table.
 
 use crate::erasure::{self, done, manager, officer};
 use crate::upgrade::finalize;
@@ -15,16 +15,16 @@ use plantao_domain::rotation::Cause;
 use plantao_domain::{Actor, Command, Outcome, Rejection, rows};
 
 const LEVELS: [u32; 2] = [5, 6];
-/// A manager, officer and clinician, whom no lack of rights keeps from taking both steps.
+/// A person who is manager, officer and clinician at once, and so has the rights for both steps of an approval.
 const OWNER: u8 = 4;
 const OPERATOR: u8 = 5;
 
 struct Approval {
-    /// The network after the first step.
+    /// The cluster after the first step.
     world: World,
     first: Actor,
     second_step: Command,
-    /// The level from which the first step stops counting when that person leaves.
+    /// The level from which the first step stops counting when its author leaves.
     lapses_from: Option<u32>,
 }
 
@@ -32,7 +32,7 @@ fn clinic(level: u32) -> World {
     let mut world = computers::office();
     let people = [invite(OWNER, &[Manager, Dpo, Clinician], &[]), invite(OPERATOR, &[Operator], &[])];
     done(&mut world, people.into_iter().chain([erasure::hold(1), oversight::raise(1, OWNER, START)]));
-    // Erasure 1 is a doubted one.
+    // Erasure 1 is a doubted erasure.
     let (hidden, _) = privacy::hide(&world.rows, &[(key(3), time(START))].into(), time(START)).unwrap();
     world.rows.write(&hidden);
     if level > 5 {
@@ -94,7 +94,7 @@ fn every_approval_needs_another_person() {
 fn a_dismissed_person_cannot_be_the_second() {
     for Approval { mut world, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
         dismiss(&mut world, manager());
-        // The review of an alert leaves this to the node, which refuses the ended session.
+        // For the review of an alert, the node does this check: it refuses the ended session.
         let is_checked = !matches!(second_step, Command::ReviewAlert(_));
         let outcome = world.send_as(manager(), second_step.clone());
         assert_eq!(outcome == rejected(Rejection::Denied), is_checked, "{second_step:?}");
@@ -102,7 +102,7 @@ fn a_dismissed_person_cannot_be_the_second() {
 }
 
 #[test]
-fn the_step_of_a_dismissed_first_person_lapses_as_the_table_says() {
+fn dismissed_first_approvers_step_lapses_from_the_listed_level() {
     for level in LEVELS {
         for Approval { mut world, first, second_step, lapses_from } in approvals(level) {
             let approved = world.clone().send_as(manager(), second_step.clone());
@@ -113,7 +113,7 @@ fn the_step_of_a_dismissed_first_person_lapses_as_the_table_says() {
     }
 }
 
-/// Each way in which `first` loses the right, as the commands of two other people.
+/// Returns each way in which `first` can lose the right, as commands that two other people send.
 fn losses(first: Actor) -> Vec<Vec<Command>> {
     let n = if first.role == Operator { OPERATOR } else { OWNER };
     vec![vec![manage(n, Change::End)], vec![assign(n, &[Reception], &[1]), settle(n, &[Reception], &[1], false)]]
@@ -121,7 +121,7 @@ fn losses(first: Actor) -> Vec<Vec<Command>> {
 
 #[test]
 fn from_level_8_every_first_step_ends_with_its_authors_right() {
-    // The reviews have no first step that could end.
+    // Reviews have no first step that could lapse.
     let has_first_step = |approval: &Approval| {
         !matches!(
             approval.second_step,
@@ -195,13 +195,13 @@ fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
     assert!(!rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
 }
 
-/// The refusal that confirming a dismissed person's invitation gets.
+/// Returns the rejection for confirming an invitation whose author was dismissed.
 pub(crate) fn lapsed_invitation() -> Rejection {
     let (mut world, inviter) = (clinic(6), signed_in(OWNER, Manager));
     assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1, true));
     dismiss(&mut world, inviter);
     assert_eq!(world.send_as(manager(), manage(9, Change::Confirm)), rejected(Rejection::FirstPersonLeft));
-    // The remedy that the refusal names.
+    // Apply the remedy that the rejection's message names.
     assert_eq!(world.send_as(manager(), manage(9, Change::Reset(tag(8)))), confirmed(1, true));
     assert_eq!(world.send_as(signed_in(3, Manager), manage(9, Change::Confirm)), confirmed(1, true));
     Rejection::FirstPersonLeft
@@ -211,7 +211,7 @@ pub(crate) fn lapsed_invitation() -> Rejection {
 fn from_level_6_a_hold_shows_and_counts_only_an_entitled_persons_agreement() {
     let (end, reset) = (manage(2, Change::End), manage(2, Change::Reset(tag(9))));
     let becomes = |role| vec![assign(2, &[role], &[1]), settle(2, &[role], &[1], false)];
-    // What happens at level 5, what happens at level 6, and whether the officer's agreement counts afterwards.
+    // Each case has the commands at level 5, the commands at level 6, and whether the officer's agreement counts afterwards.
     for (before, after, counts) in [
         (vec![], vec![manage(OWNER, Change::End)], true),
         (vec![], becomes(Manager), true),

@@ -92,7 +92,7 @@ fn at_level(level: u32) -> World {
 }
 
 #[test]
-fn only_an_operator_makes_a_disk_known_and_a_recovery_ends_that() {
+fn only_an_operator_registers_a_disk_and_a_recovery_revokes_that() {
     let by_hand = report(1, attached("1f", 1), false);
     assert_eq!(at_level(4).send(by_hand.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
     let (mut world, denied) = (at_level(5), rejected(Rejection::Denied));
@@ -112,7 +112,7 @@ fn only_an_operator_makes_a_disk_known_and_a_recovery_ends_that() {
 }
 
 #[test]
-fn a_failure_lasts_until_a_success_and_a_connection_until_the_next_one() {
+fn copy_failure_lasts_until_a_success_and_connection_time_until_the_next_connection() {
     let mut world = at_level(5);
     let mut send = |event, is_unattended| {
         world.now += HOUR;
@@ -139,7 +139,7 @@ pub(crate) fn checks() -> (World, Vec<Command>) {
 }
 
 #[test]
-fn a_trial_counts_from_level_8_until_the_recovery_key_changes() {
+fn trial_restore_counts_from_level_8_until_the_recovery_key_changes() {
     let (mut world, commands) = checks();
     assert_eq!(at_level(7).send(commands[1].clone()), rejected(Rejection::LevelTooLow { needs: 8, level: 7 }));
     let mut send = |event, is_unattended| {
@@ -168,7 +168,7 @@ pub(crate) fn reports() -> (World, Vec<Command>) {
 }
 
 #[test]
-fn formats_of_reports_are_total_and_the_golden_ones() {
+fn copy_reports_decode_strictly_and_match_the_golden_file() {
     let (mut world, commands) = reports();
     let mut text = printed(commands.clone(), Vec::new());
     for command in commands {
@@ -179,9 +179,9 @@ fn formats_of_reports_are_total_and_the_golden_ones() {
 }
 
 #[test]
-fn a_restored_network_begins_with_any_number_and_no_old_token() {
+fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
     let mut world = crate::upgrade::network();
-    // One that was removed, one that the restore before left out, and one that never was.
+    // The node ids are one that was removed, one that the previous restore left out, and one that never existed.
     for (node, incarnation) in [3, 1, 9].map(NodeId).into_iter().zip(2..) {
         world.send(Command::CreateJoinToken { token: tag(7), not_after: time(START + HOUR), keyed: true, voter: true });
         let first =
@@ -207,7 +207,7 @@ fn a_restored_network_begins_with_any_number_and_no_old_token() {
 }
 
 #[test]
-fn formats_of_copies_and_drills_are_total_and_the_golden_ones() {
+fn copies_and_drills_decode_strictly_and_match_the_golden_file() {
     let mut text = printed(samples(), REFUSALS.into());
     let mut world = World::with_versions();
     for command in samples() {

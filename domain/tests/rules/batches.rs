@@ -34,7 +34,7 @@ fn answers(outcome: Outcome) -> Vec<Outcome> {
     parts.into_iter().map(Outcome::from).collect()
 }
 
-/// The entries after a log index, once the whole chain is checked.
+/// Verifies the whole audit chain, and returns the audit entries after a log index.
 fn trail_after(world: &World, index: u64) -> Vec<audit::AuditEntry> {
     let entries = rows::audit(&world.rows, AuditFrom::Index(0), u64::MAX, 1_000).unwrap();
     let head = rows::trail_head(&world.rows).unwrap();
@@ -42,7 +42,7 @@ fn trail_after(world: &World, index: u64) -> Vec<audit::AuditEntry> {
     entries.into_iter().map(|(_, entry)| entry).filter(|entry| entry.index > index).collect()
 }
 
-/// Few objects, so that commands often meet.
+/// Uses few objects, so that commands often conflict.
 fn command_of([kind, n, whom, hour]: [u8; 4]) -> Command {
     let (n, whom, hour) = (1 + n % 5, 1 + whom % 6, i64::from(hour % 4));
     match kind % 5 {
@@ -87,7 +87,8 @@ proptest! {
     }
 }
 
-/// Patient 1 exists, so the record was sealed with a key that the network does not keep.
+/// Returns the rejection of a record that builds on a repeated registration. Patient 1 exists, so the record was encrypted with a
+/// key that the cluster does not keep.
 pub(crate) fn broken() -> Rejection {
     let mut world = World::begun_at(5);
     let again = furniture().into_iter().find(|command| matches!(command, Command::RegisterPatient { .. })).unwrap();
@@ -127,7 +128,7 @@ fn each_write_needs_its_own_right_and_a_repetition_gets_the_same_answers() {
 }
 
 #[test]
-fn a_request_in_a_batch_and_its_copy_alone_take_effect_once_and_nothing_overtakes_an_expired_one() {
+fn request_sent_in_a_batch_and_alone_applies_once_and_no_part_overtakes_an_expired_one() {
     let mut world = World::begun_at(5);
     let booking = |n| book(n, n, slot(1, 1, 1, hours(n.into(), i64::from(n) + 1)), Overlap::Refuse);
     let [early, late, mut expired, last] = [1, 2, 3, 4].map(|n| world.envelope(booking(n)));
@@ -147,7 +148,7 @@ fn a_request_in_a_batch_and_its_copy_alone_take_effect_once_and_nothing_overtake
 }
 
 #[test]
-fn a_batch_takes_only_the_clinics_work_and_never_another_batch() {
+fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
     let invalid = rejected(Rejection::Invalid { field: Field::Kind });
     let mut world = World::begun_at(5);
     let own = Part::request(world.envelope(add_record(1, 1, 1)));
@@ -168,9 +169,9 @@ fn a_batch_takes_only_the_clinics_work_and_never_another_batch() {
     assert_eq!(World::newest().send(inner), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_of_batches_and_of_the_wait_for_images_are_total_and_the_golden_ones() {
+fn batches_and_the_wait_for_images_decode_strictly_and_match_the_golden_file() {
     let mut world = World::begun_at(5);
     let own = Part::request(world.envelope(add_record(2, 1, 1)));
     let parts =

@@ -1,5 +1,5 @@
-//! Formats: what is written is read back, nothing else is, and no bytes panic. The golden file holds the bytes of one
-//! of each: they may only be added to.
+//! Formats: every encoded value decodes again, nothing else decodes, and no input panics. The golden file holds the bytes of one
+//! sample of each format, and may only grow.
 
 use crate::lead::{lead_samples, two_nodes};
 use crate::world::*;
@@ -70,7 +70,7 @@ fn envelopes() -> Vec<Envelope> {
     envelopes_of(samples())
 }
 
-/// A world in which each of these was done; only the first may be refused, which creates a cluster where there is one.
+/// Returns the world after these commands. Only the first may be rejected, because it creates a cluster that already exists.
 fn after(mut world: World, commands: Vec<Command>) -> World {
     for (n, command) in commands.into_iter().enumerate() {
         let outcome = world.send(command.clone());
@@ -79,7 +79,8 @@ fn after(mut world: World, commands: Vec<Command>) -> World {
     world
 }
 
-/// Every prefix is refused; every flipped bit is refused or is another whole value; a byte more is refused.
+/// Asserts strict decoding: every truncation and an extra byte are rejected, and every flipped bit is rejected or gives another
+/// complete value.
 pub(crate) fn assert_total<T: PartialEq + std::fmt::Debug>(
     bytes: &[u8],
     value: &T,
@@ -112,7 +113,7 @@ fn envelopes_and_outcomes_are_read_back_whole_or_refused() {
     }
 }
 
-/// Notes wait in the journals of nodes, so those of before the version was kept must still be read.
+/// Read notes wait in the nodes' journals, so older notes without a version must still decode.
 #[test]
 fn a_note_of_a_read_is_read_back_with_and_without_a_version() {
     let old = note(7);
@@ -123,7 +124,7 @@ fn a_note_of_a_read_is_read_back_with_and_without_a_version() {
     }
 }
 
-/// Holds the value of a row to its declared type. If several kinds share the first byte, one of them must fit.
+/// Checks that a row's value has its declared type. If several kinds share the first byte, one of them must fit.
 pub(crate) fn check_row(first: u8, value: &[u8]) {
     let kind = RowKind::with_prefix(first).find(|kind| is_value_of(kind, value));
     let kind = kind.unwrap_or_else(|| panic!("no kind {first:#04x} writes {}", hexadecimal(value)));
@@ -132,12 +133,12 @@ pub(crate) fn check_row(first: u8, value: &[u8]) {
     }
 }
 
-/// Whether the kind reads these bytes and writes the same ones again.
+/// Whether the kind decodes these bytes and encodes them again unchanged.
 pub(crate) fn is_value_of(kind: &RowKind, value: &[u8]) -> bool {
     kind.reencode(value).is_ok_and(|again| again.is_same_value && again.bytes == value)
 }
 
-/// Rows as the rules write them: each kind of prefix, through its own decoder.
+/// Decodes rows that the rules wrote, each with the decoder of its prefix.
 #[test]
 fn rows_are_read_back_whole_or_refused() {
     let mut world = after(World::new(), samples());
@@ -155,7 +156,7 @@ fn rows_are_read_back_whole_or_refused() {
 }
 
 #[test]
-fn the_leader_writes_its_time_in_place() {
+fn leader_stamps_its_time_into_the_encoded_envelope() {
     let [envelope, ..] = &envelopes()[..] else { panic!() };
     let mut bytes = encode_envelope(envelope);
     for millis in [ClusterTime::MIN.millis(), -1, 0, START, ClusterTime::MAX.millis()] {
@@ -180,7 +181,7 @@ fn times_out_of_range_and_long_entries_do_not_decode() {
     assert_eq!(decode_envelope(&long), Err(DecodeError::TooLong { bytes: long.len() }));
 }
 
-/// A row without its last byte. The key of a mark says everything, so it is the key that is cut.
+/// Returns the row without its last byte. A marker row has no value, so its key is cut instead.
 fn cut(key: &[u8], value: &[u8]) -> Changes {
     match value.split_last() {
         Some((_, rest)) => Changes::from([(key.to_vec(), Some(rest.to_vec()))]),
@@ -188,11 +189,11 @@ fn cut(key: &[u8], value: &[u8]) -> Changes {
     }
 }
 
-/// A damaged row is a fault that stops the node, never a panic and never an answer made from it.
+/// A damaged row is a fault that stops the node. It never causes a panic, and no outcome is computed from it.
 #[test]
 fn damaged_rows_are_faults() {
     let mut world = after(World::new(), samples());
-    // The next entry deletes old answers.
+    // The next entry deletes old stored outcomes.
     world.index += 32 - world.index % 32 - 1;
     let good = world.rows.rows().clone();
     let fresh = [register_patient(77, 1, vec![tag(5)]), book(99, 1, slot(2, 1, 3, hours(3, 4)), Overlap::Refuse)];
@@ -236,7 +237,7 @@ fn damaged_rows_are_faults() {
     }
 }
 
-/// Likewise for images: a row that a rule needs and cannot read stops it.
+/// A rule for images also stops with a fault if it cannot read a row that it needs.
 #[test]
 fn damaged_rows_of_images_are_faults() {
     let chunks = two_chunks(5, 6);
@@ -296,7 +297,7 @@ proptest! {
         cut in 0_usize..400,
         kind in 0_usize..41,
     ) {
-        // Noise alone seldom gets past the first bytes: put it behind a good beginning too.
+        // Random bytes seldom get past the header, so also append them to a valid beginning.
         let all = envelopes_of(samples().into_iter().chain(image_samples()).collect());
         let good = encode_envelope(&all[kind]);
         let mut grafted = good[..cut.min(good.len())].to_vec();
@@ -313,7 +314,7 @@ proptest! {
     }
 }
 
-/// The commands and refusals of one subject, each held to be total.
+/// Prints the commands and rejections of one subject for its golden file, and asserts that each decodes strictly.
 pub(crate) fn printed(commands: Vec<Command>, refusals: Vec<Rejection>) -> String {
     let mut text = String::from(HEADING);
     let envelopes = envelopes_of(commands);
@@ -383,9 +384,9 @@ fn print_images() -> String {
     text
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_are_the_golden_ones() {
+fn formats_match_the_golden_files() {
     assert_eq!(print(), include_str!("../formats.golden"), "the file now:\n{}", print());
     assert_eq!(print_images(), include_str!("../images.golden"), "the file now:\n{}", print_images());
     assert_eq!(print_lead(), include_str!("../lead.golden"), "the file now:\n{}", print_lead());

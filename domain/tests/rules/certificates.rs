@@ -71,7 +71,7 @@ fn a_clock_that_jumps_by_years_ends_no_lease() {
 }
 
 #[test]
-fn use_admits_nothing_and_a_revocation_is_final() {
+fn use_does_not_admit_a_certificate_and_a_revocation_is_final() {
     let mut world = World::newest();
     for command in [used(0), used(2), revoke(1), used(1)] {
         world.send(command);
@@ -81,7 +81,7 @@ fn use_admits_nothing_and_a_revocation_is_final() {
 }
 
 #[test]
-fn formats_of_certificates_are_total_and_the_golden_ones() {
+fn certificates_decode_strictly_and_match_the_golden_file() {
     let (mut text, mut world) = (printed(samples(), REFUSALS.into()), World::newest());
     samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0, true)));
     print_rows(&mut text, &world, |first| [prefix::LEASE_CLOCK, prefix::CERTIFICATE].contains(&first));

@@ -149,7 +149,7 @@ pub(crate) fn tell_apart(undo: bool) -> Command {
 }
 
 #[test]
-fn two_people_stay_told_apart_until_an_undo_or_an_erasure() {
+fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
     use crate::erasure::{clinic_at, destroy, done, sweep};
     assert_eq!(clinic_at(6).send(tell_apart(false)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
     let others = |world: &World| [1, 2].map(|n| patients::told_apart(&world.rows, patient(n)).unwrap()).concat();

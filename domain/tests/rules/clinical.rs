@@ -1,4 +1,4 @@
-//! Patients, records and consents: versions stay, the same again changes nothing.
+//! Patients, records and consents: old versions are kept, and a repeated command changes nothing.
 
 use crate::world::*;
 use plantao_domain::bounds::NO_TOKEN;
@@ -34,7 +34,7 @@ fn demographics_have_versions_and_a_repeated_registration_changes_nothing() {
 }
 
 #[test]
-fn a_cpf_is_one_patient_s_and_a_telephone_a_family_s() {
+fn cpf_is_unique_but_a_telephone_may_be_shared() {
     let mut world = World::new();
     assert_eq!(world.send(register_patient(10, 1, vec![tag(60), tag(61)])), confirmed(1, true));
     let duplicate = rejected(Rejection::Duplicate { patient: patient(10), token: tag(60) });
@@ -48,12 +48,12 @@ fn a_cpf_is_one_patient_s_and_a_telephone_a_family_s() {
     let found = rows::patients_by_token(&world.rows, &tag(61), None, 9).unwrap();
     assert_eq!(found.iter().map(|(id, _)| *id).collect::<Vec<_>>(), [patient(11), patient(12), patient(13)]);
     assert!(rows::patients_by_token(&world.rows, &NO_TOKEN, None, 9).unwrap().is_empty());
-    // Who gave a CPF up leaves it free.
+    // Once a patient gives up a CPF, another patient can take it.
     assert_eq!(world.send(amend_patient(10, 2, vec![])), confirmed(3, true));
     assert_eq!(world.send(amend_patient(11, 1, vec![tag(60)])), confirmed(2, true));
 }
 
-/// A search takes its rows page by page; who holds a number as a CPF may come after many who share it as a telephone.
+/// A search reads rows page by page. The patient who has a number as their CPF may come after many who share it as a telephone.
 #[test]
 fn a_cpf_is_found_behind_any_number_of_telephones() {
     let mut world = World::new();
@@ -125,7 +125,7 @@ fn records_are_paged_in_both_directions_and_by_time() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Against a map from consent to (patient, whether revoked, version).
+    /// Checks against a model that maps each consent to (patient, whether revoked, version).
     #[test]
     fn a_consent_is_given_once_and_taken_back_once(
         steps in prop::collection::vec((any::<bool>(), 1_u8..5, 1_u8..4, 1_u32..3), 1..60),

@@ -1,4 +1,4 @@
-//! Terms end by the time of day while network time is ten years ahead and stands still.
+//! Expiries follow the time of day while cluster time is ten years ahead and stands still.
 
 use crate::people::{enrol, invite, sign_in, step};
 use crate::world::*;
@@ -18,7 +18,7 @@ pub(crate) fn samples() -> Vec<Command> {
     vec![note(START + 2_000)]
 }
 
-/// Gives the code of the refusal, or 0.
+/// Returns the error code of the rejection, or 0.
 fn send_ahead(world: &mut World, command: Command) -> u32 {
     world.now = AHEAD - 1_000;
     if let Outcome::Rejected(rejection) = world.send(command) { rejection.code() } else { 0 }
@@ -45,7 +45,7 @@ fn a_consent_covers_photographs_until_its_own_end() {
 }
 
 #[test]
-fn a_lockout_and_a_session_that_began_by_the_wrong_clocks_end_in_their_usual_time() {
+fn lockout_and_session_begun_under_wrong_clocks_expire_after_their_usual_time() {
     let mut world = World::begun_at(6);
     for command in [invite(1, Role::Manager, &[]), enrol(1), sign_in(1, Factor::Code(6))] {
         assert_eq!(send_ahead(&mut world, command), 0);
@@ -68,7 +68,7 @@ fn a_lockout_and_a_session_that_began_by_the_wrong_clocks_end_in_their_usual_tim
 }
 
 #[test]
-fn emergency_access_ends_after_an_hour_of_the_day() {
+fn emergency_access_ends_after_an_hour_by_the_time_of_day() {
     let (mut world, day) = (World::begun_at(6), START + DAY_MS);
     let emergency = Command::BreakGlass(people::BreakGlass(patient(1), sealed("motivo")));
     let reader = entitled(&emergency);
@@ -81,7 +81,7 @@ fn emergency_access_ends_after_an_hour_of_the_day() {
 }
 
 #[test]
-fn blocks_of_the_coming_days_stay_and_a_date_before_the_network_began_is_refused() {
+fn upcoming_blocks_stay_and_a_date_before_the_cluster_was_created_is_refused() {
     let (mut world, resource) = (World::begun_at(6), Resource::Room(room(1)));
     let block = |n: u8| {
         let block = agenda::Block { id: appointment(n), during: hours(n.into(), i64::from(n) + 1), reason: sealed("") };
@@ -93,7 +93,7 @@ fn blocks_of_the_coming_days_stay_and_a_date_before_the_network_began_is_refused
 }
 
 #[test]
-fn a_join_token_lives_as_long_as_it_was_given() {
+fn join_token_keeps_its_lifetime_while_cluster_time_is_ahead() {
     let mut world = World::begun_at(6);
     let token = |n| Command::CreateJoinToken { token: tag(n), not_after: time(AHEAD + HOUR), keyed: true, voter: true };
     let redeem = |n| Command::RedeemJoinToken { token: tag(n), node: node_description("novo"), level: Some(6) };

@@ -1,4 +1,4 @@
-//! Creating a cluster, joining it, handing the root key over once; the directory.
+//! Creating a cluster, joining it, handing over the root key once, and registering the directory.
 
 use crate::world::*;
 use plantao_domain::outcome::{Field, What};
@@ -42,7 +42,7 @@ fn before_there_is_a_cluster_nothing_is_written() {
 }
 
 #[test]
-fn a_token_lets_one_node_in_and_gives_no_more_than_it_says() {
+fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
     let mut world = World::new();
     let refused = rejected(Rejection::TokenRefused);
     assert_eq!(world.send(redeem(1)), refused, "unknown");

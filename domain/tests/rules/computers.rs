@@ -1,4 +1,4 @@
-//! Computers and their restic repositories: who may do what, what a repair needs, and who gets the passwords.
+//! Computers and their restic repositories: permissions, repairs, and the handover of passwords.
 
 pub(crate) mod complete;
 mod model;
@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 const DAY: i64 = 24 * HOUR;
 const NAME: &str = "caixa";
 const QUOTA_BYTES: u64 = 8 << 20;
-/// Node 4 is on the site of node 1, and is no place for backups.
+/// Leaves out node 4, which shares the site of node 1.
 const PLACEMENT: [u8; 3] = [1, 2, 3];
 
 fn account(version: u32, epoch: u32) -> Account {
@@ -36,7 +36,7 @@ fn add(name: &str, id: [u8; 16]) -> Command {
     })
 }
 
-/// The tests give each file a serial, from which its name, its upload and its only chunk follow.
+/// The tests give each file a serial, from which they derive its name, its upload and its only chunk.
 fn name(kind: FileKind, serial: u16) -> FileName {
     FileName { kind, sha256: if kind == Config { [0; 32] } else { bytes_of(serial) } }
 }
@@ -61,7 +61,7 @@ fn receipt_of(serial: u16, bytes: u32, (node, directory): (u8, u8)) -> Receipt {
     Receipt { upload, part: 0, node, incarnation: incarnation(directory), digest, gc_epoch: 0 }
 }
 
-/// `store` is the node that took the file, and its directory.
+/// `store` is the node that received the file, and that node's chunk directory.
 fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreFile {
     let content = if kind.is_small() {
         NewContent::Small(sealed("small"))
@@ -76,12 +76,12 @@ fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreFi
     StoreFile { computer: NAME.into(), file: name(kind, serial), bytes: bytes.into(), content, flaw: None }
 }
 
-/// Node 1 takes a file of 100 bytes.
+/// Node 1 receives a file of 100 bytes.
 fn store(kind: FileKind, serial: u16) -> Command {
     Command::StoreBackupFile(Box::new(store_at(kind, serial, 100, (1, 1))))
 }
 
-/// The node of the other unit has fetched that file.
+/// The other unit's node reports that it has fetched the file with this serial.
 fn fetched(serial: u16) -> Command {
     put_receipts(&[receipt_of(serial, 100, (2, 2))])
 }
@@ -175,7 +175,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
     assert_eq!(standing(&world).state, State::NoBackup);
     done(&mut world, [store(Pack, 1), store(Snapshot, 2)]);
     let arrived = Some(time(world.now));
-    // Node 4 stands beside node 1.
+    // Node 4 shares the site of node 1.
     done(&mut world, [fetched(2), put_receipts(&[receipt_of(1, 100, (4, 4))])]);
     assert_eq!(world.send(note_copied()), confirmed(0, false));
     let Standing { state, last_backup, last_protected, waiting_bytes, .. } = standing(&world);
@@ -194,7 +194,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
 fn after_a_loss_only_snapshots_that_follow_the_repair_are_protected() {
     let mut world = office();
     done(&mut world, [store(Pack, 1), note_lost(vec![0])]);
-    // The backup that lost its pack goes on, and names it.
+    // The backup that lost its pack continues, and its index names that pack.
     store_and_copy(&mut world, &[(Index, 2), (Snapshot, 3)]);
     assert_eq!((standing(&world).state, standing(&world).last_protected), (State::NeedsRepair, None));
 
@@ -229,7 +229,7 @@ fn a_deleted_file_stays_for_30_days_from_its_deletion_however_old_it_is() {
 }
 
 #[test]
-fn a_restored_network_keeps_what_was_deleted_for_another_30_days() {
+fn restored_cluster_keeps_deleted_files_for_another_30_days() {
     let mut world = office();
     done(&mut world, [store(Pack, 1), allow_pruning(PRUNING_MS_MAX), delete(Pack, 1), remove()]);
     world.now += 90 * DAY;
@@ -266,7 +266,7 @@ fn a_restore_to_an_earlier_time_revives_no_password_and_no_permission() {
 }
 
 #[test]
-fn an_account_outlives_a_new_paper_and_stays_ended_after_an_exposure() {
+fn account_survives_a_new_recovery_key_but_not_a_rotation_after_an_exposure() {
     use plantao_domain::rotation::Cause::{Exposed, NotExposed};
     let mut world = crate::erasure::clinic_at(6);
     done(&mut world, [add(NAME, id(18, 1))]);
@@ -306,7 +306,7 @@ fn only_a_computer_writes_its_repository_and_it_does_nothing_else() {
     for command in samples().into_iter().filter(|command| entitled(command) != computer_actor()) {
         assert_refused(&mut world, computer_actor(), command, Rejection::Denied);
     }
-    // The commands of images do not reach the chunks of a backup.
+    // Image commands cannot touch the chunks of a backup.
     let upload = upload_of(1);
     assert_refused(&mut world, who(Role::Node, None), Command::DropPart { upload, part: 0 }, Rejection::StillInUse);
     assert_refused(&mut world, computer_actor(), Command::AbandonUpload { upload }, Rejection::Denied);
@@ -413,7 +413,7 @@ fn each_limit_has_its_refusal() {
     }
 }
 
-/// One of every command, in an order in which each is done, after [`clinic`]. They leave a row of each kind.
+/// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. They leave a row of each kind.
 pub(crate) fn samples() -> Vec<Command> {
     let again = StoreFile { content: NewContent::Known, ..store_at(Pack, 2, 100, (1, 1)) };
     vec![
@@ -463,16 +463,16 @@ pub(crate) fn refusals() -> Vec<Rejection> {
     ]
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_of_computers_are_total_and_the_golden_ones() {
+fn computer_commands_decode_strictly_and_match_the_golden_file() {
     let (mut text, mut world) = (printed(samples(), refusals()), clinic());
     for command in samples() {
         if command != fetched(2) {
             let too_low = Rejection::LevelTooLow { needs: 5, level: 4 };
             assert_eq!(World::newest().send(command.clone()), rejected(too_low), "{command:?}");
         }
-        // Nothing is due yet.
+        // Skip the expiry, because nothing is due yet.
         if command != expire() {
             done(&mut world, [command]);
         }

@@ -1,4 +1,4 @@
-//! What reception can do from format level 4 on, and not below it.
+//! The reception features that need format level 4.
 
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
@@ -20,7 +20,7 @@ fn code(outcome: Outcome) -> u32 {
 }
 
 #[test]
-fn other_units_amend_and_no_shows_return_only_at_the_new_level() {
+fn amending_from_another_unit_and_reverting_a_no_show_need_level_4() {
     for (mut world, expected) in [
         (World::new(), [1001, 1209, 1209]),
         (World::with_versions(), [1001, 1209, 1209]),

@@ -52,7 +52,7 @@ fn a_browser_counts_for_its_shift_and_for_longer_once_it_is_used_on_three_of_fou
 }
 
 #[test]
-fn evidence_ends_with_time_with_the_door_with_the_pages_root_and_with_the_browser() {
+fn readiness_evidence_ends_with_time_a_gateway_change_a_new_web_app_root_or_the_browser() {
     let lasts = |kind| [6, 8, 15].map(|days| is_ready(&clinic_with(kind), DOOR, days));
     assert_eq!([lasts("Chrome, Windows"), lasts("Safari, iPhone")], [[true, true, false], [true, false, false]]);
     assert!(!is_ready(&clinic_with("Firefox"), DOOR + 1, 0));

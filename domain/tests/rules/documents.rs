@@ -1,4 +1,4 @@
-//! Documents by example: whose they are, who adds and opens them, and how files are taken out of use.
+//! Examples for documents: their owners, who may add and open them, and how files are withdrawn.
 
 use crate::world::*;
 use plantao_domain::images::{MediaType, NewImage, RESTORABLE_MS, Reinstate, Withdraw, opens_term, read_block};
@@ -13,7 +13,7 @@ pub(crate) fn network() -> World {
     with_stores(World::begun_at(5))
 }
 
-/// Opens document `n`: a report of patient 1, unless `change` makes it something else.
+/// Opens the upload of document `n`: a report for patient 1, unless `change` makes it something else.
 fn open(n: u8, change: impl FnOnce(&mut NewImage)) -> Command {
     let mut command = open_upload(n, n, 1);
     if let Command::OpenUpload { image, .. } = &mut command {
@@ -67,7 +67,7 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 #[test]
-fn each_file_is_on_one_shelf_and_a_list_of_images_shows_no_document() {
+fn each_file_appears_only_in_its_own_lists_and_image_lists_show_no_document() {
     let (mut world, program) = (network(), who(Role::Integration, None));
     store(&mut world, program, 1, open_upload(1, 1, 1));
     store(&mut world, program, 2, open(2, |_| ()));
@@ -98,7 +98,7 @@ fn a_document_needs_two_sites_and_level_five() {
 }
 
 #[test]
-fn only_a_term_names_a_consent_and_it_outlives_the_revocation() {
+fn only_a_consent_form_names_a_consent_and_it_outlives_the_revocation() {
     let mut world = network();
     let report = open(1, |document| document.consent = Some(consent(1)));
     assert_eq!(world.send(report), rejected(Rejection::Invalid { field: Field::Kind }));
@@ -113,7 +113,7 @@ fn only_a_term_names_a_consent_and_it_outlives_the_revocation() {
 }
 
 #[test]
-fn reception_adds_documents_opens_only_terms_and_withdraws_only_its_own() {
+fn reception_adds_documents_opens_only_consent_forms_and_withdraws_only_its_own() {
     let (mut world, desk) = (network(), signed_in(1, Role::Reception));
     store(&mut world, desk, 1, open(1, term));
     store(&mut world, desk, 2, open(2, |_| ()));

@@ -1,4 +1,4 @@
-//! The door's row, and the life of a known browser.
+//! The gateway's row, and the life cycle of a known browser.
 
 use crate::erasure::{clinic_at, officer, remove_node};
 use crate::world::*;
@@ -62,7 +62,7 @@ pub(crate) fn enters(world: &mut World, n: u8) -> bool {
 }
 
 #[test]
-fn a_removal_suspends_browsers_until_a_manager_who_has_signed_in_confirms_them() {
+fn node_removal_suspends_its_browsers_until_a_signed_in_manager_confirms_them() {
     let mut world = opened();
     know_at(&mut world, 2, tag(1));
     know_at(&mut world, 1, tag(2));
@@ -80,7 +80,7 @@ fn a_removal_suspends_browsers_until_a_manager_who_has_signed_in_confirms_them()
 }
 
 #[test]
-fn using_the_door_does_not_keep_a_browser_known_and_only_the_first_use_is_announced() {
+fn using_the_gateway_does_not_keep_a_browser_known_and_only_the_first_use_is_announced() {
     let mut world = opened();
     know_at(&mut world, 2, tag(1));
     world.now += 29 * DAY_MS;
@@ -96,7 +96,7 @@ fn using_the_door_does_not_keep_a_browser_known_and_only_the_first_use_is_announ
 }
 
 #[test]
-fn one_unit_cannot_crowd_another_out_and_closing_forgets_all() {
+fn one_unit_cannot_evict_anothers_browsers_and_closing_the_gateway_forgets_all() {
     let mut world = opened();
     know_at(&mut world, 1, tag(1));
     for n in 0..BROWSERS_MAX + 5 {
@@ -109,7 +109,7 @@ fn one_unit_cannot_crowd_another_out_and_closing_forgets_all() {
 }
 
 #[test]
-fn visits_are_kept_by_day_and_person_and_outlast_the_browser_and_the_door() {
+fn visits_are_kept_by_day_and_person_and_outlast_the_browser_and_the_gateway() {
     let (mut world, ana) = (opened(), Some(officer().id));
     know_at(&mut world, 2, tag(1));
     for (person, pause_ms) in [(None, 1), (ana, 1), (ana, DAY_MS), (ana, 1)] {

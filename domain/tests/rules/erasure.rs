@@ -1,4 +1,4 @@
-//! Retention, holds and erasure: who may erase whom and when, and what cancels it.
+//! Retention, holds and erasure: who may erase whom and when, and what cancels an erasure.
 
 mod declared;
 mod lists;
@@ -31,7 +31,7 @@ pub(crate) fn officer() -> Actor {
     signed_in(2, Role::Dpo)
 }
 
-/// The network of [`with_stores`] with a manager (1), an officer (2), and a person who is both (3).
+/// The cluster of [`with_stores`] with a manager (1), an officer (2), and a person who is both (3).
 pub(crate) fn clinic() -> World {
     clinic_at(5)
 }
@@ -61,7 +61,7 @@ pub(crate) fn send_via(world: &mut World, node: u64, command: Command) -> Outcom
     world.apply(&envelope).outcome
 }
 
-/// The leader counts these minutes.
+/// Advances the wait clock by these minutes, as the leader would.
 pub(crate) fn count(world: &mut World, mut minutes: u64) {
     while minutes > 0 {
         let step = CountMinutes { seen: waits::minute(&world.rows).unwrap(), minutes: minutes.min(DAY_MINUTES) };
@@ -110,7 +110,7 @@ fn merge(duplicate: u8, main: u8, undo: bool) -> Command {
     Command::MergePatients(patients::Merge { duplicate: patient(duplicate), main: patient(main), undo })
 }
 
-/// Asks and confirms. Gives the erasure's number.
+/// Requests and confirms an erasure, and returns its number.
 fn begin(world: &mut World, patients: &[u8], basis: Basis) -> u32 {
     done(world, [ask(patients, basis)]);
     let number = rows::privacy_head(&world.rows).unwrap().last;
@@ -118,7 +118,7 @@ fn begin(world: &mut World, patients: &[u8], basis: Basis) -> u32 {
     number
 }
 
-/// Everything up to the destruction of the keys.
+/// Runs an erasure up to the destruction of the keys.
 pub(crate) fn destroy(world: &mut World, patients: &[u8]) -> u32 {
     let number = begin(world, patients, Basis::Request);
     wait_out(world);
@@ -126,7 +126,7 @@ pub(crate) fn destroy(world: &mut World, patients: &[u8]) -> u32 {
     number
 }
 
-/// Gives the number of entries that it took.
+/// Sweeps the erasure to its end, and returns the number of log entries that this took.
 pub(crate) fn sweep(world: &mut World, number: u32) -> usize {
     let mut entries = 0;
     while matches!(stage(world, number), Stage::Erased { purge: None, .. }) {
@@ -163,7 +163,7 @@ pub(crate) fn remove_node(node: u64) -> Command {
 }
 
 #[test]
-fn a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
+fn erasing_a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
     let mut world = clinic();
     done(&mut world, [add_record(1, 4, 1)]);
     let end = START + HOUR + TWENTY_YEARS;
@@ -181,7 +181,7 @@ fn a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
 }
 
 #[test]
-fn the_term_counts_from_the_last_entry_of_any_registration() {
+fn retention_counts_from_the_last_entry_of_any_registration() {
     let mut world = clinic();
     done(&mut world, [register_patient(5, 1, vec![]), booking(1, 4, 9)]);
     assert_eq!(until(&world, 4), START + 9 * HOUR + (5 * 365 + 1) * DAY, "five years without a chart");
@@ -205,7 +205,7 @@ fn the_term_counts_from_the_last_entry_of_any_registration() {
 }
 
 #[test]
-fn a_request_shortens_the_term_only_without_a_coming_booking_or_a_pending_item() {
+fn patient_request_shortens_retention_only_without_a_future_booking_or_a_pending_item() {
     let mut world = clinic();
     done(&mut world, [booking(1, 4, 9)]);
     assert_eq!(world.send(ask(&[4], Basis::Request)), rejected(Rejection::StillBooked { first: appointment(1) }));
@@ -287,7 +287,7 @@ fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
 }
 
 #[test]
-fn six_days_are_too_few_also_with_clocks_a_year_ahead() {
+fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
     let mut world = clinic();
     count(&mut world, 30 * DAY_MINUTES);
     let number = begin(&mut world, &[4], Basis::Request);
@@ -309,7 +309,7 @@ fn six_days_are_too_few_also_with_clocks_a_year_ahead() {
 }
 
 #[test]
-fn it_waits_for_a_recent_word_of_each_unit_that_was_not_removed() {
+fn erasure_waits_for_a_recent_drained_report_from_each_member_unit() {
     let mut world = clinic();
     let number = begin(&mut world, &[4], Basis::Request);
     let due = WAIT_DAYS * DAY_MINUTES + STEP_MINUTES;
@@ -330,7 +330,7 @@ fn it_waits_for_a_recent_word_of_each_unit_that_was_not_removed() {
 }
 
 #[test]
-fn a_person_a_hold_a_change_of_the_patient_or_of_a_login_cancels() {
+fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login() {
     use Interruption::{AccessChanged, Hold, PatientChanged, Person};
     let manage = |n, change| Command::ManagePerson(Manage(person(n), change));
     let amend = Command::AmendPatient {
@@ -454,7 +454,7 @@ fn note_copy(is_used: bool) -> Command {
     Command::NoteCopy(NoteCopy { copy: copy(), content })
 }
 
-/// One of every command, in an order in which each is done, after [`clinic`]. Only node 1 sends them.
+/// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. Only node 1 sends them.
 pub(crate) fn samples() -> Vec<Command> {
     let changes = [2, 4].map(|node| MemberChange { node: NodeId(node), to: Standing::Removed }).into();
     let signature = rows::ListSignature { listed: 1, until: time(START), network_key: tag(5), signature: [6; 64] };
@@ -512,9 +512,9 @@ pub(crate) fn refusals() -> Vec<Rejection> {
     ]
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_of_erasures_and_rotations_are_total_and_the_golden_ones() {
+fn erasures_and_rotations_decode_strictly_and_match_the_golden_file() {
     let commands = [samples(), crate::rotation::samples()].concat();
     for command in commands.iter().filter(|command| crate::released::number(&crate::released::cbor(command)) >= 110) {
         assert_eq!(World::newest().send(command.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));

@@ -1,4 +1,4 @@
-//! What an import leaves for a person to decide, what the network remembers of its source, and the consents of level 6.
+//! Held import items, which a person must decide; the cluster's memory of an import's source; and the consents of level 6.
 
 use crate::erasure::{clinic_at, destroy, done, sweep};
 use crate::imports::{import, note};
@@ -83,7 +83,7 @@ fn nothing_of_this_is_written_below_level_6() {
 }
 
 #[test]
-fn only_a_clinician_decides_and_no_later_import_asks_again() {
+fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
     let mut world = importing();
     let holds = [2, 3].map(|item| holding(key(item, 1), HeldReason::Clinician, Some("iodo")));
     for command in holds.clone() {

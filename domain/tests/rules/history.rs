@@ -1,7 +1,7 @@
-//! The same log gives the same answers and rows as ever. Nodes of two versions apply the same entries while a network is
-//! upgraded, so a rule that answers differently at the same format level makes their rows differ for good.
+//! The same log must always give the same outcomes and rows. Nodes of two versions apply the same entries while a cluster is
+//! upgraded, so a rule that decides differently at the same format level makes their rows diverge for good.
 //!
-//! The log comes from seeds: sound commands, nonsense, repeated requests, times that jump, and bits that flipped.
+//! The log is generated from seeds: valid commands, nonsense, repeated requests, jumps in time, and flipped bits.
 
 use crate::released::{cbor, number};
 use crate::world::*;
@@ -43,7 +43,7 @@ impl Chance {
     }
 }
 
-/// What operators and nodes ask about the network itself, and the directory.
+/// Generates a command of an operator or a node about the cluster itself or the directory.
 fn network_command(chance: &mut Chance, now: i64) -> Command {
     let node = NodeId(1 + chance.below(7));
     let other = NodeId(1 + chance.below(7));
@@ -116,7 +116,7 @@ fn network_command(chance: &mut Chance, now: i64) -> Command {
     }
 }
 
-/// An envelope with one bit flipped, if it still is one for the programs that wrote the golden file.
+/// Returns the envelope with one bit flipped, if the binaries that wrote the golden file would still decode it.
 fn flipped(chance: &mut Chance, envelope: &Envelope) -> Option<Envelope> {
     let mut bytes = encode_envelope(envelope);
     let bit = 72 + chance.below(bytes.len() as u64 * 8 - 72) as usize;
@@ -157,10 +157,10 @@ fn entry(chance: &mut Chance, world: &mut World, before: &[Envelope]) -> Envelop
     if chance.is_one_in(6) { flipped(chance, &envelope).unwrap_or(envelope) } else { envelope }
 }
 
-/// To accept a change, which only a new format level may bring for what is written at that level: the failing test prints
-/// the file as it is now.
+/// To accept a change, replace the golden file with what the failing test prints. Only a new format level may bring a change, and
+/// only for entries written at that level.
 #[test]
-fn the_same_log_gives_the_same_answers_and_rows_as_ever() {
+fn same_log_gives_the_golden_outcomes_and_rows() {
     let mut text = String::from(
         "log, codes of refusals that it reached, digest of all answers, changes and entries of the trail\n",
     );

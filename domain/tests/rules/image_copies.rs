@@ -1,6 +1,6 @@
-//! Images against a model of disks: nodes that lag, lose directories, give receipts early and deliver them late or
-//! twice, and unlink as soon as they may. Whatever comes in whatever order, a committed image was on two sites when it
-//! became visible, and a receipt that counts stands for bytes that are there.
+//! Checks images against a model of disks: nodes lag, lose directories, issue receipts early and deliver them late or twice, and
+//! unlink chunks as soon as they may. In any order of events, a committed image was on two sites when it became visible, and a
+//! valid receipt refers to bytes that exist.
 
 use crate::world::*;
 use plantao_domain::images::{ChunkEntry, ChunkEpoch, Copies, Holders, Receipt, gc_epoch, may_unlink};
@@ -15,11 +15,12 @@ const SITES: [&str; 4] = ["sp", "rj", "cofre", "sp"];
 
 /// A node and what is really on its disk.
 struct Node {
-    /// Which state it has applied, as a place in [`Network::past`].
+    /// The state that the node has applied, as an index into [`Network::past`].
     applied: usize,
     directory: u8,
     disk: BTreeSet<ChunkId>,
-    /// The latest epoch of a receipt for each chunk: it unlinks none under a tombstone up to that.
+    /// The latest epoch in which the node issued a receipt for each chunk. It unlinks no chunk under a tombstone up to that
+    /// epoch.
     promised: BTreeMap<ChunkId, u64>,
 }
 
@@ -27,7 +28,7 @@ struct Network {
     world: World,
     past: Vec<MemView>,
     nodes: Vec<Node>,
-    /// Sent and not yet, or already, delivered.
+    /// All receipts that were sent, whether or not they were delivered.
     receipts: Vec<Receipt>,
     reports: Vec<Command>,
     next_directory: u8,
@@ -35,7 +36,7 @@ struct Network {
     committed: BTreeSet<ImageId>,
 }
 
-/// Two chunks of one patient, out of three: uploads meet in them.
+/// Returns two of one patient's three chunks, so that uploads share chunks.
 fn chunks_of(upload: u8) -> Vec<ChunkEntry> {
     two_chunks(1 + upload % 2, 11)
 }
@@ -67,7 +68,7 @@ impl Network {
         &self.past[self.nodes[node].applied]
     }
 
-    /// A node writes the chunks of an upload, or finds them, and gives a receipt.
+    /// A node writes the chunks of an upload, or finds them, and issues a receipt.
     fn store(&mut self, node: usize, upload: u8) {
         let epoch = gc_epoch(self.view(node)).unwrap();
         let chunks = chunks_of(upload);
@@ -79,7 +80,7 @@ impl Network {
         self.receipts.push(receipt(upload, &chunks, NODES[node], *directory, epoch));
     }
 
-    /// A node unlinks all that it may, by what it knows, without waiting for days.
+    /// A node unlinks every chunk that its own state allows, without waiting for days.
     fn unlink(&mut self, node: usize) {
         let view = self.view(node).clone();
         for (chunk, tombstone) in rows::tombstones(&view, None, 99).unwrap() {
@@ -104,7 +105,7 @@ impl Network {
         }
     }
 
-    /// What a node that takes an upload does next, with the oldest receipt that it finds.
+    /// Takes the next step of a node that receives an upload, using the oldest receipt that it finds.
     fn go_on(&mut self, node: usize, n: u8) {
         let of = PartOf { upload: upload(n), part: 0 };
         let id = NodeId(NODES[node].into());
@@ -113,7 +114,7 @@ impl Network {
         } else if rows::receipt(&self.world.rows, of, id).unwrap().is_some() {
             self.send(commit_upload(n));
         } else if self.receipts.len() % 4 == 3 {
-            // All at once, with what is on the way, which may be too old.
+            // Commit in one entry, with the receipts in flight, which may be too old.
             let mut all: Vec<_> = self.receipts.iter().filter(|r| r.upload == of.upload).copied().collect();
             self.store(node, n);
             all.extend(self.receipts.last());
@@ -134,7 +135,7 @@ impl Network {
     fn step(&mut self, raw: [u8; 4]) {
         let [kind, a, b, c] = raw;
         let node = usize::from(a) % 4;
-        // One of the last three.
+        // Pick one of the last three uploads.
         let open = self.next_upload.saturating_sub(1 + b % 3).max(1);
         match kind % 32 {
             0 | 1 => {
@@ -181,7 +182,8 @@ impl Network {
                 let applied = self.past.len() - 1;
                 self.nodes[node] = Node { applied, directory, disk: BTreeSet::new(), promised: BTreeMap::new() };
             }
-            // A directory that is not this node's, or not any more; none that is still to come, which nobody can name.
+            // Register a directory that is not, or no longer, this node's. Future directories are left out, because nobody can
+            // name them.
             30 => drop(self.send(register_store(NODES[node], 1 + c % 9 % (self.next_directory - 1)))),
             _ => {
                 let placement = (0..4).filter(|n| b & (1 << n) != 0).map(|n| NodeId(n + 1)).collect();
@@ -218,7 +220,7 @@ impl Network {
     }
 }
 
-/// All that is counted and indexed, against the rows that it comes from.
+/// Checks all counters and indexes against the rows from which they derive.
 fn check_books(view: &MemView) {
     let all = |prefix: u8| view.rows().range(vec![prefix]..vec![prefix + 1]);
     let uploads: Vec<(UploadId, UploadRow)> = all(rows::prefix::UPLOAD)
@@ -272,7 +274,7 @@ fn check_books(view: &MemView) {
         }
         assert_eq!(scanned, chunks.into_iter().collect::<Vec<_>>());
     }
-    // Copies, counted from the receipts one by one.
+    // Recount the copies from the individual receipts.
     for (id, _) in &uploads {
         let copies = Copies::of(view, &holders, *id).unwrap();
         let parts = rows::parts(view, *id, None, 9).unwrap();
@@ -294,7 +296,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_receipt_that_counts_stands_for_bytes(steps in prop::collection::vec(any::<[u8; 4]>(), 20..200)) {
+    fn valid_receipt_always_refers_to_stored_bytes(steps in prop::collection::vec(any::<[u8; 4]>(), 20..200)) {
         let mut network = Network::new();
         for raw in steps {
             if network.next_upload > 90 {
@@ -307,8 +309,8 @@ proptest! {
     }
 }
 
-/// The race that epochs are for: a node that lags gives a receipt, then learns of the tombstone and unlinks, and only
-/// then does the part name the chunks. Whether the tombstone still waits or has ended, the receipt does not count.
+/// This is the race that epochs prevent: a lagging node issues a receipt, then learns of the tombstone and unlinks, and only then
+/// does the part name the chunks. Whether the tombstone still waits or has ended, the receipt does not count.
 #[test]
 fn a_receipt_from_before_an_unlink_does_not_count() {
     for finished in [false, true] {
@@ -335,7 +337,7 @@ fn a_receipt_from_before_an_unlink_does_not_count() {
         network.send(put_part(3, chunks_of(3)));
         let early = network.receipts.pop().unwrap();
         assert_eq!(network.send(put_receipts(&[early])), rejected(Rejection::ReceiptRefused));
-        // Once it has applied the tombstone and written the chunks again, it counts.
+        // Once the node has applied the tombstone and written the chunks again, its receipt counts.
         network.store(0, 3);
         let later = network.receipts.pop().unwrap();
         assert_eq!(network.send(put_receipts(&[later])), confirmed(0, true));

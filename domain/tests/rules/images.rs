@@ -1,4 +1,4 @@
-//! Images by example: the way of an upload, its ends, what is listed, and who may read.
+//! Examples for images: the steps of an upload, the ways in which it ends, the lists, and who may read.
 
 use crate::world::*;
 use plantao_domain::audit::{Action, Module, Object};
@@ -17,7 +17,7 @@ fn done(world: &mut World, command: Command) {
     assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
 }
 
-/// Image `n` of a patient, on these nodes by receipts before the commit.
+/// Uploads image `n` of a patient, with receipts from these nodes before the commit.
 fn bring(world: &mut World, n: u8, whom: u8, nodes: &[u8]) {
     let chunks = two_chunks(n, 100 + n);
     done(world, open_upload(n, n, whom));
@@ -29,7 +29,7 @@ fn bring(world: &mut World, n: u8, whom: u8, nodes: &[u8]) {
 }
 
 #[test]
-fn an_image_is_there_with_its_second_site_and_not_before() {
+fn image_commits_only_once_it_is_on_a_second_site() {
     let mut world = imaging();
     let chunks = two_chunks(1, 2);
     let there = |world: &World| rows::image(&world.rows, image(1)).unwrap().is_some();
@@ -40,7 +40,7 @@ fn an_image_is_there_with_its_second_site_and_not_before() {
     done(&mut world, put_part(1, chunks.clone()));
     assert_eq!(world.send(put_part(1, chunks.clone())), confirmed(0, false));
     assert_eq!(world.send(commit_upload(1)), few(0));
-    // Node 4 stands on the site of node 1.
+    // Node 4 shares the site of node 1.
     done(&mut world, put_receipts(&[receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 4, 4, 0)]));
     assert_eq!(world.send(commit_upload(1)), few(1));
     assert!(
@@ -59,7 +59,7 @@ fn an_image_is_there_with_its_second_site_and_not_before() {
     assert_eq!((row.state, row.content), (UploadState::Committed(time(world.now - 2000)), sealed("")));
 }
 
-/// One entry after the intent does the same as three.
+/// After the intent, a single entry has the same effect as three separate ones.
 #[test]
 fn a_small_image_takes_two_entries() {
     let chunks = two_chunks(1, 101);
@@ -75,7 +75,7 @@ fn a_small_image_takes_two_entries() {
     for command in [put_part(1, chunks), put_receipts(&receipts), commit_upload(1)] {
         done(&mut long, command);
     }
-    // All but the time that stands in a receipt.
+    // Compare all rows except the receipts, whose times differ.
     let rows_of = |world: &World| -> Vec<_> {
         world.objects().into_iter().filter(|(key, _)| key[0] != rows::prefix::RECEIPT).collect()
     };
@@ -84,7 +84,7 @@ fn a_small_image_takes_two_entries() {
 }
 
 #[test]
-fn a_lost_directory_takes_its_receipts_along() {
+fn losing_a_directory_invalidates_its_receipts() {
     let mut world = imaging();
     bring(&mut world, 1, 1, &[1, 2]);
     let status = |world: &World| {
@@ -103,7 +103,7 @@ fn a_lost_directory_takes_its_receipts_along() {
     let chunks = two_chunks(1, 101);
     assert_eq!(world.send(put_receipts(&[receipt(1, &chunks, 2, 2, 0)])), rejected(Rejection::StoreRefused));
     assert_eq!(world.send(register_store(2, 2)), rejected(Rejection::StoreRefused), "it never comes back");
-    // One that counts is enough for the batch to be taken.
+    // One valid receipt is enough for the batch to be accepted.
     let batch = [receipt(1, &chunks, 2, 2, 0), receipt(1, &chunks, 2, 22, 0), receipt(1, &chunks, 3, 3, 0)];
     done(&mut world, put_receipts(&batch[..1].iter().chain(&batch[2..]).copied().collect::<Vec<_>>()));
     assert_eq!(status(&world), ImageStatus::Committed);
@@ -111,7 +111,7 @@ fn a_lost_directory_takes_its_receipts_along() {
     assert_eq!(status(&world), ImageStatus::Protected);
     assert_eq!((store(&world, 2).received, store(&world, 3).received), (whole, whole));
 
-    // Another disk below the same directory; a directory that is given up.
+    // Move the same directory to another disk, then retire a directory.
     let mut moved = register_store(2, 22);
     if let Command::RegisterStore { medium, .. } = &mut moved {
         *medium = "hdd".into();
@@ -132,7 +132,7 @@ fn a_lost_directory_takes_its_receipts_along() {
 }
 
 #[test]
-fn the_weakest_part_decides() {
+fn part_with_the_fewest_copies_decides_for_the_image() {
     let mut world = imaging();
     let bytes = 513 * 1024 * 1024;
     let mut open = open_upload(1, 1, 1);
@@ -170,7 +170,7 @@ fn the_weakest_part_decides() {
     assert_eq!((copies.copies, copies.sites, copies.off_site), (2, 2, true));
     assert_eq!(copies.nodes.into_iter().collect::<Vec<_>>(), [NodeId(1), NodeId(3)]);
     assert_eq!(rows::parts(&world.rows, upload(1), Some(0), 9).unwrap().len(), 1);
-    // What node 2 should hold, whole and by partitions, in pages of any size.
+    // List the chunks that node 2 should hold, whole and by partitions, in pages of any size.
     let all = |mut scan: ExpectedChunks, rows_max| {
         let mut found = Vec::new();
         while let Some(page) = scan.next_page(&world.rows, rows_max).unwrap() {
@@ -185,8 +185,8 @@ fn the_weakest_part_decides() {
     assert!(all(ExpectedChunks::of_node(NodeId(4)), 100).is_empty());
 }
 
-/// Two images of one patient share a chunk and are placed differently: the chunk is named once, for both places, however
-/// the pages fall.
+/// Two images of one patient share a chunk and are placed differently. The scan names the chunk once, for both placements,
+/// wherever the page boundaries fall.
 #[test]
 fn a_chunk_that_two_images_share_is_expected_wherever_either_is_placed() {
     let mut world = imaging();
@@ -219,7 +219,7 @@ fn a_chunk_that_two_images_share_is_expected_wherever_either_is_placed() {
 }
 
 #[test]
-fn a_lease_ends_what_nobody_goes_on_with() {
+fn abandoned_upload_ends_when_its_lease_expires() {
     let mut world = imaging();
     for n in 1..=3 {
         done(&mut world, open_upload(n, n, n));
@@ -252,7 +252,7 @@ fn a_lease_ends_what_nobody_goes_on_with() {
     done(&mut world, open_upload(4, 1, 1));
     assert_eq!(world.send(renew(1, 10_000)), rejected(Rejection::UploadClosed));
     assert_eq!(world.send(renew(2, 10_000)), rejected(Rejection::Unknown { what: outcome::What::Upload }));
-    // A lease that is over may be renewed until it is ended, but not for more than seven days in all.
+    // An expired lease may be renewed until the upload is ended, but not beyond seven days in all.
     world.now += 4_000_000;
     done(&mut world, renew(3, LEASE_MS_MAX));
     let opened_at = rows::upload(&world.rows, upload(3)).unwrap().unwrap().opened_at;
@@ -263,7 +263,7 @@ fn a_lease_ends_what_nobody_goes_on_with() {
 }
 
 #[test]
-fn what_no_part_names_is_buried_and_what_is_named_again_rises() {
+fn unreferenced_chunk_gets_a_tombstone_that_a_new_reference_ends() {
     let mut world = imaging();
     let chunks = two_chunks(1, 101);
     bring(&mut world, 1, 1, &[1, 2]);
@@ -284,16 +284,16 @@ fn what_no_part_names_is_buried_and_what_is_named_again_rises() {
     done(&mut world, open_upload(3, 3, 1));
     assert!(!may(&world, of(50, 1)), "its patient has an open upload");
 
-    // It is named again: the tombstone ends, and a receipt from before does not count.
+    // A part names the chunk again: the tombstone ends, and an earlier receipt does not count.
     done(&mut world, put_part(3, two_chunks(1, 50)));
     assert!(!may(&world, of(50, 1)));
     let old = receipt(3, &two_chunks(1, 50), 1, 1, 0);
     assert_eq!(world.send(put_receipts(&[old])), rejected(Rejection::ReceiptRefused));
     done(&mut world, put_receipts(&[images::Receipt { gc_epoch: 1, ..old }]));
-    // The first image's receipts are of chunks that never had a tombstone since.
+    // The first image's receipts cover chunks that have had no tombstone since.
     done(&mut world, put_receipts(&[receipt(1, &chunks, 3, 3, 0)]));
 
-    // Orphans that a node found.
+    // A node reports orphaned chunks.
     let orphans = |node, chunks: &[ChunkEpoch]| Command::PutTombstones { node: NodeId(node), chunks: chunks.to_vec() };
     let finish = |node, chunks: &[ChunkEpoch]| Command::FinishGc { node: NodeId(node), chunks: chunks.to_vec() };
     assert_eq!(world.send(orphans(1, &[of(1, 0), of(50, 0)])), confirmed(0, false), "named");
@@ -305,7 +305,7 @@ fn what_no_part_names_is_buried_and_what_is_named_again_rises() {
         done(&mut world, finish(node, &[of(60, 3), of(60, 2), of(99, 0)]));
         assert_eq!(world.send(finish(node, &[of(60, 3)])), confirmed(0, false));
     }
-    // A directory that is lost is not waited for, nor one that is given up.
+    // Garbage collection does not wait for a lost or retired directory.
     done(&mut world, register_store(3, 33));
     done(&mut world, Command::RetireStore { node: NodeId(4), incarnation: incarnation(4) });
     done(&mut world, finish(2, &[of(60, 3)]));
@@ -316,10 +316,10 @@ fn what_no_part_names_is_buried_and_what_is_named_again_rises() {
     assert!(rows::tombstones(&world.rows, Some(chunk(61)), 9).unwrap().is_empty());
 }
 
-/// A node that finds the chunk later begins its days again; it is the same patient's all the same, whose next upload may be
-/// about to name it.
+/// A node that finds the chunk later restarts the tombstone's wait. The chunk still belongs to the same patient, whose next
+/// upload may be about to name it.
 #[test]
-fn a_tombstone_that_begins_again_is_the_same_patient_s() {
+fn restarted_tombstone_keeps_its_patient() {
     let mut world = imaging();
     done(&mut world, open_upload(1, 1, 1));
     done(&mut world, put_part(1, two_chunks(1, 50)));
@@ -353,7 +353,7 @@ fn copies_move_with_the_placement() {
     let after = Some(listed[0].0);
     assert!(rows::expected(&world.rows, NodeId(4), Order::Ascending, after, 9).unwrap().is_empty());
     assert!(rows::expected(&world.rows, NodeId(4), Order::Descending, after, 9).unwrap().is_empty());
-    // An upload that is open moves without a trace.
+    // Moving an open upload leaves no trace.
     done(&mut world, open_upload(2, 2, 1));
     done(&mut world, Command::RePlace { upload: upload(2), placement: vec![NodeId(4), NodeId(3)] });
     assert_eq!(rows::upload(&world.rows, upload(2)).unwrap().unwrap().placement, [NodeId(3), NodeId(4)]);
@@ -427,7 +427,7 @@ fn senders_open_and_commit_and_nodes_do_the_rest() {
         assert_eq!(world.send_as(clinician, command), denied);
     }
     assert_eq!(world.send_as(who(Role::Node, None), commit_upload(1)), confirmed(1, true));
-    // Nobody registers the directory of another node, nor says that another node is without a chunk.
+    // No node may register another node's directory, or report that another node lacks a chunk.
     for command in [
         register_store(2, 9),
         Command::FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 1 }] },

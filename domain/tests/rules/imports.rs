@@ -1,4 +1,4 @@
-//! Imports: what their writes leave behind, and what their undo takes back.
+//! Imports: the rows that their writes leave, and what their undo reverts.
 
 use crate::documents::network;
 use crate::erasure::done;
@@ -50,7 +50,7 @@ fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> Put
     }
 }
 
-/// Booking `n` is of patient `n`.
+/// Booking `n` belongs to patient `n`.
 fn put(n: u8, seen_version: u32, hour: i64, state: AppointmentState) -> Command {
     Command::PutAppointment(putting(n, seen_version, at(hour), state))
 }
@@ -98,7 +98,7 @@ fn importing() -> World {
     world
 }
 
-/// What a node would send for a fate.
+/// Returns the command that a node would send to carry out this `Fate`.
 fn command_for(world: &World, fate: Fate) -> Option<Command> {
     Some(match fate {
         Fate::Void | Fate::Leave(_) | Fate::AbandonUpload(_) => return None,
@@ -132,7 +132,7 @@ fn command_for(world: &World, fate: Fate) -> Option<Command> {
     })
 }
 
-/// Undoes an import, holds it to its dry run, and gives what stays.
+/// Undoes an import, asserts that the result matches the dry run, and returns the objects that stay.
 #[track_caller]
 fn undo(world: &mut World, n: u8) -> Vec<(Subject, Left)> {
     let [foreseen, stays] = foresee_and_undo(world, n);
@@ -140,7 +140,7 @@ fn undo(world: &mut World, n: u8) -> Vec<(Subject, Left)> {
     stays
 }
 
-/// What stays by the dry run, and what stays in fact.
+/// Returns the objects that stay according to the dry run, and those that really stay.
 #[track_caller]
 fn foresee_and_undo(world: &mut World, n: u8) -> [Vec<(Subject, Left)>; 2] {
     let import = import(n);
@@ -210,7 +210,7 @@ fn noting_label(of: u8, label: u8, whom: u8) -> Command {
 }
 
 #[test]
-fn a_label_knows_whom_it_has_named_until_the_import_is_undone() {
+fn label_remembers_its_patients_until_the_import_is_undone() {
     let mut world = importing();
     let is_shared = |world: &World, label| named(&world.rows, patient(label)).unwrap().is_shared;
     assert_eq!(world.send(noting_label(4, 1, 2)), rejected(Rejection::ImportClosed));
@@ -270,7 +270,7 @@ fn an_import_takes_writes_of_its_author_from_its_announcement_until_its_undo() {
 }
 
 #[test]
-fn what_needs_an_import_is_refused_without_one_and_no_carrier_carries_another() {
+fn import_commands_are_refused_outside_an_import_and_wrappers_do_not_nest() {
     let mut world = importing();
     let invalid = rejected(Rejection::Invalid { field: Field::Kind });
     assert_eq!(world.send(put(1, 0, 1, Booked)), invalid);
@@ -305,7 +305,7 @@ fn an_undo_never_reaches_past_work_of_the_staff_that_lies_between_two_imports() 
 }
 
 #[test]
-fn a_booking_is_put_in_any_state_and_needs_a_free_slot_only_to_hold_it() {
+fn imported_booking_may_have_any_state_and_needs_a_free_slot_only_to_hold_it() {
     let mut world = importing();
     done(&mut world, [put(1, 0, 1, Closed), put(2, 0, 1, Cancelled), put(3, 0, 1, NoShow)].map(|put| within(1, put)));
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(1) };
@@ -367,7 +367,7 @@ fn an_undo_withdraws_a_new_patient_with_all_that_came_along_and_frees_the_cpf() 
 }
 
 #[test]
-fn what_a_later_import_or_the_staff_did_stays_until_that_is_undone() {
+fn later_changes_by_an_import_or_the_staff_stay_until_they_are_undone() {
     let mut world = importing();
     let first = [register_patient(8, 1, vec![]), register_patient(9, 1, vec![]), add_record(1, 9, 1)];
     done(&mut world, first.map(|command| within(1, command)));
@@ -381,7 +381,7 @@ fn what_a_later_import_or_the_staff_did_stays_until_that_is_undone() {
 }
 
 #[test]
-fn swapped_slots_and_a_cpf_go_back_unless_they_were_given_away() {
+fn undo_restores_swapped_slots_and_a_cpf_unless_they_were_taken() {
     let mut world = importing();
     done(&mut world, [1, 2, 3].map(|n| book(n, n, at(n.into()), Overlap::Refuse)));
     let swap = [put(1, 1, 1, Cancelled), put(2, 1, 1, Booked), put(1, 2, 2, Booked), put(3, 1, 7, Booked)];
@@ -450,7 +450,7 @@ fn a_full_table_of_sources_forgets_none_that_is_expected() {
     assert_eq!(rows::regular_sources(&world.rows).unwrap().len(), rows::SOURCES_MAX);
 }
 
-/// Some write upon a few objects, with the version that each has.
+/// Generates a write to one of a few objects, with that object's current version.
 fn some_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
     let version = |subject| standing(&world.rows, subject).unwrap().version;
     let (n, new) = (1 + n % 4, 5 + n % 3);
@@ -468,7 +468,7 @@ fn some_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
     }
 }
 
-/// Each write is of import 1 to 3, or with 0 of the staff.
+/// Each write belongs to import 1 to 3, or to the staff if the number is 0.
 fn after_writes(writes: impl IntoIterator<Item = (u8, [u8; 3])>) -> World {
     let mut world = importing();
     for (by, raw) in writes {
@@ -491,10 +491,10 @@ proptest! {
         }
     }
 
-    /// Another writer can give a slot or a CPF that an import has just freed to an object that the import changes next. Both
-    /// then want it back, and only the undo itself finds that out.
+    /// An import may free a slot or a CPF, which another writer gives to an object that the import changes next. In the undo,
+    /// both objects then want it back, and only the undo itself detects that.
     #[test]
-    fn of_imports_at_once_a_dry_run_misses_only_that_two_objects_want_one_place(
+    fn dry_run_of_concurrent_imports_misses_only_conflicts_over_a_slot_or_cpf(
         writes in prop::collection::vec((0_u8..4, any::<[u8; 3]>()), 40),
         order in Just(vec![1_u8, 2, 3]).prop_shuffle(),
     ) {

@@ -1,4 +1,4 @@
-//! Who is to be a member: what is decided, staged and replaced, and what is refused.
+//! The desired membership: decided, staged and rejected changes, and replacements.
 
 use crate::bytes::{assert_total, print_rows, printed};
 use crate::world::*;
@@ -41,7 +41,7 @@ fn redeem(token: u8) -> Command {
     Command::RedeemJoinToken { token: tag(token), node: node_description("novo"), level: None }
 }
 
-/// Nodes 1 to `voters` vote; one more learns.
+/// Nodes 1 to `voters` are voters, and one more node is a learner.
 pub(crate) fn network(voters: u8) -> World {
     let mut world = World::new();
     for n in 2..=voters + 1 {
@@ -59,7 +59,7 @@ fn now(world: &World) -> Vec<Standing> {
 use Standing::{Learner as L, Removed as R, Voter as V};
 
 #[test]
-fn what_was_decided_counts_and_what_was_removed_stays_so() {
+fn decided_standings_apply_and_a_removal_is_final() {
     let mut world = network(3);
     assert_eq!(now(&world), [V, V, V, L]);
     assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, true));
@@ -79,7 +79,7 @@ fn what_was_decided_counts_and_what_was_removed_stays_so() {
 }
 
 #[test]
-fn what_is_staged_is_applied_as_it_was_seen_or_not_at_all() {
+fn staged_changes_apply_as_previewed_or_not_at_all() {
     let mut world = network(3);
     assert_eq!(world.send(change(&[], 0)), rejected(Rejection::NothingStaged));
     assert_eq!(world.send(stage(0, &[to(4, V)])), confirmed(1, true));
@@ -97,7 +97,7 @@ fn what_is_staged_is_applied_as_it_was_seen_or_not_at_all() {
     assert_eq!(world.send(stage(4, &[to(2, L)])), confirmed(5, true));
     assert_eq!(world.send(stage(5, &[])), confirmed(6, true), "taken back");
     assert_eq!(world.send(change(&[], 6)), rejected(Rejection::NothingStaged));
-    // What was staged and was done by hand is staged no more; a preview of before is stale.
+    // A staged change that is then made directly leaves the staged list, and an earlier preview becomes stale.
     assert_eq!(world.send(stage(6, &[to(2, L)])), confirmed(7, true));
     assert_eq!(world.send(change(&[to(2, R)], 0)), confirmed(8, true));
     assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
@@ -105,7 +105,7 @@ fn what_is_staged_is_applied_as_it_was_seen_or_not_at_all() {
 }
 
 #[test]
-fn a_replacement_gets_the_place_when_the_leader_says_so_and_the_old_directory_counts_no_more() {
+fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retired() {
     let mut world = network(3);
     assert_eq!(world.send(register_store(2, 2)), confirmed(0, true));
     assert_eq!(world.send(replace(7, 2)), confirmed(0, true));
@@ -123,7 +123,7 @@ fn a_replacement_gets_the_place_when_the_leader_says_so_and_the_old_directory_co
     assert!(rows::store(&world.rows, NodeId(2)).unwrap().unwrap().retired_at.is_some());
     assert_eq!(world.send(register_store(2, 3)), rejected(Rejection::StoreRefused), "nor does a new one of it");
     assert_eq!(world.send(replace(9, 2)), rejected(Rejection::NodeRemoved));
-    // A voter that may come back keeps its number and its directory.
+    // A voter that may come back keeps its node id and its directory.
     let stand_in = Command::SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true };
     assert_eq!(world.send(stand_in), confirmed(2, true));
     assert_eq!(now(&world), [V, R, L, V, V]);
@@ -151,7 +151,7 @@ fn a_change_needs_a_reason_that_can_be_printed() {
     assert_eq!(now(&world), [V, V, V, L]);
 }
 
-/// One of each refusal that is of members alone.
+/// Returns one sample of each rejection that is specific to membership.
 pub(crate) fn refusals() -> Vec<Rejection> {
     let mut world = network(3);
     world.send(change(&[to(4, R)], 0));
@@ -211,9 +211,9 @@ pub(crate) fn samples() -> Vec<Command> {
     ]
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_of_members_are_total_and_the_golden_ones() {
+fn membership_commands_decode_strictly_and_match_the_golden_file() {
     let mut text = printed(samples(), refusals());
     let mut world = network(3);
     for command in samples() {
@@ -229,9 +229,9 @@ fn formats_of_members_are_total_and_the_golden_ones() {
     assert_eq!(text, include_str!("../members.golden"), "the file now:\n{text}");
 }
 
-/// Numbers are never used again: fifty units whose computers are replaced for years have hundreds of them.
+/// Node ids are never reused, so fifty units that replace their servers over years reach hundreds of ids.
 #[test]
-fn the_last_node_is_a_node_like_the_first() {
+fn node_with_the_highest_id_is_treated_like_the_first() {
     let mut world = network(3);
     let last = NODES_MAX as u64;
     for n in 5..=last {

@@ -1,4 +1,4 @@
-//! The lead as a matter of record: one row for each term, reasons that reach it, and a policy within its bounds.
+//! The record of leadership: one row for each term, the reasons of handovers, and the bounds of the policy.
 
 use crate::world::*;
 use plantao_domain::audit::{Action, Object};
@@ -42,7 +42,7 @@ fn set(change: LeadChange) -> Command {
     Command::SetLead { change, reason: "obra".into() }
 }
 
-/// One of every command, each done, after [`two_nodes`].
+/// Returns one sample of every command. Each succeeds after [`two_nodes`].
 pub(crate) fn lead_samples() -> Vec<Command> {
     let until = time(START + 5 * HOUR);
     let node = NodeId(2);
@@ -69,7 +69,7 @@ pub(crate) fn lead_samples() -> Vec<Command> {
     ]
 }
 
-/// The numbers of the refusals of the lead, each as it is given.
+/// Provokes each rejection of the leadership commands, and returns their error codes.
 pub(crate) fn refusals() -> Vec<u32> {
     let at = |hours| time(START + hours * HOUR);
     let drain = set(LeadChange::Drain { node: NodeId(2) });
@@ -105,7 +105,7 @@ fn each_term_has_one_row_whatever_its_leader_repeats() {
     let operator = world.send_as(who(Role::Operator, None), note(3, 1, 2));
     assert_eq!(operator, rejected(Rejection::Denied));
     assert_eq!(world.send(note(5, 2, 1)), confirmed(0, true));
-    // A leader that was cut off may tell of its term when others have come after it.
+    // A leader that was cut off may report its term after later leaders have reported theirs.
     assert_eq!(world.send(note(4, 1, 2)), confirmed(0, true));
     let terms: Vec<u64> = rows::leaderships(&world.rows, 9).unwrap().iter().map(|row| row.told.term).collect();
     assert_eq!(terms, [5, 4, 2]);
@@ -128,7 +128,7 @@ fn only_the_newest_changes_are_kept() {
 }
 
 #[test]
-fn the_reason_of_a_handover_reaches_the_history_and_goes_no_further() {
+fn handover_reason_is_recorded_only_for_the_change_that_it_announced() {
     let mut world = two_nodes();
     assert_eq!(world.send(begin(2, 4, LeadCause::Switchover)), confirmed(0, true));
     assert_eq!(world.send(planned(5, 1, 2)), confirmed(0, true));
@@ -144,7 +144,7 @@ fn the_reason_of_a_handover_reaches_the_history_and_goes_no_further() {
     assert_eq!((row.told.cause, row.reason.as_str(), row.by), (LeadCause::Silence, "", None));
     assert_eq!(rows::handover(&world.rows).unwrap(), None, "it means nobody any more");
 
-    // Announced in this very term: for the leader after it.
+    // A handover that is announced in this very term is meant for the next leader.
     world.send(begin(2, 8, LeadCause::Failback));
     world.send(planned(8, 1, 2));
     assert_eq!(rows::leadership(&world.rows, 8).unwrap().unwrap().told.cause, LeadCause::HandedOver);
@@ -162,7 +162,7 @@ fn the_trail_has_who_asked_for_a_handover() {
 }
 
 #[test]
-fn a_drained_or_unknown_node_gets_no_lead() {
+fn handover_to_a_drained_or_unknown_node_is_refused() {
     let mut world = two_nodes();
     let unknown = rejected(Rejection::Unknown { what: What::Node });
     let at = time(START + 5 * HOUR);
@@ -191,7 +191,7 @@ fn a_drained_or_unknown_node_gets_no_lead() {
 }
 
 #[test]
-fn a_pause_ends_and_a_schedule_is_one() {
+fn pause_expires_and_only_one_switchover_can_be_scheduled() {
     let mut world = two_nodes();
     let refused = rejected(Rejection::TooFarAhead);
     // The next command is applied a second after `now`.

@@ -1,4 +1,4 @@
-//! The row of a locked computer, and what a block does to its browsers.
+//! The row of a locked server, and the effect of a block on its browsers.
 
 use crate::door::{enters, judge, know, opened};
 use crate::world::*;
@@ -19,7 +19,7 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 #[test]
-fn a_block_suspends_browsers_until_a_later_order_or_another_box() {
+fn block_suspends_browsers_until_a_later_order_or_a_new_key_store() {
     let mut world = opened();
     world.send(know(tag(1)));
     let steps = [

@@ -1,5 +1,5 @@
-//! The rules against naive models, and what every replica promises: same log, same rows; no answer twice; no
-//! bytes that panic.
+//! Checks the rules against naive models, and the promises of every replica: the same log gives the same rows, no request is
+//! decided twice, and no input causes a panic.
 #![allow(clippy::unwrap_used)]
 
 mod agenda;

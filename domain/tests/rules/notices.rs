@@ -47,7 +47,7 @@ pub(crate) fn samples_of_level_5() -> Vec<Command> {
 }
 
 #[test]
-fn the_rows_remember_who_has_a_notice_that_waits_for_others() {
+fn notice_records_its_served_recipients_while_others_wait() {
     let mut world = World::begun_at(5);
     for command in [Command::SetMail(mail(&["a", "b", "c"])), announce("x", "a"), served("c"), served("a"), served("z")]
     {
@@ -57,7 +57,7 @@ fn the_rows_remember_who_has_a_notice_that_waits_for_others() {
     assert_eq!(World::begun_at(4).send(served("a")), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
-/// What waits after an operator takes over a manager and diverts the mail, with the recipient of each notice.
+/// Returns the queued notices, each with its recipient, after an operator takes over a manager's login and diverts the mail.
 fn take_over(level: u32) -> Vec<(Sensitive, String)> {
     let mut world = World::begun_at(level);
     let invite = |n, role| {
@@ -145,7 +145,7 @@ fn twenty_flaps_in_an_hour_cost_three_messages_at_most() {
 }
 
 #[test]
-fn the_network_stands_only_while_a_majority_cannot_confirm() {
+fn cluster_counts_as_stopped_only_while_a_majority_cannot_confirm_reads() {
     let dead_leader =
         [outage(1, seconds(0, 500), true), outage(2, seconds(0, 2), false), outage(3, seconds(1, 3), false)];
     let cut_off = [outage(3, seconds(600, 700), false)];

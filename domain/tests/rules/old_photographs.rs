@@ -1,4 +1,4 @@
-//! Images that an import brings without a consent: when they go in, and when they close.
+//! Images that an import brings without a consent: when they are accepted, and when reading them is blocked.
 
 use crate::documents::network;
 use crate::world::*;
@@ -11,7 +11,7 @@ use plantao_domain::*;
 const IMPORT: ImportId = ImportId::from_bytes([1; 16]);
 const LATER_IMPORT: ImportId = ImportId::from_bytes([2; 16]);
 
-/// One program does everything, because only the actor that announced an import writes in it.
+/// One program sends everything, because only the actor that announced an import may write in it.
 fn send(world: &mut World, command: Command) -> Outcome {
     world.send_as(
         Actor { role: Role::Integration, unit: None, id: ActorId::from_bytes([7; 16]), through: None },
@@ -52,7 +52,7 @@ fn open(n: u8) -> Command {
     command
 }
 
-/// Everything but the commit.
+/// Runs an upload up to, but not including, its commit.
 fn upload_in_import(world: &mut World, n: u8) {
     done(world, open(n).within(Some(IMPORT)));
     let (chunks, epoch) = (two_chunks(n, 100 + n), gc_epoch(&world.rows).unwrap());
@@ -60,7 +60,7 @@ fn upload_in_import(world: &mut World, n: u8) {
     world.send(put_receipts(&[1, 2].map(|node| receipt(n, &chunks, node, node, epoch))));
 }
 
-/// Image 1 is stored.
+/// Returns a world in which image 1 is stored.
 fn with_photograph() -> World {
     let mut world = importing();
     upload_in_import(&mut world, 1);
@@ -104,7 +104,7 @@ fn a_revocation_or_an_objection_of_any_registration_stops_the_intent_and_the_com
 }
 
 #[test]
-fn a_revoked_consent_to_images_closes_it_until_there_is_another() {
+fn revoked_image_consent_blocks_the_image_until_there_is_another() {
     let mut world = with_photograph();
     done(&mut world, revoke(1));
     assert!(is_closed(&world));
@@ -113,7 +113,7 @@ fn a_revoked_consent_to_images_closes_it_until_there_is_another() {
 }
 
 #[test]
-fn an_objection_closes_it_and_a_revoked_consent_to_something_else_does_not() {
+fn objection_blocks_the_image_and_an_unrelated_revocation_does_not() {
     let mut world = with_photograph();
     world.now = START + 2_000 * HOUR;
     let mut marketing = grant(8, 1, 1);
@@ -128,7 +128,7 @@ fn an_objection_closes_it_and_a_revoked_consent_to_something_else_does_not() {
 }
 
 #[test]
-fn a_consent_that_an_undo_revoked_is_no_refusal() {
+fn consent_revoked_by_an_undo_does_not_count_as_the_patients_refusal() {
     let mut world = with_photograph();
     world.now = START + 2_000 * HOUR;
     done(&mut world, grant(9, 1, 1).within(Some(LATER_IMPORT)));
@@ -139,7 +139,7 @@ fn a_consent_that_an_undo_revoked_is_no_refusal() {
 }
 
 #[test]
-fn tiff_and_bmp_wait_for_level_5() {
+fn tiff_and_bmp_need_level_5() {
     for media_type in [MediaType::Tiff, MediaType::Bmp] {
         let mut command = open_upload(1, 1, 1);
         if let Command::OpenUpload { image, .. } = &mut command {

@@ -1,4 +1,4 @@
-//! What an import of another network's extract brings along.
+//! The labels that an import of another cluster's extract brings along.
 
 use crate::erasure::{clinic_at, done};
 use crate::imports::{import, note};
@@ -43,7 +43,7 @@ fn a_label_leads_to_the_patient_whom_the_caller_has_just_imported_and_to_nobody_
 }
 
 #[test]
-fn a_label_that_another_network_has_erased_outlasts_an_undo_and_ends_with_a_release() {
+fn label_erased_in_another_cluster_outlasts_an_undo_and_ends_with_a_release() {
     let mut world = clinic_at(6);
     done(&mut world, samples().into_iter().chain([Command::BeginUndo(BeginUndo(import(1)))]));
     assert!(named(&world.rows, patient(22)).unwrap().is_erased);

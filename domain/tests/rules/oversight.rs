@@ -1,4 +1,4 @@
-//! The officer's desk: copies, alerts, incidents, reviews and countries.
+//! The data protection officer's work: copy requests, alerts, incidents, reviews and countries.
 
 use crate::erasure::{clinic, clinic_at, done, manager, officer};
 use crate::world::*;
@@ -73,7 +73,7 @@ pub(crate) fn samples() -> Vec<Command> {
     ]
 }
 
-/// Reaches each new refusal.
+/// Provokes each rejection that is specific to this area.
 pub(crate) fn refused() -> [Rejection; 3] {
     let mut world = clinic();
     done(&mut world, [open_incident(1, None)]);
@@ -102,7 +102,7 @@ fn only_the_named_clinician_exports_and_only_for_thirty_days() {
 #[test]
 fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
     let mut world = clinic();
-    // The next leader finds the first again. A unit that was cut off reports the third late.
+    // The next leader finds the first use again. A unit that was cut off reports the third use late.
     done(&mut world, [raise(1, 2, START), raise(2, 2, START + 60_000), raise(3, 2, START - DAY), raise(4, 9, START)]);
     assert_eq!(watch(&world.rows).unwrap(), Watch { from: 7, waiting: 3 });
     let review = Command::ReviewAlert(ReviewAlert(1, sealed("fui eu")));
@@ -117,7 +117,7 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
 }
 
 #[test]
-fn a_file_closes_only_when_nothing_is_owed_and_then_takes_only_notes() {
+fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
     use Decision::*;
     let (mut world, mut n) = (clinic(), 10);
     done(&mut world, [open_incident(1, None)]);
@@ -148,7 +148,7 @@ fn a_file_closes_only_when_nothing_is_owed_and_then_takes_only_notes() {
 }
 
 #[test]
-fn a_scope_with_further_patients_asks_for_their_notice() {
+fn wider_incident_scope_requires_a_new_notice_to_patients() {
     let scope = |ids: &[u8], until, patients| {
         let scope = Scope::Actors { ids: ids.iter().map(|n| actor(*n)).collect(), period: hours(0, until) };
         Step::Scope(scope, Affected { patients, ..Affected::default() })
@@ -182,7 +182,7 @@ fn a_scope_with_further_patients_asks_for_their_notice() {
 }
 
 #[test]
-fn an_alert_follows_a_use_that_goes_on() {
+fn alert_count_grows_while_the_use_continues() {
     for (level, count) in [(5, 51), (6, 137)] {
         let mut world = clinic_at(level);
         for (n, count) in [(1, 51), (2, 137), (3, 60)] {

@@ -58,7 +58,7 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 #[test]
-fn only_staff_of_the_own_units_and_the_first_manager_need_no_second_person() {
+fn only_staff_of_the_managers_units_and_the_first_manager_need_no_second_person() {
     let (mut world, manager, operator, node) =
         (World::newest(), signed_in(1, Role::Manager), who(Role::Operator, None), who(Role::Node, None));
     let asserted = Actor { through: Some(Through { program: person(0), is_asserted: true }), ..manager };
@@ -141,7 +141,7 @@ fn a_restore_revives_no_session_code_or_password() {
 }
 
 #[test]
-fn nothing_that_the_reader_does_opens_a_chart_but_an_emergency() {
+fn readers_own_actions_open_no_chart_except_an_emergency() {
     let (mut world, reader, desk) = (World::newest(), signed_in(9, Role::Clinician), who(Role::Reception, None));
     let opens = |world: &World| may_open_chart(&world.rows, &reader, patient(1), time(world.now), 720 * HOUR).unwrap();
     let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
@@ -173,7 +173,7 @@ fn nothing_that_the_reader_does_opens_a_chart_but_an_emergency() {
 }
 
 #[test]
-fn blocks_and_bookings_keep_each_other_out() {
+fn blocks_and_bookings_exclude_each_other() {
     let (mut world, booking) = (World::newest(), book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse));
     assert_eq!(
         [block(false), booking.clone(), block(true), booking, block(false)].map(|command| code(world.send(command))),

@@ -35,7 +35,7 @@ fn admitted() -> World {
 }
 
 #[test]
-fn a_secret_that_a_former_manager_saw_works_on_and_is_marked_until_it_is_replaced() {
+fn secret_seen_by_a_former_manager_keeps_working_but_is_marked_until_replaced() {
     let end = |n| crate::upkeep::manage(n, plantao_domain::people::Change::End);
     let mut world = clinic_at(8);
     done(&mut world, samples().into_iter().chain([crate::upkeep::invite(4, &[Role::Manager], &[]), end(4)]));
@@ -63,7 +63,7 @@ fn only_another_person_who_saw_the_proposal_widens_a_right() {
 }
 
 #[test]
-fn what_a_change_takes_away_ends_before_the_rest_is_confirmed() {
+fn narrowing_a_grant_applies_before_the_widening_is_confirmed() {
     let mut world = admitted();
     done(&mut world, [step(Regrant(Grant { is_read_only: true, ..WIDE })), step(Regrant(NARROW))]);
     assert_eq!(row(&world).grant, Grant { is_read_only: true, ..NARROW });

@@ -1,4 +1,4 @@
-//! What a unit did while it was cut off: each request takes effect once, or waits for the right person.
+//! Provisional work of a cut-off unit: each request takes effect once, or waits for the right person.
 
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
@@ -103,7 +103,7 @@ fn a_request_is_delivered_once_also_long_after_its_answer_is_forgotten() {
 }
 
 #[test]
-fn the_first_in_the_log_wins_and_a_refusal_leaves_the_result_open() {
+fn first_request_in_the_log_wins_and_a_rejection_records_no_result_yet() {
     let mut world = World::begun_at(5);
     world.send(book(2, 2, slot(1, 1, 2, hours(1, 2)), Overlap::Refuse));
     let before = world.objects();
@@ -112,7 +112,7 @@ fn the_first_in_the_log_wins_and_a_refusal_leaves_the_result_open() {
 }
 
 #[test]
-fn only_level_5_takes_deliveries_and_only_of_what_may_be_provisional() {
+fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
     assert_eq!(World::newest().send(deliver(1, booking())), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
     let merge = Command::MergePatients(patients::Merge { duplicate: patient(1), main: patient(3), undo: false });
     let refused = World::begun_at(5).send(deliver(1, merge));
@@ -123,7 +123,7 @@ fn only_level_5_takes_deliveries_and_only_of_what_may_be_provisional() {
 }
 
 #[test]
-fn a_patient_whose_cpf_is_taken_enters_and_can_be_merged() {
+fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
     let mut world = World::begun_at(5);
     assert_eq!(world.send(deliver(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1, true));
     let item = rows::pending_item(&world.rows, id_of(1)).unwrap().unwrap();
@@ -141,7 +141,7 @@ fn a_patient_whose_cpf_is_taken_enters_and_can_be_merged() {
 }
 
 #[test]
-fn of_a_dismissed_person_additions_enter_for_review_and_changes_wait() {
+fn dismissed_authors_additions_apply_for_review_and_changes_wait_for_approval() {
     let (mut world, author) = (World::begun_at(5), signed_in(9, Role::Clinician));
     world.send(invite_clinician());
     assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1, true));
@@ -156,7 +156,7 @@ fn of_a_dismissed_person_additions_enter_for_review_and_changes_wait() {
 }
 
 #[test]
-fn a_delivered_emergency_and_a_delivered_failure_keep_their_own_time() {
+fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
     let (mut world, author) = (World::begun_at(5), signed_in(9, Role::Clinician));
     world.send(invite_clinician());
     for n in 1..=2 {

@@ -1,4 +1,4 @@
-//! A lost majority that was given up: who is gone, whose copies count no more, and the bytes that are frozen.
+//! Quorum recovery: which nodes are gone, whose copies no longer count, and the frozen encoding.
 
 use crate::world::*;
 use plantao_domain::codec::{decode_envelope, encode_envelope};
@@ -31,7 +31,7 @@ fn cluster_of(world: &World) -> cluster::ClusterRow {
 }
 
 #[test]
-fn every_number_that_was_given_and_not_kept_has_left() {
+fn recovery_removes_every_existing_node_that_it_does_not_keep() {
     let mut world = imaging();
     assert_eq!(cluster_of(&world).incarnation(), 1);
     assert!(!cluster_of(&world).went_on_without(NodeId(2)));
@@ -40,18 +40,18 @@ fn every_number_that_was_given_and_not_kept_has_left() {
     assert_eq!((cluster.incarnation(), cluster.next_node), (2, NodeId(5)));
     let left: Vec<u64> = (1..8).filter(|node| cluster.went_on_without(NodeId(*node))).collect();
     assert_eq!(left, [2, 3, 4], "and a number that is given later has not");
-    // Nobody makes members of them again, and a vote of theirs is none of those that must be left.
+    // The dropped nodes cannot become members again, and do not count towards the voters that must remain.
     let standings = layout::standings(&world.rows).unwrap();
     let removed = |node| standings[&NodeId(node)] == layout::Standing::Removed;
     assert_eq!([1, 2, 3, 4].map(removed), [false, true, true, true]);
     assert_eq!([1, 2, 5].map(|node| layout::is_removed(&world.rows, NodeId(node)).unwrap()), [false, true, false]);
-    // Their directories count no more, or an image would seem to have copies that nobody can read.
+    // Their directories are retired, or an image would seem to have copies that nobody can read.
     let retired = |node| rows::store(&world.rows, NodeId(node)).unwrap().unwrap().retired_at.is_some();
     assert_eq!([1, 2, 3, 4].map(retired), [false, true, true, true]);
 }
 
 #[test]
-fn an_incarnation_begins_once_and_only_with_nodes_that_are_there() {
+fn incarnation_begins_only_once_and_only_with_existing_nodes() {
     let mut world = imaging();
     let unknown = rejected(Rejection::Unknown { what: What::Node });
     let nobody = Command::NoteRecovery { recovery: Recovery { kept: Vec::new(), ..recovery(2, 1) } };
@@ -79,9 +79,9 @@ fn the_newest_recoveries_are_kept() {
     assert!(kept.last().is_some_and(|row| row.recovery == recovery(29, 1) && row.next_node == NodeId(5)));
 }
 
-/// Only a node says so, and the trail shows the incarnation as the version of the cluster.
+/// Only a node may record a recovery, and the audit trail shows the incarnation as the cluster's version.
 #[test]
-fn it_is_in_the_trail_and_no_person_may_say_it() {
+fn recovery_is_audited_and_no_person_may_propose_it() {
     let mut world = imaging();
     let mut envelope = world.envelope(note(2, 1));
     envelope.actor = who(Role::Operator, None);
@@ -93,9 +93,9 @@ fn it_is_in_the_trail_and_no_person_may_say_it() {
     assert_eq!((audit[0].version, audit[0].refusal), (2, 0));
 }
 
-/// These bytes lie in logs and rows of recovered networks: they never change.
+/// These bytes are in the logs and rows of recovered clusters, so they must never change.
 #[test]
-fn the_bytes_are_frozen() {
+fn recovery_encoding_is_frozen() {
     let mut world = imaging();
     let envelope = world.envelope(note(2, 1));
     let bytes = encode_envelope(&envelope);

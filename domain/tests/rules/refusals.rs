@@ -1,4 +1,4 @@
-//! Every refusal can be reached, and changes nothing but the trail.
+//! Every rejection can be reached, and changes nothing but the audit trail.
 
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
@@ -18,7 +18,7 @@ const ALL_CODES: &[u32] = &[
     1909, 1910, 1104, 1850, 1851, 1852, 1812, 1813,
 ];
 
-/// A refusal that is added here needs its number above, or this does not compile.
+/// A rejection that is added here needs its number above, or this does not compile.
 fn is_listed(rejection: &Rejection) -> bool {
     use Rejection::*;
     match rejection {
@@ -191,7 +191,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
         check(&mut world, &base, outcome, &expected, &what);
     }
 
-    // Refusals of the envelope itself.
+    // Rejections of the envelope itself.
     let good = book(2, 1, at(1, 2), refuse());
     type Change<'a> = &'a dyn Fn(&mut Envelope);
     let envelopes: [(Change<'_>, Rejection); 7] = [
@@ -226,7 +226,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
         expected.code()
     });
     reached.extend(of_images);
-    // These are reached in `lead`.
+    // Other test modules reach these rejections.
     reached.extend(crate::lead::refusals());
     reached.extend(crate::layout::refusals().iter().map(Rejection::code));
     reached.extend(crate::upgrade::refusals().iter().map(Rejection::code));
@@ -247,9 +247,9 @@ fn every_refusal_is_reached_and_changes_no_object() {
     assert_eq!(reached, ALL_CODES.iter().copied().collect());
 }
 
-/// Two refusals of an encaixe: the right, then the reason; moving asks in both units.
+/// An overbooking (encaixe) needs its own right, and a move needs the right in both units.
 #[test]
-fn rights_are_asked_for_each_deed_and_unit() {
+fn rights_are_checked_for_each_action_and_unit() {
     let mut world = furnished();
     let denied = rejected(Rejection::Denied);
     let command = book(2, 2, slot(1, 1, 1, hours(9, 10)), encaixe());
@@ -273,7 +273,7 @@ fn rights_are_asked_for_each_deed_and_unit() {
     assert_eq!(world.send_as(who(Role::Reception, Some(1)), unknown), rejected(Rejection::Unknown { what }));
 }
 
-/// Refusals of commands about images, each in a world where it comes to it.
+/// Returns the rejections of image commands, each with a world and a command that provoke it.
 fn image_cases() -> Vec<(World, Command, Rejection)> {
     use Rejection::*;
     let invalid = |field| Invalid { field };
@@ -402,7 +402,7 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         (whole.clone(), commit_with(None, vec![], vec![good; 257]), invalid(Field::Receipts)),
         (whole.clone(), commit_with(None, vec![], vec![receipt(2, &chunks, 1, 1, 0)]), invalid(Field::Receipts)),
         (closed.clone(), commit_whole(1, chunks.clone(), vec![]), UploadClosed),
-        // What comes along is gone with a commit that is refused.
+        // A rejected commit also discards the parts and receipts that it carries.
         (
             busy.clone(),
             commit_whole(2, chunks.clone(), vec![receipt(2, &chunks, 1, 1, 0)]),

@@ -1,5 +1,5 @@
-//! Every command, answer and row that a released version wrote is read and written again, byte for byte. `released.golden`
-//! has them, one a line: `command CBOR`, `outcome BYTES`, `row PREFIX VALUE`. Lines are only ever added.
+//! Every command, outcome and row that a released version wrote must decode and encode again, byte for byte. `released.golden`
+//! has one per line: `command CBOR`, `outcome BYTES`, `row PREFIX VALUE`. Lines are only ever added.
 
 use crate::bytes::{check_row, outcomes};
 use crate::world::*;
@@ -22,7 +22,7 @@ fn bytes_of(text: &str) -> Vec<u8> {
     digits.chunks(2).map(|pair| pair[0] << 4 | pair[1]).collect()
 }
 
-/// Lines of the file by their first word.
+/// Returns the lines of the golden file whose first word is `kind`.
 fn golden(kind: &str) -> Vec<&'static str> {
     GOLDEN.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(' ')).collect()
 }
@@ -36,7 +36,7 @@ pub(crate) fn cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
     minicbor::to_vec(value).unwrap()
 }
 
-/// The numbers up to 255 that an enum has. Another one is told as such before its fields are looked at.
+/// Returns the variant numbers up to 255 that an enum has. The decoder reports an unknown variant before it reads any field.
 pub(crate) fn numbers<T: for<'b> Decode<'b, ()>>() -> BTreeSet<u8> {
     let is_known = |number: &u8| match minicbor::decode::<T>(&cbor(&(*number, [0_u8; 0]))) {
         Ok(_) => true,
@@ -53,7 +53,7 @@ pub(crate) fn number(bytes: &[u8]) -> u8 {
 }
 
 #[test]
-fn what_was_written_is_read_and_written_again_byte_for_byte() {
+fn released_values_reencode_byte_for_byte() {
     for line in golden("command") {
         let bytes = bytes_of(line);
         let command: Command = minicbor::decode(&bytes).unwrap_or_else(|fault| panic!("{line}: {fault}"));
@@ -69,9 +69,9 @@ fn what_was_written_is_read_and_written_again_byte_for_byte() {
     }
 }
 
-/// A command or a refusal cannot be added without its line, nor taken away.
+/// Nobody can add a command or a rejection without a line in the golden file, or remove one.
 #[test]
-fn every_command_and_every_refusal_has_its_line() {
+fn every_command_and_rejection_has_a_golden_line() {
     assert_eq!(numbers::<Command>(), commands().iter().map(|bytes| number(bytes)).collect());
     let outcomes: Vec<Vec<u8>> = golden("outcome").iter().map(|line| bytes_of(line)[1..].to_vec()).collect();
     assert_eq!(numbers::<Outcome>(), outcomes.iter().map(|bytes| number(bytes)).collect());
@@ -80,7 +80,7 @@ fn every_command_and_every_refusal_has_its_line() {
     assert_eq!(numbers::<Rejection>(), refusals.collect());
 }
 
-/// The samples up to level 6, each list with the network that takes it. `replay.golden` freezes what they do.
+/// Returns the samples up to level 6, each list with the cluster that accepts it. `replay.golden` freezes their effects.
 fn released_stories() -> Vec<(World, Vec<Command>)> {
     vec![
         (World::empty(), samples()),
@@ -120,7 +120,7 @@ fn released_stories() -> Vec<(World, Vec<Command>)> {
     ]
 }
 
-/// All samples. Those of a level that is not released are added here.
+/// Returns all samples. Add those of an unreleased level here.
 pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
     released_stories()
         .into_iter()
@@ -137,9 +137,9 @@ pub(crate) fn stories() -> Vec<(World, Vec<Command>)> {
         .collect()
 }
 
-/// A node that replays a released log must reach the answers and the rows of the node that wrote it.
+/// A node that replays a released log must reach the same outcomes and rows as the node that wrote it.
 #[test]
-fn released_commands_give_the_answers_and_rows_that_they_gave() {
+fn released_commands_replay_to_the_same_outcomes_and_rows() {
     let mut text = String::from("a digest of the answers and rows of each story; lines may only be added\n");
     for (mut world, commands) in released_stories() {
         let mut written = Vec::new();
@@ -153,7 +153,7 @@ fn released_commands_give_the_answers_and_rows_that_they_gave() {
     assert!(text == include_str!("../replay.golden"), "a released rule has changed; the digests now:\n{text}");
 }
 
-/// One of everything, as it is written today.
+/// Returns one golden line for every command, outcome and row, as this version encodes it.
 fn items() -> BTreeSet<String> {
     let mut items = BTreeSet::new();
     let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
@@ -165,7 +165,7 @@ fn items() -> BTreeSet<String> {
             let envelope = world.envelope(command);
             let applied = world.apply(&envelope);
             items.insert(format!("outcome {}", hexadecimal(&encode_outcome(&applied.outcome))));
-            // Of another length is of another shape: with and without what is optional, for the most part.
+            // Keep one value of each length: different lengths mostly mean that different optional fields are present.
             for (key, value) in applied.changes {
                 if let Some(value) = value.filter(|value| !value.is_empty()) {
                     rows.entry((key[0], value.len())).or_insert(value);
@@ -179,9 +179,9 @@ fn items() -> BTreeSet<String> {
     items
 }
 
-/// The fuzzer begins with these lines too.
+/// The fuzzer uses these lines as its seed corpus too.
 #[test]
-fn every_kind_of_row_with_a_value_has_its_line() {
+fn every_kind_of_row_with_a_value_has_a_golden_line() {
     let lines: Vec<Vec<u8>> = golden("row").iter().map(|line| bytes_of(&line.replace(' ', ""))).collect();
     for kind in rows::ROW_KINDS.iter().filter(|kind| !kind.is_mark) {
         let is_of_kind = |line: &Vec<u8>| line[0] == kind.prefix && crate::bytes::is_value_of(kind, &line[1..]);
@@ -189,7 +189,7 @@ fn every_kind_of_row_with_a_value_has_its_line() {
     }
 }
 
-/// Every value that refusals name.
+/// Returns outcomes that cover every value that a rejection can name.
 fn more_outcomes() -> Vec<Outcome> {
     use AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
     use What::*;
@@ -235,9 +235,9 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.into_iter().map(rejected).collect()
 }
 
-/// To accept an addition: the failing test prints the lines that are missing.
+/// To accept an addition, add the missing lines that the failing test prints.
 #[test]
-fn what_is_written_today_is_in_the_file() {
+fn every_current_encoding_is_in_the_golden_file() {
     let known: BTreeSet<&str> = GOLDEN.lines().collect();
     let items = items();
     let missing: Vec<&str> = items.iter().map(String::as_str).filter(|line| !known.contains(line)).collect();

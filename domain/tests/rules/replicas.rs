@@ -1,4 +1,4 @@
-//! Same log, same rows: whatever the size of groups, wherever a replica starts again, and through the wire format.
+//! The same log gives the same rows: for any size of apply groups, after a restart at any index, and through the wire format.
 
 use crate::world::*;
 use plantao_domain::view::Order;
@@ -31,7 +31,7 @@ proptest! {
         let log = log_of(&mut world, &raws);
         let first = world.index + 1;
 
-        // One replica applies one by one; its rows after each entry are the truth.
+        // One replica applies the entries one by one. Its rows after each entry are the reference.
         let mut truth = vec![world.rows.clone()];
         let mut chain = vec![digest::CHAIN_START];
         let mut outcomes = Vec::new();
@@ -46,7 +46,7 @@ proptest! {
             outcomes.push(applied.outcome);
         }
 
-        // Others start at a snapshot of it, decode what came over the wire, and write in groups of any size.
+        // Other replicas start from a snapshot of it, decode the entries from the wire format, and write in groups of any size.
         for start in std::iter::once(0).chain(restarts.iter().map(|at| at.index(log.len()))) {
             let mut rows = truth[start].clone();
             let mut link = chain[start];
@@ -74,9 +74,9 @@ proptest! {
         }
     }
 
-    /// An overlay answers like the rows that its changes would make.
+    /// An overlay returns the same rows as a view to which its changes were written.
     #[test]
-    fn an_overlay_is_what_it_will_be(
+    fn overlay_reads_match_the_rows_after_writing_its_changes(
         below in prop::collection::btree_map(0_u8..20, any::<u8>(), 0..15),
         batches in prop::collection::vec(
             prop::collection::btree_map(0_u8..20, prop::option::of(any::<u8>()), 0..6), 0..4),

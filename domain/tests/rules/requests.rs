@@ -1,4 +1,4 @@
-//! A request is answered once, however often and in whatever order its copies arrive.
+//! A request is decided once, however often and in whatever order its retries arrive.
 
 use crate::world::*;
 use plantao_domain::agenda::Overlap;
@@ -12,9 +12,9 @@ const LIFETIME: i64 = Envelope::LIFETIME_MS;
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Against a map that forgets nothing. Each request keeps its limit from copy to copy.
+    /// Checks against a map that forgets nothing. Each request keeps its deadline across retries.
     #[test]
-    fn the_answer_is_the_first_one_or_expired(
+    fn retry_gets_the_first_outcome_or_expired(
         sends in prop::collection::vec((0_u8..12, 0_u8..8, 0_u8..10), 1..120),
     ) {
         let mut world = World::new();
@@ -53,9 +53,9 @@ proptest! {
         prop_assert!(applied_books <= 6, "six slots");
     }
 
-    /// A log with copies of its envelopes thrown in behind them leaves the same objects and gives the same answers.
+    /// Adding later duplicates of its envelopes to a log changes neither the objects nor the outcomes.
     #[test]
-    fn copies_change_nothing(
+    fn duplicate_envelopes_change_nothing(
         raws in prop::collection::vec(any::<[u8; 8]>(), 1..40),
         copies in prop::collection::vec((any::<prop::sample::Index>(), 0_usize..10), 0..40),
     ) {
@@ -77,7 +77,7 @@ proptest! {
 }
 
 #[test]
-fn kept_answers_are_deleted_a_few_at_a_time() {
+fn stored_outcomes_are_deleted_a_few_at_a_time() {
     let mut world = World::new();
     let kept = |world: &World| world.rows.rows().keys().filter(|key| key[0] == rows::prefix::OUTCOME).count();
     for n in 0..200_u8 {
@@ -97,7 +97,7 @@ fn kept_answers_are_deleted_a_few_at_a_time() {
 }
 
 #[test]
-fn a_copy_that_lives_longer_keeps_the_answer_longer() {
+fn retry_with_a_later_deadline_keeps_the_outcome_longer() {
     let mut world = World::new();
     let first = world.envelope(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     assert_eq!(world.apply(&first).outcome, confirmed(1, true));
@@ -114,9 +114,9 @@ fn a_copy_that_lives_longer_keeps_the_answer_longer() {
     assert_eq!(world.apply(&expired).outcome, rejected(Rejection::Expired));
 }
 
-/// The leader stamps times that do not go back; were one to, an answer that was deleted could be asked for again.
+/// The leader's timestamps never go back. If one did, a request whose outcome was deleted could be applied again.
 #[test]
-fn time_never_goes_back() {
+fn cluster_time_never_goes_back() {
     let mut world = World::new();
     world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     let now = world.now;

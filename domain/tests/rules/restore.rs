@@ -1,4 +1,4 @@
-//! Versions of bookings and the way back to them, from format level 3 on; a plain list remembers every version.
+//! Versions of bookings, and returning bookings to earlier versions, from format level 3 on. A plain list is the model.
 
 use crate::bytes::{print_rows, printed};
 use crate::world::*;
@@ -19,7 +19,7 @@ fn to_version(n: u8, seen_version: u32, version: u32) -> Returned {
     to(n, seen_version, Earlier::Version(version))
 }
 
-/// Through unit 1.
+/// Builds the command as sent through unit 1.
 fn return_all(of: u8, items: Vec<Returned>) -> Command {
     Command::ReturnAppointments {
         restore: restore(of),
@@ -51,7 +51,7 @@ fn hour(at: i64) -> Slot {
     slot(1, 1, 1, hours(at, at + 1))
 }
 
-/// Bookings 1 to 3 at 9, 10 and 11 h, and then each at the time of another: none can go back alone.
+/// Books 1 to 3 at 9, 10 and 11 h, then moves each to the time of another, so that none can return alone.
 fn rotated() -> World {
     let mut world = World::with_versions();
     for n in 1..=3 {
@@ -81,12 +81,12 @@ impl Then {
     }
 }
 
-/// Patient and all versions of each booking.
+/// The model: the patient and all versions of each booking.
 #[derive(Clone, Default)]
 struct Memory(BTreeMap<AppointmentId, (PatientId, Vec<Then>)>);
 
 impl Memory {
-    /// A command that was done.
+    /// Updates the model with a command that succeeded.
     fn follow(&mut self, command: &Command) {
         match command {
             Command::Book { appointment, patient, slot, overlap, .. } => {
@@ -119,7 +119,7 @@ impl Memory {
         versions.push(next);
     }
 
-    /// Promise 2 of the design, looked at pair by pair.
+    /// Checks promise 2 of the design pair by pair.
     fn is_sound(&self) -> bool {
         let now: Vec<_> = self.0.values().map(|(patient, versions)| (*patient, *versions.last().unwrap())).collect();
         now.iter().enumerate().all(|(n, (patient, a))| {
@@ -131,7 +131,7 @@ impl Memory {
         })
     }
 
-    /// Marks and counts of all agendas.
+    /// Returns the expected marker rows and counters of all agendas.
     fn agendas(&self) -> (BTreeSet<Vec<u8>>, BTreeMap<Vec<u8>, u64>) {
         let (mut marks, mut counts) = (BTreeSet::new(), BTreeMap::new());
         for (id, (patient, versions)) in &self.0 {
@@ -170,7 +170,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn every_version_is_the_one_that_a_list_remembers(raws in prop::collection::vec(any::<[u8; 8]>(), 1..120)) {
+    fn every_booking_version_matches_the_model(raws in prop::collection::vec(any::<[u8; 8]>(), 1..120)) {
         let mut world = World::with_versions();
         let mut memory = Memory::default();
         for mut raw in raws {
@@ -236,7 +236,7 @@ fn bookings_that_hold_each_other_s_slots_return_in_one_entry() {
 }
 
 #[test]
-fn one_outsider_in_the_way_leaves_all_where_they_are() {
+fn one_conflicting_booking_blocks_the_whole_return() {
     let mut world = rotated();
     world.send(state(1, 3, State::Cancelled));
     world.send(book(4, 4, hour(11), Overlap::Refuse));
@@ -247,7 +247,7 @@ fn one_outsider_in_the_way_leaves_all_where_they_are() {
     assert_eq!(world.objects(), before);
 }
 
-/// It is planned on what was seen, so the second of two restores at once finds nothing left to do.
+/// A return names the versions that its author saw, so the second of two concurrent restores finds nothing left to do.
 #[test]
 fn nothing_returns_twice_or_over_a_change_that_nobody_saw() {
     let mut world = rotated();
@@ -260,7 +260,7 @@ fn nothing_returns_twice_or_over_a_change_that_nobody_saw() {
 }
 
 #[test]
-fn final_states_are_left_with_the_reason_that_was_there() {
+fn returning_from_a_final_state_restores_the_earlier_reason() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
     let arrive = |seen_version, state, reason| Command::ChangeAppointmentState {
@@ -282,9 +282,9 @@ fn final_states_are_left_with_the_reason_that_was_there() {
     assert_eq!(version_of(&world, 1, 6).unwrap().reason_version, 0);
 }
 
-/// The receptionist may not create one. Whom it overlaps comes back beside it, whichever comes first.
+/// The receptionist may not create an overbooking (encaixe). The booking that it overlaps returns beside it, in either order.
 #[test]
-fn an_encaixe_returns_as_one_without_the_right_to_create_one() {
+fn overbooking_returns_without_the_right_to_create_one() {
     let mut world = World::with_versions();
     let reception = who(Role::Reception, Some(1));
     world.send(book(1, 1, hour(9), Overlap::Refuse));
@@ -304,7 +304,7 @@ fn an_encaixe_returns_as_one_without_the_right_to_create_one() {
 }
 
 #[test]
-fn the_right_is_needed_where_the_booking_is_and_where_it_was() {
+fn return_needs_the_right_in_the_current_and_the_earlier_unit() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
     world.send(move_to(1, 1, slot(2, 1, 3, hours(9, 10))));
@@ -366,7 +366,7 @@ fn the_first_change_after_the_level_rose_keeps_the_version_before() {
 }
 
 #[test]
-fn a_version_without_a_row_is_given_and_a_new_booking_is_cancelled() {
+fn return_accepts_a_supplied_version_and_cancels_a_newer_booking() {
     let mut world = World::with_versions();
     world.send(book(1, 1, hour(9), Overlap::Refuse));
     world.send(book(2, 2, hour(10), Overlap::Refuse));
@@ -388,7 +388,7 @@ fn a_version_without_a_row_is_given_and_a_new_booking_is_cancelled() {
 }
 
 #[test]
-fn a_restore_is_one_caller_s_and_its_list_is_bounded() {
+fn restore_belongs_to_one_caller_and_its_list_is_bounded() {
     let mut world = rotated();
     let first = return_all(1, vec![to_version(3, 2, 1)]);
     world.send(state(1, 3, State::Cancelled));
@@ -415,11 +415,11 @@ fn a_restore_is_one_caller_s_and_its_list_is_bounded() {
 }
 
 #[test]
-fn a_new_network_begins_at_the_newest_level_that_its_first_program_writes() {
+fn new_cluster_starts_at_the_newest_level_of_its_first_binary() {
     let world = World::with_versions();
     assert_eq!(upgrade::level(&world.rows).unwrap(), 3);
     assert_eq!(upgrade::level(&World::new().rows).unwrap(), 1);
-    // A program of an older level would take the network for one of the first.
+    // A binary of an older level would mistake the cluster for one at level 1.
     assert_eq!(upgrade::level_needed(&create_cluster_at(LEVEL_NEWEST)), LEVEL_NEWEST);
     assert_eq!(upgrade::level_needed(&create_cluster()), 1);
     let early = World::empty().send(create_cluster_at(2));
@@ -446,7 +446,7 @@ fn a_patient_is_amended_with_a_reason_from_level_3_on() {
     assert_eq!(row.reason, Some(sealed("undone")));
 }
 
-/// One of each that came with level 3, and what they need, in a network that begins at it.
+/// Returns one sample of each command of level 3, and their prerequisites, for a cluster that starts at that level.
 pub(crate) fn samples() -> Vec<Command> {
     let given = GivenBooking {
         version: 1,
@@ -469,9 +469,9 @@ pub(crate) fn samples() -> Vec<Command> {
     ]
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_of_versions_are_total_and_the_golden_ones() {
+fn booking_versions_decode_strictly_and_match_the_golden_file() {
     let mut text = printed(samples(), vec![]);
     let mut world = World::with_versions();
     for command in samples().into_iter().skip(1) {

@@ -61,13 +61,13 @@ fn epoch(world: &World) -> u32 {
     rows::cluster(&world.rows).unwrap().unwrap().epoch
 }
 
-/// What a unit would send now.
+/// Returns the batch of rewrapped keys that a unit would send now.
 fn batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
     let anew = |(owner, key)| (owner, WrappedKey { epoch: epoch(world), frame: sealed("anew"), ..key });
     Some(keys_to_rewrap(&world.rows).unwrap()?.into_iter().map(anew).collect())
 }
 
-/// Gives the number of entries that it took.
+/// Rewraps all keys, and returns the number of log entries that this took.
 pub(crate) fn rewrap_all(world: &mut World) -> usize {
     let mut entries = 0;
     while let Some(keys) = batch(world) {
@@ -113,7 +113,7 @@ fn register(n: u16, epoch: u32) -> Command {
     }
 }
 
-/// One of every command, in an order in which each is done, after [`clinic`]. The rewrapping has only begun.
+/// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. The rewrapping has only begun.
 pub(crate) fn samples() -> Vec<Command> {
     let first = (KeyOwner::Patient(patient(1)), WrappedKey { epoch: 2, ..wrapped(1) });
     let check = Command::NotePaper(NotePaper { proposed: None });
@@ -123,7 +123,7 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 #[test]
-fn the_switch_needs_the_typed_paper_a_managers_session_and_a_unit_with_the_key() {
+fn switch_needs_the_typed_recovery_key_a_managers_session_and_a_unit_with_the_root_key() {
     let (mut world, operator, node) = (clinic(), who(Role::Operator, None), who(Role::Node, None));
     let mut two_units = propose(2, Cause::Exposed);
     if let Command::ProposeRotation(proposal) = &mut two_units {
@@ -163,7 +163,7 @@ fn the_switch_needs_the_typed_paper_a_managers_session_and_a_unit_with_the_key()
 }
 
 #[test]
-fn a_loss_waits_three_counted_days_in_which_three_roles_can_cancel() {
+fn rotation_after_a_loss_waits_three_days_in_which_three_roles_can_cancel() {
     for cause in [Cause::PaperLost, Cause::StickLost] {
         let mut world = clinic();
         done(&mut world, [propose(2, cause), type_paper(2), note_root(2)]);
@@ -203,7 +203,7 @@ fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticat
 }
 
 #[test]
-fn a_new_paper_alone_keeps_the_trust_in_authenticators_and_never_restores_it() {
+fn replacing_only_the_recovery_key_keeps_the_trust_in_authenticators_and_never_restores_it() {
     assert!(matches!(clinic().send(propose(2, Cause::NotExposed)), Outcome::Rejected(_)), "level 5");
     let mut world = crate::erasure::clinic_at(6);
     let enrol = Step::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 };
@@ -243,7 +243,7 @@ fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotati
     same.rows.write(&rotation::restore(&same.rows, 1, at).unwrap());
     assert_eq!(rows::rotation(&same.rows).unwrap().unwrap().stage, Stage::Cancelled(at));
 
-    // The rows of before the switch, with the newest keys.
+    // Combine the rows from before the switch with the newest keys.
     done(&mut world, [switch(2)]);
     let keys = rows::key_rows(&world.rows).unwrap().into_iter().map(|(key, value)| (key, Some(value)));
     world.rows = then.rows;
@@ -260,7 +260,7 @@ fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotati
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Batches come late, twice, in part and from the rotation before, among late registrations and erasures.
+    /// Batches arrive late, twice, incomplete or from the previous rotation, between late registrations and erasures.
     #[test]
     fn the_former_epoch_stays_while_a_key_needs_it(steps in prop::collection::vec(any::<(u8, u8)>(), 0..60)) {
         let (mut world, mut batches, mut erased) = (clinic(), vec![Vec::new()], Vec::new());

@@ -11,7 +11,7 @@ use plantao_domain::rows::{ROW_KINDS, RowKind, prefix};
 use plantao_domain::*;
 use std::collections::BTreeSet;
 
-/// The world after each step of each sample story. Together they have a row of every kind.
+/// Returns the world after each step of each sample scenario. Together the worlds have a row of every kind.
 pub(crate) fn sample_worlds() -> Vec<World> {
     let mut worlds = vec![with_rare_rows()];
     for (world, commands) in crate::released::stories() {
@@ -24,7 +24,7 @@ pub(crate) fn sample_worlds() -> Vec<World> {
     worlds
 }
 
-/// The marks that no story writes, and a kept answer that names a booking.
+/// Returns a world with the marker rows that no scenario writes, and a stored outcome that names a booking.
 fn with_rare_rows() -> World {
     let mut world = clinic();
     let (import, source) = (ImportId::from_bytes(id(17, 1)), "antigo".to_owned());
@@ -71,7 +71,7 @@ fn an_undeclared_key_has_no_kind() {
     }
 }
 
-/// A released program does not know a new kind, so its erasures would miss those rows.
+/// A released binary does not know a new kind, so its erasures would miss those rows.
 #[test]
 fn a_released_level_gains_and_loses_no_kind() {
     for (level, kinds) in [(1, 51), (2, 1), (3, 4), (4, 14), (5, 53), (6, 12)] {
@@ -80,7 +80,7 @@ fn a_released_level_gains_and_loses_no_kind() {
 }
 
 #[test]
-fn the_page_of_formats_lists_each_kind_as_it_is_declared() {
+fn formats_doc_lists_each_kind_as_it_is_declared() {
     let page = include_str!("../../../docs/formats.md");
     let table = page.lines().skip_while(|line| *line != "| key | name | level | erasure | value |").skip(2);
     let mut lines = table.take_while(|line| line.starts_with('|'));

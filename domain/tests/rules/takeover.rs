@@ -1,4 +1,5 @@
-//! An operator alone gets no manager's login, a restore readmits nobody, and outsiders lock nobody out inside.
+//! An operator alone cannot obtain a manager's login, a restore readmits nobody, and outsiders cannot lock anybody out inside the
+//! clinic.
 
 use crate::erasure::{count, done, manager};
 use crate::people::{enrol, sign_in};
@@ -35,7 +36,7 @@ fn link_works(world: &World, n: u8) -> bool {
     world.clone().send(enrol(n)) == confirmed(1, true)
 }
 
-/// Each way to a manager's link, with the person who gets it.
+/// Returns each way to obtain a manager's link, with the person who gets it.
 fn takeovers() -> [(Vec<Command>, u8); 4] {
     let (end, reset) = (manage(1, Change::End), manage(1, Change::Reset(tag(1))));
     [
@@ -125,7 +126,7 @@ fn after_a_restore_only_the_named_manager_or_the_recovery_key_readmits() {
 }
 
 #[test]
-fn failures_lock_a_login_only_on_their_own_side() {
+fn failed_sign_ins_lock_inside_and_outside_access_separately() {
     let from = |side, command| match command {
         Command::Authenticate(Authenticate(person, step, _)) => Command::Authenticate(Authenticate(person, step, side)),
         other => other,

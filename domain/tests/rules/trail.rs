@@ -21,13 +21,13 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn every_way_to_read_it_agrees(raws in prop::collection::vec(any::<[u8; 8]>(), 1..60)) {
+    fn all_ways_to_read_the_audit_trail_agree(raws in prop::collection::vec(any::<[u8; 8]>(), 1..60)) {
         let mut world = imaging();
         let mut told = Vec::new();
         for raw in raws {
             world.now += 1000;
             let envelope = world.envelope(mixed_command_of(raw));
-            // Gaps in the index, as blank entries make them.
+            // Leave gaps in the log index, as blank entries do.
             world.index += u64::from(raw[6] % 3);
             told.extend(world.apply(&envelope).audit);
         }
@@ -108,7 +108,7 @@ fn a_changed_missing_or_swapped_entry_is_noticed() {
 }
 
 #[test]
-fn done_and_refused_leave_an_entry_and_repeated_does_not() {
+fn accepted_and_rejected_commands_are_audited_and_a_retry_is_not() {
     let mut world = World::new();
     let envelope = world.envelope(book(1, 1, slot(1, 1, 1, hours(9, 10)), encaixe()));
     let entries = world.apply(&envelope).audit;
@@ -126,7 +126,7 @@ fn done_and_refused_leave_an_entry_and_repeated_does_not() {
 }
 
 #[test]
-fn a_move_between_units_is_told_to_both() {
+fn move_between_units_is_audited_in_both() {
     let mut world = World::new();
     world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
     let to = slot(2, 1, 3, hours(9, 10));

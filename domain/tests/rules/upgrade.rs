@@ -1,4 +1,4 @@
-//! The format level: who has to read it before it rises, what waits for it, and the bytes that are frozen.
+//! The format level: which nodes must support it before it rises, which commands need it, and the frozen encoding.
 
 use crate::bytes::{assert_total, print_rows, printed};
 use crate::released;
@@ -9,7 +9,7 @@ use plantao_domain::rows::prefix;
 use plantao_domain::upgrade::{self, Capability, LEVEL_NEWEST, LevelRow, PROGRAMS_MAX};
 use plantao_domain::*;
 
-/// Node 1 votes, node 2 replicates, node 3 joined and was removed.
+/// Node 1 is a voter, node 2 is a learner, and node 3 joined and was removed.
 pub(crate) fn network() -> World {
     let mut world = World::new();
     for n in 2..=3 {
@@ -42,13 +42,13 @@ fn token(world: &mut World, n: u8) {
 }
 
 #[test]
-fn it_rises_once_every_node_that_is_left_reads_it_and_never_falls() {
+fn level_rises_once_every_remaining_node_supports_it_and_never_falls() {
     let mut world = network();
     assert_eq!(upgrade::level(&world.rows).unwrap(), 1);
     assert_eq!(world.send(raise(1, 2, &[(1, 2)])), too_old(2, 0), "a learner that nobody asked");
     assert_eq!(world.send(raise(1, 2, &[(1, 2), (2, 1)])), too_old(2, 1));
     assert_eq!(world.send(raise(1, 2, &[(2, 2), (3, 2)])), too_old(1, 0), "one that was removed is none");
-    // Who joined meanwhile, and is no member yet, was not asked either.
+    // A node that joined meanwhile, and is not a member yet, was not asked either.
     token(&mut world, 8);
     assert!(matches!(world.send(redeem(8, None)), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
     assert_eq!(world.send(raise(1, 2, &[(1, 2), (2, 2)])), too_old(4, 0));
@@ -64,7 +64,7 @@ fn it_rises_once_every_node_that_is_left_reads_it_and_never_falls() {
 }
 
 #[test]
-fn what_older_programs_do_not_read_waits_for_the_level_and_so_do_they_afterwards() {
+fn newer_commands_need_the_level_and_older_binaries_cannot_join_afterwards() {
     let mut world = network();
     token(&mut world, 8);
     let early = Rejection::LevelTooLow { needs: 2, level: 1 };
@@ -78,9 +78,9 @@ fn what_older_programs_do_not_read_waits_for_the_level_and_so_do_they_afterwards
     assert!(matches!(world.send(redeem(8, Some(2))), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
 }
 
-/// The version in the trail is the level, so that an auditor sees from when on older programs are shut out.
+/// The audit trail records the level as the version, so that an auditor sees since when older binaries are shut out.
 #[test]
-fn it_is_in_the_trail() {
+fn raising_the_level_is_audited() {
     let mut world = network();
     let envelope = world.envelope(raise(1, 2, &[(1, 2), (2, 2)]));
     let audit = world.apply(&envelope).audit;
@@ -90,7 +90,7 @@ fn it_is_in_the_trail() {
 }
 
 #[test]
-fn a_reason_is_given_and_the_list_is_bounded() {
+fn raising_the_level_needs_a_reason_and_a_bounded_list() {
     let mut world = network();
     let with = |reason: &str, count: usize| {
         let programs = vec![Capability { node: NodeId(1), newest: 2 }; count];
@@ -101,9 +101,9 @@ fn a_reason_is_given_and_the_list_is_bounded() {
     assert!(matches!(world.send(with("muitos", PROGRAMS_MAX + 1)), Outcome::Rejected(Rejection::Invalid { .. })));
 }
 
-/// A command of the newest level is of no newer one than this program reads.
+/// No command may need a level above the newest that this binary reads.
 #[test]
-fn no_command_of_ours_needs_more_than_this_program_reads() {
+fn no_command_needs_a_level_above_the_newest() {
     for command in samples_of_level() {
         assert!(upgrade::level_needed(&command) <= LEVEL_NEWEST, "{command:?}");
     }
@@ -116,13 +116,13 @@ fn golden_levels(kind: &str) -> Vec<Vec<u32>> {
     lines.map(|line| line.trim().split([' ', '.']).map(|number| number.parse().unwrap()).collect()).collect()
 }
 
-/// A node that joins writes its newest level into the log, which the older programs of the network must read.
+/// A joining node writes its newest level into the log, and the cluster's older binaries must be able to read that entry.
 #[test]
-fn a_newer_program_joins_without_a_newer_format() {
+fn newer_binary_joins_without_a_newer_format() {
     assert_eq!(upgrade::level_needed(&redeem(8, Some(LEVEL_NEWEST))), 2);
 }
 
-/// A program stops at a command that came after its level.
+/// A binary stops at a command that was introduced after its level.
 #[test]
 fn a_command_that_came_after_a_level_needs_the_next_one() {
     let levels = golden_levels("commands");
@@ -136,7 +136,7 @@ fn a_command_that_came_after_a_level_needs_the_next_one() {
     }
 }
 
-/// A program that is too old tells the operator which version to install, so two levels must not share a version.
+/// A binary that is too old tells the operator which version to install, so two levels must not share a version.
 #[test]
 fn a_new_level_needs_a_new_version() {
     let versions = golden_levels("version");
@@ -151,7 +151,7 @@ fn a_new_level_needs_a_new_version() {
     );
 }
 
-/// Raises a network of up to four nodes.
+/// Raises the level of a cluster of up to four nodes.
 pub(crate) fn finalize(world: &mut World, to: u32) {
     let seen = upgrade::level(&world.rows).unwrap();
     assert_eq!(world.send(raise(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to, true));
@@ -182,7 +182,7 @@ pub(crate) fn samples_of_level() -> Vec<Command> {
     vec![raise(1, 2, &[(1, 2), (2, 2)]), redeem(8, Some(2)), redeem(8, None)]
 }
 
-/// One of each refusal that is of levels alone.
+/// Returns one sample of each rejection that is specific to format levels.
 pub(crate) fn refusals() -> Vec<Rejection> {
     let mut world = network();
     token(&mut world, 8);
@@ -195,9 +195,9 @@ pub(crate) fn refusals() -> Vec<Rejection> {
     refused.collect()
 }
 
-/// To accept an addition: the failing test prints the file as it is now.
+/// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn formats_of_levels_are_total_and_the_golden_ones() {
+fn level_commands_decode_strictly_and_match_the_golden_file() {
     let mut text = printed(samples_of_level(), refusals());
     let mut world = network();
     world.send(raise(1, 2, &[(1, 2), (2, 2)]));

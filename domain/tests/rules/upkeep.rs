@@ -90,14 +90,14 @@ fn row(world: &World, n: u8) -> PersonRow {
     rows::person(&world.rows, person(n)).unwrap().unwrap()
 }
 
-/// Sends each command as its actor, and compares the code of the answer.
+/// Sends each command as its actor, and compares the outcome's error code.
 fn play(world: &mut World, table: impl IntoIterator<Item = (Actor, Command, u32)>) {
     for (line, (actor, command, expected)) in table.into_iter().enumerate() {
         assert_eq!(code(world.send_as(actor, command)), expected, "line {line}");
     }
 }
 
-/// Person 1 is the only manager, of the whole network. Person 2 works at the reception of unit 1, without an authenticator.
+/// Person 1 is the only manager, of the whole cluster. Person 2 works at the reception of unit 1, without an authenticator.
 fn clinic() -> World {
     let mut world = World::begun_at(5);
     for command in [invite(1, &[Manager], &[]), enrol(1, 1, 5), invite(2, &[Reception], &[1]), enrol(2, 2, 0)] {
@@ -136,7 +136,7 @@ pub(crate) fn refusals() -> [Rejection; 3] {
 }
 
 #[test]
-fn everything_new_needs_level_5() {
+fn directory_and_people_changes_need_level_5() {
     for command in samples() {
         let is_older =
             matches!(&command, Command::Authenticate(Authenticate(_, Step::Enrol { .. } | Step::SignIn { .. }, _)));
@@ -153,7 +153,7 @@ fn everything_new_needs_level_5() {
 }
 
 #[test]
-fn a_manager_renames_and_retires_only_in_the_own_unit() {
+fn manager_renames_and_retires_only_in_their_own_unit() {
     let (mut world, manager) = (World::begun_at(5), who(Manager, Some(1)));
     let (own, other) = (EntryId::Room(room(1)), EntryId::Room(room(3)));
     play(
@@ -176,7 +176,7 @@ fn a_manager_renames_and_retires_only_in_the_own_unit() {
 }
 
 #[test]
-fn a_retired_entry_keeps_its_past_and_takes_no_coming_booking() {
+fn retired_entry_keeps_its_history_and_accepts_no_future_booking() {
     let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
     for entry in [EntryId::Unit(unit(1)), EntryId::Practitioner(practitioner(1)), EntryId::Room(room(1))] {
         let mut world = World::begun_at(5);
@@ -208,7 +208,7 @@ fn a_retired_entry_keeps_its_past_and_takes_no_coming_booking() {
 }
 
 #[test]
-fn a_manager_changes_staff_alone_and_only_within_the_own_units() {
+fn manager_changes_staff_alone_and_only_within_their_own_units() {
     let (mut world, owner, local) = (clinic(), signed_in(1, Manager), signed_in(3, Manager));
     play(
         &mut world,
@@ -231,7 +231,7 @@ fn a_manager_changes_staff_alone_and_only_within_the_own_units() {
 }
 
 #[test]
-fn the_own_duties_change_only_with_a_second_person_and_are_announced() {
+fn changing_ones_own_duties_needs_a_second_person_and_is_announced() {
     let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), who(Operator, None));
     let both = [Clinician, Manager];
     play(&mut world, [(owner, assign(1, &both, &[]), 0), (owner, settle(1, &both, &[], false), 1802)]);
@@ -254,7 +254,7 @@ fn the_own_duties_change_only_with_a_second_person_and_are_announced() {
 }
 
 #[test]
-fn two_operators_are_one_person_and_nobody_confirms_the_own_promotion() {
+fn two_operators_count_as_one_person_and_nobody_confirms_their_own_promotion() {
     let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), who(Operator, None));
     play(
         &mut world,
@@ -378,7 +378,7 @@ fn a_room_that_comes_into_use_is_closed_on_the_units_holidays() {
 }
 
 #[test]
-fn nobody_reviews_the_own_emergency_access_while_somebody_else_can() {
+fn nobody_reviews_their_own_emergency_access_while_somebody_else_can() {
     let (mut world, operator) = (World::begun_at(5), who(Operator, None));
     play(&mut world, [(operator, invite(1, &[Manager, Clinician], &[]), 0)]);
     let review_own = |world: &mut World| {
@@ -393,7 +393,7 @@ fn nobody_reviews_the_own_emergency_access_while_somebody_else_can() {
 }
 
 #[test]
-fn a_person_who_leaves_takes_their_proposals_along() {
+fn proposals_are_dropped_when_their_author_leaves() {
     let (mut world, operator) = (clinic(), who(Operator, None));
     play(&mut world, [(signed_in(1, Manager), assign(2, &[Manager], &[1]), 0)]);
     assert!(row(&world, 2).proposal.is_some());

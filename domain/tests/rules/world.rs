@@ -1,5 +1,5 @@
-//! A small clinic network to try rules on: two units (1, 2), three professionals, three rooms (1 and 2 in unit 1, 3 in
-//! unit 2), four patients.
+//! A small cluster for testing the rules: two units (1, 2), three professionals, three rooms (1 and 2 in unit 1, 3 in unit 2),
+//! four patients.
 
 use plantao_domain::agenda::{Overlap, Slot};
 use plantao_domain::audit::{Object, ReadNote};
@@ -37,7 +37,7 @@ ids! {
     upload UploadId 14, incarnation StoreIncarnation 15, restore RestoreId 16,
 }
 
-/// The chunk that some bytes would be sealed to.
+/// Returns a chunk id, as encrypting some bytes would produce one.
 pub(crate) fn chunk(n: u8) -> ChunkId {
     ChunkId::from_bytes([n; 32])
 }
@@ -101,7 +101,7 @@ pub(crate) fn create_cluster() -> Command {
     }
 }
 
-/// The first command of a network that begins at this level.
+/// Returns the first command of a cluster that starts at this level.
 pub(crate) fn create_cluster_at(begins: u32) -> Command {
     let mut command = create_cluster();
     if let Command::CreateCluster { level, .. } = &mut command {
@@ -176,12 +176,12 @@ pub(crate) fn signed_in(n: u8, role: Role) -> Actor {
     }
 }
 
-/// How the first computer of unit 1 appears in requests.
+/// Returns the actor as which the first computer of unit 1 appears in requests.
 pub(crate) fn computer_actor() -> Actor {
     Actor { id: ActorId::from_bytes(id(18, 1)), ..who(Role::Integration, Some(1)) }
 }
 
-/// An identity of the whole network that may do this.
+/// Returns a cluster-wide identity that may send this command.
 pub(crate) fn entitled(command: &Command) -> Actor {
     use Command::*;
     let role = match command {
@@ -248,7 +248,7 @@ pub(crate) fn confirmed(version: u32, changed: bool) -> Outcome {
     Outcome::Confirmed { version, changed, node: None }
 }
 
-/// A node that speaks of itself does so by itself.
+/// Returns the sending node. A command about one node's own state comes from that node.
 fn sender(command: &Command) -> NodeId {
     match command {
         Command::RegisterStore { node, .. } | Command::PutTombstones { node, .. } | Command::FinishGc { node, .. } => {
@@ -259,7 +259,7 @@ fn sender(command: &Command) -> NodeId {
     }
 }
 
-/// Rows, and what a leader would stamp on the next envelope.
+/// The rows, and the values that a leader would stamp on the next envelope.
 #[derive(Clone, Default)]
 pub(crate) struct World {
     pub(crate) rows: MemView,
@@ -269,7 +269,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Nothing at all.
+    /// A world without a cluster.
     pub(crate) fn empty() -> Self {
         Self { now: START, next_request: 1, ..Self::default() }
     }
@@ -279,7 +279,7 @@ impl World {
         Self::begun_by(create_cluster())
     }
 
-    /// The same, with versions of bookings.
+    /// A cluster with its directory and patients, at a level that keeps versions of bookings.
     pub(crate) fn with_versions() -> Self {
         Self::begun_by(create_cluster_at(3))
     }
@@ -334,7 +334,7 @@ impl World {
         applied
     }
 
-    /// A new request by an identity that may do it, one second after the one before.
+    /// Sends the command as a new request from an entitled identity, one second after the previous request.
     pub(crate) fn send(&mut self, command: Command) -> Outcome {
         self.now += 1000;
         let envelope = self.envelope(command);
@@ -347,7 +347,7 @@ impl World {
         self.apply(&envelope).outcome
     }
 
-    /// Rows of objects, without answers, trail and journals.
+    /// Returns the rows of objects, without stored outcomes, audit trail and journals.
     pub(crate) fn objects(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.rows
             .rows()
@@ -375,7 +375,7 @@ pub(crate) fn furniture() -> Vec<Command> {
     commands
 }
 
-/// Some command for some bytes: most make sense, some do not. Small numbers make them meet.
+/// Derives a command from random bytes. Most commands are valid, some are not. Small ids make them conflict.
 pub(crate) fn command_of(raw: [u8; 8]) -> Command {
     let [kind, a, b, c, d, e, f, g] = raw;
     let start = START + i64::from(d % 48) * HOUR / 2;
@@ -438,7 +438,7 @@ pub(crate) fn from_outbox(n: u64, command: Command) -> Command {
     Command::Deliver { origin, command: Box::new(command) }
 }
 
-/// One of every command.
+/// Returns one sample of every command.
 pub(crate) fn samples() -> Vec<Command> {
     let content = sealed("content");
     vec![
@@ -476,18 +476,18 @@ pub(crate) fn samples() -> Vec<Command> {
         grant(1, 1, 1),
         Command::RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") },
         Command::NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1), note(2)] },
-        // Long enough to be counted.
+        // This booking is long enough to count as a long booking.
         book(2, 2, slot(2, 2, 3, hours(60, 63)), Overlap::Refuse),
     ]
 }
 
-/// A network that takes images: node 1 as before, node 2 on the other unit's site, node 3 off-site, node 4 on the site
-/// of node 1; a store on each; consents 1 to 3 of patients 1 to 3 cover clinical images.
+/// A cluster that accepts images: node 1, node 2 on the other unit's site, node 3 off-site, and node 4 on the site of node 1.
+/// Each has a chunk store. Consents 1 to 3 of patients 1 to 3 cover clinical images.
 pub(crate) fn imaging() -> World {
     with_stores(World::new())
 }
 
-/// The same at any format level.
+/// Adds the nodes, stores and consents for images to a world at any format level.
 pub(crate) fn with_stores(mut world: World) -> World {
     let level = rows::level(&world.rows).unwrap().map(|row| row.level);
     for (n, site, keyed) in [(2, "rj", true), (3, "cofre", false), (4, "sp", true)] {
@@ -513,7 +513,7 @@ pub(crate) fn register_store(node: u8, directory: u8) -> Command {
     }
 }
 
-/// An upload of two chunks, the second of one byte, by patient `whom`.
+/// Opens an upload of two chunks, the second of one byte, for patient `whom`.
 pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
     Command::OpenUpload {
         upload: upload(n),
@@ -535,7 +535,7 @@ pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
     }
 }
 
-/// The two chunks of such an upload.
+/// Returns the two chunks of an upload from `open_upload`.
 pub(crate) fn two_chunks(first: u8, second: u8) -> Vec<ChunkEntry> {
     let entry = |n, plain| ChunkEntry { chunk: chunk(n), stored_bytes: plain + FRAME_BYTES };
     vec![entry(first, CHUNK_BYTES), entry(second, 1)]
@@ -564,7 +564,7 @@ pub(crate) fn commit_upload(n: u8) -> Command {
     Command::CommitUpload { upload: upload(n), found: None, parts: vec![], receipts: vec![] }
 }
 
-/// Some command for some bytes, about images or anything else.
+/// Derives a command from random bytes, about images or anything else.
 pub(crate) fn mixed_command_of(raw: [u8; 8]) -> Command {
     let [kind, a, b, c, d, ..] = raw;
     let n = 1 + a % 6;
@@ -589,12 +589,12 @@ pub(crate) fn mixed_command_of(raw: [u8; 8]) -> Command {
     }
 }
 
-/// A commit that brings along all that it needs.
+/// Returns a commit that carries its own chunk list and receipts.
 pub(crate) fn commit_whole(n: u8, chunks: Vec<ChunkEntry>, receipts: Vec<Receipt>) -> Command {
     Command::CommitUpload { upload: upload(n), found: None, parts: vec![ManifestPart { part: 0, chunks }], receipts }
 }
 
-/// One of every command about images, in an order in which each is done, after [`imaging`].
+/// Returns one sample of every image command, in an order in which each succeeds after [`imaging`].
 pub(crate) fn image_samples() -> Vec<Command> {
     let (chunks, other, last) = (two_chunks(1, 2), two_chunks(3, 4), two_chunks(17, 18));
     let thumbnail = vec![ChunkEntry { chunk: chunk(9), stored_bytes: 5000 }];

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 const DEEDS: [Deed; 3] = [Deed::Write, Deed::Retract, Deed::Undo];
 
-/// Each sample with the network just before it, raised to the newest level.
+/// Calls `check` for each sample, with the cluster just before it, raised to the newest level.
 fn each_sample(mut check: impl FnMut(&World, &Command)) {
     let mut seen = BTreeSet::new();
     let level = LevelRow { level: LEVEL_NEWEST, raised_at: time(START), by: actor(1), reason: String::new() };
@@ -42,7 +42,7 @@ fn opposite(mut command: Command) -> Option<Command> {
     Some(command)
 }
 
-/// The answer to `carrier`, or `None` if it does not take such a command.
+/// Returns the outcome of the command wrapped in `carrier`, or `None` if the wrapper does not accept such a command.
 fn carried(world: &World, command: &Command, carrier: impl FnOnce(Command) -> Command) -> Option<Outcome> {
     let outcome = world.clone().send_as(entitled(command), carrier(command.clone()));
     assert_ne!(outcome, rejected(Rejection::Denied), "{command:?}");
@@ -58,7 +58,7 @@ fn deeds_that_take(world: &World, command: &Command) -> Vec<Deed> {
     DEEDS.into_iter().filter(|deed| carried(world, command, |it| it.for_import(import, *deed)).is_some()).collect()
 }
 
-/// Old and new nodes must agree on what a batch, a delivery and an import take.
+/// Old and new nodes must agree on which commands a batch, a delivery and an import accept.
 #[test]
 fn each_command_takes_the_paths_of_the_golden_file() {
     let mut lines = BTreeSet::new();
@@ -75,7 +75,7 @@ fn each_command_takes_the_paths_of_the_golden_file() {
 }
 
 #[test]
-fn each_command_is_carried_as_its_description_says_and_gets_the_answer_that_it_gets_alone() {
+fn each_command_is_wrapped_as_its_description_says_and_gets_the_same_outcome_as_alone() {
     each_sample(|world, command| {
         let (described, alone) = (command.description(), world.clone().send(command.clone()));
         let batched = carried(world, command, in_batch).map(|outcome| match outcome {
@@ -89,7 +89,7 @@ fn each_command_is_carried_as_its_description_says_and_gets_the_answer_that_it_g
 }
 
 #[test]
-fn each_description_names_the_object_the_patient_and_the_version_of_the_trail() {
+fn each_description_matches_the_audited_object_patient_and_version() {
     each_sample(|world, command| {
         let (mut world, described) = (world.clone(), command.description());
         assert!(described.outbox.is_none() || described.object.is_some(), "{command:?}");

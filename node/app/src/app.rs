@@ -5,8 +5,8 @@
 //!        ─► requests ─► outbox ─► chunks ─► services ─► tasks
 //! stop:  not ready ─► no new requests ─► lead handed over ─► archive ─► Raft ─► checkpoint ─► lock
 //! ```
-//! Ports are bound before anything slow, so that a wrong address is told at once; certificates come before them, because a
-//! port without an identity is of no use. Whatever fails on the way ends the start with what, why and what to do.
+//! Ports are bound before any slow step, so that a wrong address is reported at once. Certificates are loaded first, because a
+//! port is useless without an identity. Any failure aborts the start with a message that says what happened, why, and what to do.
 
 mod archive_socket;
 mod background;
@@ -69,10 +69,10 @@ use services::Doorway;
 
 /// How long open requests may take once the node stops.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);
-/// How long a node that stops waits for its archive. The next start archives the rest.
+/// How long a stopping node waits for the archiver. The next start archives the rest.
 const LAST_ARCHIVE_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// The addresses that a node listens on; with port 0 in the configuration, the real ones.
+/// The addresses that a node listens on, with the actual ports where the configuration says port 0.
 #[derive(Clone, Copy, Debug)]
 pub struct Addresses {
     /// For programs and people of the units.
@@ -103,20 +103,20 @@ pub struct App {
     tasks: Supervisor,
     report: TaskReport,
     serving: Serving,
-    /// Requests of programs, and of operators.
+    /// Request counts of the public plane and of the admin plane.
     request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
     forced: ForcedElection,
-    /// What an operator has this node do once it has stopped.
+    /// Operators' orders for a quorum recovery, which this node carries out after it has stopped.
     orders: mpsc::Receiver<Order>,
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
 }
 
 impl App {
-    /// Starts everything.
+    /// Starts the node with all its services and background tasks.
     ///
     /// # Errors
-    /// Anything that keeps the node from serving safely, with what to do.
+    /// The node cannot serve safely. The message says what to do.
     pub fn start<'a>(config: &'a Config, platform: &'a Platform) -> BoxFuture<'a, anyhow::Result<Self>> {
         Self::start_with_report(config, platform, TaskReport::default())
     }
@@ -128,7 +128,7 @@ impl App {
         platform: &'a Platform,
         report: TaskReport,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
-        // In a box all of the node is compiled here, and not once more wherever it is awaited.
+        // Boxing the future compiles the node once in this crate, instead of again in each crate that awaits it.
         Box::pin(Self::start_unboxed(config, platform, report))
     }
 
@@ -293,38 +293,35 @@ impl App {
         Ok(app)
     }
 
-    /// Where it listens.
     pub fn addresses(&self) -> Addresses {
         self.addresses
     }
 
-    /// Its member of the Raft group, for a simulation that inspects it.
+    /// Returns the node's Raft handle, for a simulation that inspects it.
     pub fn consensus(&self) -> &Consensus {
         &self.core.consensus
     }
 
-    /// Its rows.
     pub fn state(&self) -> &Arc<dyn StateStore> {
         &self.core.state
     }
 
-    /// Its requests, for a test that proposes without a client.
+    /// Returns the node's request pipeline, for a test that proposes without a client.
     #[doc(hidden)]
     pub fn requests(&self) -> &Requests {
         &self.requests
     }
 
-    /// Its number.
     pub fn node(&self) -> NodeId {
         self.core.identity.node
     }
 
-    /// Ends when the network has told this node that it was removed.
+    /// Resolves when this node learns that it was removed from the cluster.
     pub fn removal(&self) -> impl Future<Output = Farewell> + Send + use<> {
         self.locks.clone().expect("a started node has its services").removal()
     }
 
-    /// Ends when the node can no longer be trusted to go on: the process must exit then.
+    /// Resolves when the node can no longer continue safely. The process must then exit.
     pub fn fatal(&self) -> impl Future<Output = Stopped> + Send + use<> {
         let raft = self.core.consensus.fatal();
         let log = self.core.log.clone();
@@ -341,7 +338,7 @@ impl App {
                 stopped = raft => stopped,
                 Ok(stopped) = superseded => stopped,
                 error = log.failed() => Stopped { reason: format!("the log failed: {error}") },
-                // An error means that the journal is gone with the node.
+                // An error only means that the journal was dropped with the node, so it is ignored.
                 Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
                     Stopped { reason: Phrase("server-read-audit-journal-cannot-written").to_string() }
                 }
@@ -350,25 +347,26 @@ impl App {
         }
     }
 
-    /// Ends when an operator has this node go on without the majority: it is to be stopped then. Cancel safe.
+    /// Resolves when an operator orders this node to continue without a majority. The caller must then stop the node. Cancel
+    /// safe.
     pub async fn ordered(&mut self) -> Order {
         match self.orders.recv().await {
             Some(order) => order,
-            // The services are gone: the node stops anyway.
+            // The services are gone, so the node is stopping anyway.
             None => std::future::pending().await,
         }
     }
 
-    /// The operators' orders to start this process anew. Only the first caller gets them.
+    /// Returns the receiver of operators' orders to restart this process. Only the first caller gets it.
     pub fn take_restart_orders(&mut self) -> Option<mpsc::Receiver<RestartOrder>> {
         self.restart_orders.take()
     }
 
-    /// Stops in order: not ready, no new requests, lead handed over, Raft, state flushed.
+    /// Stops the node gracefully: reports not ready, transfers leadership, drains requests, stops Raft and flushes the state.
     pub fn stop(mut self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             self.serving.stop().await;
-            // The lead goes first, while this node still answers: writers wait for one round instead of an election.
+            // Transfer leadership while this node still responds, so that writers wait for one round instead of an election.
             self.core.hand_over().await;
             self.stopping.cancel();
             self.serving.end_streams().await;
@@ -410,7 +408,7 @@ async fn bind(
         .with_context(|| format!("the {plane} port cannot be opened; is another node running here?"))
 }
 
-/// A tunnel must not open a port that the operator has kept to this computer.
+/// Selects the ports that tunnels may reach. A tunnel must not expose a port that the operator has bound to loopback.
 fn inlets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, page: Inlet) -> Inlets {
     let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
     let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.inlet());

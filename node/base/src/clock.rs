@@ -7,11 +7,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 /// The wall clock of this node, in milliseconds UTC. It may jump; nothing that must be ordered relies on it.
 pub trait Clock: Send + Sync + 'static {
-    /// Now, held within the years 1900 to 9999.
+    /// Returns the current time, clamped to the years 1900 to 9999.
     fn now(&self) -> ClusterTime;
 }
 
-/// A clock that is shared.
 pub type SharedClock = Arc<dyn Clock>;
 
 /// The operating system's clock.
@@ -33,12 +32,11 @@ impl Clock for SystemClock {
 pub struct ScriptedClock(AtomicI64);
 
 impl ScriptedClock {
-    /// Starts at `millis`.
     pub fn new(millis: i64) -> Self {
         Self(AtomicI64::new(millis))
     }
 
-    /// Jumps, forwards or backwards.
+    /// Sets the time, which may jump forwards or backwards.
     pub fn set(&self, millis: i64) {
         self.0.store(millis, Ordering::SeqCst);
     }

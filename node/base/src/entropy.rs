@@ -4,11 +4,9 @@ use std::sync::Arc;
 
 /// A source of random bytes fit for keys.
 pub trait Entropy: Send + Sync + 'static {
-    /// Fills `bytes`.
     fn fill(&self, bytes: &mut [u8]);
 }
 
-/// A source that is shared.
 pub type SharedEntropy = Arc<dyn Entropy>;
 
 /// The operating system's generator.
@@ -17,7 +15,7 @@ pub struct SystemEntropy;
 
 impl Entropy for SystemEntropy {
     /// # Panics
-    /// When the operating system has no random bytes: no key may be made then, so nothing can go on.
+    /// Panics if the operating system supplies no random bytes, because the node cannot continue without making keys.
     fn fill(&self, bytes: &mut [u8]) {
         getrandom::fill(bytes).expect("the operating system provides random bytes");
     }

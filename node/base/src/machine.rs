@@ -1,4 +1,4 @@
-//! What Linux reports about this machine in `/proc`.
+//! Reads Linux's information about this server from `/proc`.
 
 use std::fs;
 

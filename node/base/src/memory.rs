@@ -1,5 +1,5 @@
-//! How much memory the node may use, and how much of that is free (docs/performance.md). The machine limits it, and so does each
-//! control group above the process, such as a container or a systemd service with `MemoryMax`.
+//! How much memory the node may use, and how much of that is free (docs/performance.md). The server's RAM limits it, and so does
+//! each control group above the process, such as a container or a systemd service with `MemoryMax`.
 
 use crate::machine::read_proc;
 use plantao_client_core::work::is_inline;
@@ -7,11 +7,11 @@ use std::path::Path;
 use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// What Linux leaves of a machine with 1 GB. From here on, caches and queues have their full sizes.
+/// The memory that Linux leaves on a server with 1 GB. At or above this limit, caches and queues have their full sizes.
 const AMPLE_BYTES: u64 = 896 << 20;
-/// What Linux leaves of a machine with 512 MB, the least that is tested. Below it, no cache or queue shrinks further.
+/// The memory that Linux leaves on a server with 512 MB, the least that is tested. Below it, no cache or queue shrinks further.
 const LIMIT_BYTES_MIN: u64 = AMPLE_BYTES / 2;
-/// More than an import adds before the other nodes learn of the shortage.
+/// With less free memory, bulk work slows down. An import adds less than this before the other nodes learn of the shortage.
 const FREE_BYTES_MIN: u64 = 96 << 20;
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
@@ -22,7 +22,7 @@ struct Memory {
     free_bytes: u64,
 }
 
-/// The size of a cache or a queue on this machine: `full`, or with little memory down to half of that.
+/// Scales the size of a cache or a queue to the memory limit, between half of `full` and `full`.
 pub fn scaled(full: u64) -> u64 {
     static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read(&read_proc).map_or(u64::MAX, |it| it.limit_bytes));
     if is_inline() {
@@ -31,19 +31,19 @@ pub fn scaled(full: u64) -> u64 {
     full * (*LIMIT_BYTES).clamp(LIMIT_BYTES_MIN, AMPLE_BYTES) / AMPLE_BYTES
 }
 
-/// The limit in MiB, if it is so low that Linux may kill the node. Never in a simulation.
+/// Returns the memory limit in MiB if it is so low that Linux may kill the node. Always `None` in a simulation.
 pub fn insufficient_limit_mebibytes() -> Option<u64> {
     let limit_bytes = read(&read_proc).filter(|_| !is_inline())?.limit_bytes;
     (limit_bytes < LIMIT_BYTES_MIN).then_some(limit_bytes >> 20)
 }
 
-/// `None` if the system hides it.
+/// Returns the free share of the memory limit, or `None` if the system does not report it.
 pub fn free_percent() -> Option<u64> {
     let Memory { limit_bytes, free_bytes } = read(&read_proc)?;
     free_bytes.saturating_mul(100).checked_div(limit_bytes)
 }
 
-/// Whether bulk work must slow down. Never in a simulation.
+/// Whether memory is so short that bulk work must slow down. Always false in a simulation.
 pub fn is_short() -> bool {
     static LATEST: Mutex<Option<(Instant, bool)>> = Mutex::new(None);
     if is_inline() {
@@ -68,7 +68,7 @@ fn read(file: ReadFile<'_>) -> Option<Memory> {
     })
 }
 
-/// The limits of the group in one line of `/proc/self/cgroup` and of those above it, in version 2 or 1 of the interface.
+/// Returns the limits of the cgroup in one line of `/proc/self/cgroup` and of its ancestors, for cgroup v1 or v2.
 fn of_groups(file: ReadFile<'_>, line: &str) -> Vec<Memory> {
     let (root, path, limit, used) = match line.split_once(':').and_then(|(_, rest)| rest.split_once(':')) {
         Some(("", path)) => ("/sys/fs/cgroup", path, "memory.max", "anon "),
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tightest_of_the_machine_and_its_groups_counts() {
+    fn the_lowest_limit_of_the_server_and_its_cgroups_applies() {
         let machine = ("/proc/meminfo", "MemTotal:    4 kB\nMemFree: 1 kB\nMemAvailable:     2 kB\n");
         assert_eq!(with(&[machine]), Some([4_096, 2_048]));
         assert_eq!(with(&[("/proc/meminfo", "garbage"), ("/proc/self/cgroup", "::")]), None);
@@ -109,7 +109,7 @@ mod tests {
             ("/sys/fs/cgroup/system.slice/memory.stat", "anon_thp 9\nanon 100\nfile 2900\n"),
         ];
         assert_eq!(with(&service), Some([3_000, 2_048]));
-        // A container sees its own group at the root, under whatever name.
+        // A container sees its own cgroup at the root, whatever its name is.
         let container = [
             machine,
             ("/proc/self/cgroup", "5:pids:/\n4:memory:/docker/a1\n"),

@@ -26,8 +26,8 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinError, JoinHandle, JoinSet};
 
-/// The result of a task, without its type. Tokio compiles its machinery again for each type of task. All tasks that start here
-/// have one of two types, which costs each of them a few small allocations.
+/// A task's result with its type erased. Tokio compiles its task code again for each task type. Erasure leaves only two types, at
+/// the cost of a few small allocations per task.
 type Erased = Box<dyn Any + Send>;
 
 /// As [`tokio::spawn`], with less code to compile.
@@ -40,7 +40,7 @@ fn spawn_erased(future: BoxFuture<'static, Erased>) -> JoinHandle<Erased> {
     tokio::spawn(future)
 }
 
-/// Runs `work` where it may block. Needs a Tokio runtime.
+/// Runs `work` on a thread that may block. Needs a Tokio runtime.
 pub fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> TaskHandle<T> {
     TaskHandle::new(blocking_erased(Box::new(move || Box::new(work()))))
 }
@@ -50,7 +50,7 @@ fn blocking_erased(work: Box<dyn FnOnce() -> Erased + Send>) -> JoinHandle<Erase
     plantao_client_core::work::blocking(work)
 }
 
-/// The result of work that runs by itself. Dropping the handle does not end the work.
+/// A future for the result of a spawned task. Dropping the handle does not cancel the task.
 #[derive(Debug)]
 pub struct TaskHandle<T> {
     task: JoinHandle<Erased>,
@@ -77,7 +77,7 @@ impl<T: 'static> Future for TaskHandle<T> {
     }
 }
 
-/// As [`blocking`], as one of `set`.
+/// As [`blocking`], but adds the task to `set`.
 pub fn blocking_in<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() -> T + Send + 'static) {
     let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
     if is_inline() {
@@ -117,14 +117,14 @@ pub async fn may_block_throughout<T>(mut future: BoxFuture<'_, T>) -> T {
     std::future::poll_fn(|context| may_block(|| future.poll_unpin(context))).await
 }
 
-/// Lets others have the processor for so long, from a thread that may wait; no time passes in a simulation.
+/// Sleeps for `time`, so that other threads get the CPU. Call it only where blocking is allowed. A simulation does not sleep.
 pub fn rest(time: Duration) {
     if !is_inline() {
         std::thread::sleep(time);
     }
 }
 
-/// Runs a future whose steps block, where they may.
+/// Runs a future on a blocking thread, because polling it may block.
 pub fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
     if is_inline() {
         return spawn(future);
@@ -138,10 +138,10 @@ pub fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send
 pub struct Worker(Arc<Mutex<Option<ThreadHandle<()>>>>);
 
 impl Worker {
-    /// Starts it. `work` gets what waits, at most `group_max` at once and at least one, and has to empty it.
+    /// Starts the thread. `work` receives between one and `group_max` queued items at a time, and must empty the vector.
     ///
     /// # Errors
-    /// The operating system gives no thread.
+    /// The operating system cannot create the thread.
     pub fn start<J: Send + 'static>(
         name: &'static str,
         mut queue: mpsc::Receiver<J>,
@@ -165,7 +165,7 @@ impl Worker {
         Ok(Self(Arc::new(Mutex::new(Some(thread)))))
     }
 
-    /// Waits until its thread has ended, once the senders are gone. Blocks.
+    /// Blocks until the thread has ended, which happens after all senders are dropped.
     pub fn join(&self) {
         let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 const WAY_BACK: Duration = Duration::from_millis(200);
 
 tokio::task_local! {
-    /// When the answer to the request that runs here must be ready.
+    /// The deadline for the response to the current request.
     static ANSWER_BY: Instant;
 }
 
@@ -51,7 +51,7 @@ pub fn propagate(headers: &mut http::HeaderMap) {
     }
 }
 
-/// As in the specification of gRPC over HTTP/2: at most eight digits and a unit.
+/// Parses a `grpc-timeout` value. The gRPC over HTTP/2 specification allows at most eight digits and a unit.
 fn parse(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if digits.is_empty() || digits.len() > 8 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_timeout_is_read_as_grpc_writes_it() {
+    fn grpc_timeout_header_is_parsed() {
         let good = [("5S", 5_000), ("4999m", 4_999), ("2M", 120_000), ("1H", 3_600_000), ("99999999u", 99_999)];
         for (text, millis) in good {
             assert_eq!(parse(text).map(|time| time.as_millis()), Some(millis), "{text}");
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shorter_time_counts() {
+    fn the_shorter_of_header_and_port_limit_applies() {
         let second = Duration::from_secs(1);
         let mut headers = http::HeaderMap::new();
         assert_eq!(CallerTimeout::of(&headers, None), None);

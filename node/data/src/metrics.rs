@@ -9,7 +9,7 @@ macro_rules! names {
     ($($(#[$doc:meta])* $constant:ident = $name:literal, $kind:ident, $unit:ident, $help:literal;)*) => {
         $($(#[$doc])* #[doc = $help] pub const $constant: &str = $name;)*
 
-        /// Name, kind and help of each, for the reference in `docs/reference/metrics.md`.
+        /// Name, kind and help of each metric, for the reference in `docs/reference/metrics.md`.
         pub const ALL: &[(&str, &str, &str)] = &[$(($name, stringify!($kind), $help),)*];
 
         /// Gives the recorder the help of each metric.
@@ -110,51 +110,51 @@ names! {
     UPTIME = "plantao_uptime_seconds", gauge, Seconds, "Time since this process started.";
 }
 
-/// One finished request.
+/// Records a finished request.
 pub fn request(plane: &'static str, result: &'static str, took: Duration) {
     counter!(REQUESTS, "plane" => plane, "result" => result).increment(1);
     histogram!(REQUEST_SECONDS, "plane" => plane).record(took.as_secs_f64());
 }
 
-/// A background task failed.
+/// Counts a failure of a background task.
 pub fn task_failed(task: &'static str) {
     counter!(TASK_FAILURES, "task" => task).increment(1);
 }
 
-/// A run of the archive ended.
+/// Records the end of an archiver run.
 pub fn archive_ran(is_stalled: bool, bytes: u64) {
     gauge!(ARCHIVE_STALLED).set(u8::from(is_stalled));
     gauge!(ARCHIVE_BYTES).set(bytes as f64);
 }
 
-/// Bytes of an image that came.
+/// Counts image bytes received from clients.
 pub fn image_bytes_in(bytes: usize) {
     counter!(IMAGE_BYTES_IN).increment(bytes as u64);
 }
 
-/// Bytes of an image that were given.
+/// Counts image bytes sent to clients.
 pub fn image_bytes_out(bytes: usize) {
     counter!(IMAGE_BYTES_OUT).increment(bytes as u64);
 }
 
-/// An image was committed.
+/// Counts a committed image.
 pub fn image_committed() {
     counter!(IMAGES_COMMITTED).increment(1);
 }
 
-/// A read replaced a copy that was missing or bad here.
+/// Counts a missing or bad local chunk that a read has replaced.
 pub fn chunk_healed() {
     counter!(CHUNKS_HEALED).increment(1);
 }
 
-/// A read asked a further node.
+/// Counts a hedged read, which asked an additional node.
 pub fn chunk_hedged() {
     counter!(CHUNKS_HEDGED).increment(1);
 }
 
-/// What this node has of images.
+/// Updates the metrics for this node's uploads and chunk directory.
 pub fn images(uploads: usize, figures: Option<&Figures>) {
-    // Told as zero before the first of them happens: an alert on a rate needs the beginning.
+    // The counters are exported as zero before their first event, because an alert on a rate needs the starting value.
     for name in [IMAGE_BYTES_IN, IMAGE_BYTES_OUT, IMAGES_COMMITTED, CHUNKS_HEALED, CHUNKS_HEDGED] {
         counter!(name).increment(0);
     }
@@ -166,9 +166,9 @@ pub fn images(uploads: usize, figures: Option<&Figures>) {
     }
 }
 
-/// A count as the value of a gauge.
+/// Converts a count to a gauge value.
 pub fn number(value: u64) -> f64 {
-    // Indexes stay far below 2^53; what is lost beyond is not worth a cast that panics.
+    // Indexes stay far below 2^53. Losing precision beyond that is better than a conversion that panics.
     #[allow(clippy::cast_precision_loss)]
     {
         value as f64

@@ -1,6 +1,5 @@
-//! Networks of real `plantaod` processes on one machine, for the demo, the tests and `chaos`.
+//! Clusters of real `plantaod` processes on one machine, for the demo, the tests and `chaos`.
 //!
 //! This crate uses no other crate of the node. It knows a node as an operator does, by its command line and its ports.
-#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod local_network;

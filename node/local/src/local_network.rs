@@ -1,16 +1,16 @@
-//! A whole network on one computer: nodes as processes of `plantaod` on loopback, a fresh authority, identities and a
-//! context for programs. The demonstration, the tests and the chaos tool start theirs here.
+//! A whole cluster on one machine: `plantaod` processes on loopback, a fresh CA, identities and a context for programs. The demo,
+//! the tests and `chaos` start their clusters here.
 //!
 //! ```text
-//! DIR/network.json                  what it is made of; written last, so a network without it was never finished
-//!     authority/                    root of trust of this network
-//!     identities/                   certificates of a program, an operator and an auditor of the whole network
+//! DIR/network.json                  the cluster's description; written last, so a cluster without it was never finished
+//!     authority/                    root of trust of this cluster
+//!     identities/                   certificates of a program, an operator and an auditor of the whole cluster
 //!     cli/config.toml               contexts for `plantao --config`
-//!     recovery.txt                  paper passphrase
+//!     recovery.txt                  recovery key
 //!     nodes/<name>/config.toml  tls/  keys/  data/  node.log
 //! ```
-//! Everything lies in one directory, keys beside data: this is never how a clinic installs. Nothing here knows what a
-//! node does inside: it is started, asked and killed as an operator would.
+//! Everything is in one directory, with keys beside data, which is never how a clinic installs. This module knows nothing of a
+//! node's internals; it starts, queries and kills nodes as an operator would.
 
 pub mod checks;
 mod cutting;
@@ -41,35 +41,36 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How long a node may take to say that it is ready, to stop, or to join: a slow machine, not a promise.
+/// Timeout for a node to become ready, to stop or to join. It allows for a slow machine, and is no performance promise.
 pub const NODE_TIME_MAX: Duration = Duration::from_secs(120);
 
-/// How long the network may take to agree on something, e.g. that all are voters.
+/// Timeout for the cluster to reach a state, such as all nodes being voters.
 pub const NETWORK_TIME_MAX: Duration = Duration::from_secs(120);
 
-/// Between two looks at a condition that is waited for.
+/// The polling interval while waiting for a condition.
 const LOOK_PAUSE: Duration = Duration::from_millis(25);
 
-/// The context that [`LocalNetwork::create`] writes.
+/// The name of the CLI context that [`LocalNetwork::create`] writes.
 pub const CONTEXT: &str = "demo";
 
-/// The description of a network to create.
+/// The description of a cluster to create.
 #[derive(Clone, Debug)]
 pub struct NetworkOptions {
-    /// `plantaod` itself, e.g. [`std::env::current_exe`].
+    /// The path of the `plantaod` executable, e.g. [`std::env::current_exe`].
     pub program: PathBuf,
     /// Short name of the cluster.
     pub cluster: Slug,
     /// Raft timers of all nodes.
     pub timers: Timers,
-    /// The first is made by `init` and must be keyed; the others join it, in this order.
+    /// The first node is created by `init` and must hold the root key. The others join it in this order.
     pub nodes: Vec<NodeSpec>,
-    /// Further `section.key=value` for each `plantaod run`.
+    /// Extra `section.key=value` settings for each `plantaod run`.
     pub settings: Vec<String>,
 }
 
 impl NetworkOptions {
-    /// Two units, `centro` and `jardins`, and `cofre` off-site, without keys and on another engine.
+    /// Describes two units, `centro` and `jardins`, and the off-site node `cofre`, which has no root key and another storage
+    /// engine.
     pub fn clinic(program: PathBuf, cluster: Slug, timers: Timers) -> Self {
         let nodes = vec![NodeSpec::unit("centro"), NodeSpec::unit("jardins"), NodeSpec::off_site("cofre")];
         Self { program, cluster, timers, nodes, settings: Vec::new() }
@@ -79,21 +80,20 @@ impl NetworkOptions {
 /// Digests of one node's state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeDigest {
-    /// Its name.
+    /// The node's name.
     pub node: String,
-    /// Of its state.
+    /// The storage engine of the node's state.
     pub engine: String,
-    /// Log index that it has applied.
     pub applied_index: u64,
-    /// Over all rows.
+    /// The digest of all rows.
     pub content: Vec<u8>,
-    /// Over all entries.
+    /// The digest of all log entries.
     pub chain: Vec<u8>,
-    /// How many rows.
+    /// The number of rows.
     pub rows: u64,
 }
 
-/// A network of processes. Dropping it kills those that still run, by their numbers.
+/// A cluster of local processes. Dropping it kills those that still run, by process id.
 #[derive(Debug)]
 pub struct LocalNetwork {
     directory: PathBuf,
@@ -104,25 +104,25 @@ pub struct LocalNetwork {
     nodes: Vec<Node>,
     /// The position of the only node that can be called, if the others are behind NAT.
     hub: Option<usize>,
-    /// Set once connections between nodes pass relays.
+    /// Set once connections between nodes pass through relays.
     links: Option<Arc<Links>>,
-    /// The position of the last node that ended by itself.
+    /// The position of the last node whose process exited unexpectedly.
     last_fall: tokio::sync::watch::Sender<usize>,
 }
 
 impl LocalNetwork {
-    /// Makes a network in `directory`, which must be absent or empty, and starts it: every node runs and is what its
-    /// [`NodeSpec`] says. Blocks for small files.
+    /// Creates a cluster in `directory`, which must be absent or empty, and starts it. On return, every node runs with the role
+    /// in its [`NodeSpec`]. Blocks the thread for small files.
     ///
     /// # Errors
-    /// When anything fails; what was started is killed, what was written stays for a look.
+    /// Any step fails. Started processes are then killed, and written files stay for inspection.
     pub async fn create(directory: &Path, options: &NetworkOptions) -> Result<Self, Error> {
         let mut network = Self::begin(directory, options)?;
         network.populate(&options.nodes).await?;
         Ok(network)
     }
 
-    /// The second half of [`Self::create`]: gives a network that has only begun its nodes, and starts them.
+    /// The second half of [`Self::create`]: adds `nodes` to a cluster that has none yet, and starts them.
     pub async fn populate(&mut self, nodes: &[NodeSpec]) -> Result<(), Error> {
         for (spec, endpoints) in nodes.iter().zip(layout::pick_endpoints(nodes.len(), &[])?) {
             self.prepare(spec.clone(), endpoints)?;
@@ -135,10 +135,10 @@ impl LocalNetwork {
         self.publish()
     }
 
-    /// Opens the network that [`Self::create`] made in `directory`; nothing runs yet.
+    /// Opens the cluster that [`Self::create`] made in `directory`, without starting any node.
     ///
     /// # Errors
-    /// [`Error::NotANetwork`] when there is none, or none that was finished.
+    /// [`Error::NotANetwork`] if the directory holds no finished cluster.
     pub fn open(directory: &Path, program: PathBuf, settings: Vec<String>) -> Result<Self, Error> {
         let directory = fs::canonicalize(directory).map_err(Error::file("find", directory))?;
         let description = Description::read(&directory)?;
@@ -166,22 +166,21 @@ impl LocalNetwork {
         })
     }
 
-    /// Whether `directory` holds a finished network.
+    /// Whether `directory` holds a finished cluster.
     pub fn exists(directory: &Path) -> bool {
         Description::path(directory).is_file()
     }
 
-    /// Where it lives.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// Its nodes, in the order of the options; a position in it is what the methods below take.
+    /// Returns the nodes in the order of the options. The other methods identify a node by its position in this list.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
     }
 
-    /// The file with the paper passphrase.
+    /// Returns the file that holds the recovery key.
     pub fn recovery_file(&self) -> PathBuf {
         self.directory.join("recovery.txt")
     }
@@ -191,20 +190,20 @@ impl LocalNetwork {
         self.directory.join("cli").join("config.toml")
     }
 
-    /// Settings for each `plantaod run` from the next start on, and for `init`.
+    /// Sets the settings for `init`, and for each `plantaod run` from the next start on.
     pub fn set(&mut self, settings: Vec<String>) {
         self.settings = settings;
     }
 
-    /// Words before the program in each command of a node from now on, as `ip netns exec NAME`. They have to become the
-    /// program, because signals go to the process that is started.
+    /// Sets a wrapper command, such as `ip netns exec NAME`, for the node's later commands. The wrapper must `exec` the program,
+    /// because signals go to the process that was started.
     pub fn start_through(&mut self, at: usize, words: Vec<String>) -> Result<(), Error> {
         self.node_mut(at)?.through = words;
         Ok(())
     }
 
-    /// A context with an identity of [`Self::issue`], or one that every network has: `sistema`, `operador`,
-    /// `auditor`. Only keyed nodes are in `endpoints`, because another takes no content; every node is in `admin_endpoints`.
+    /// Returns a context for an identity from [`Self::issue`], or for a built-in one: `sistema`, `operador` or `auditor`.
+    /// `endpoints` lists only nodes with the root key, because others accept no content; `admin_endpoints` lists all.
     pub fn context(&self, identity: &str) -> Context {
         let identities = self.directory.join("identities");
         Context {
@@ -221,28 +220,28 @@ impl LocalNetwork {
         }
     }
 
-    /// From now on only the node at this position can be called, so new nodes join there.
+    /// Makes new nodes join through the node at position `hub`, as the only node that can be called.
     pub fn join_through(&mut self, hub: usize) {
         self.hub = Some(hub);
     }
 
-    /// The network through all keyed nodes, as the program `sistema`, with the operator for the admin plane.
+    /// Connects to all nodes with the root key as the program `sistema`, and to the admin ports as the operator.
     pub fn connect(&self, options: &ConnectOptions) -> Result<Cluster, Error> {
         Cluster::open(&self.context("sistema"), options).map_err(Error::Open)
     }
 
-    /// Starts a node and waits until it says that it is ready; gives how long that took. One that runs is left alone.
+    /// Starts a node, waits until it is ready, and returns how long that took. A running node is left alone.
     pub async fn start(&mut self, at: usize) -> Result<Duration, Error> {
         self.spawn(at)?;
         self.ready(at).await
     }
 
-    /// Starts a node's process, and does not wait. One that runs is left alone.
+    /// Starts a node's process without waiting. A running node is left alone.
     pub fn spawn(&mut self, at: usize) -> Result<(), Error> {
         let (program, mut settings) = (self.program_of(at)?, self.settings.clone());
         settings.extend(self.move_behind_relay(at)?);
         let node = self.nodes.get_mut(at).ok_or(Error::NoSuchNode)?;
-        // A process that ended by itself must not pass for one that runs.
+        // A process that has exited by itself must not count as running.
         if !node.running.as_mut().is_some_and(Running::runs) {
             node.running = Some(Running::spawn(&program, &node.spec.name, &node.files, &settings)?);
         }
@@ -252,10 +251,10 @@ impl LocalNetwork {
         Ok(())
     }
 
-    /// Waits until a node that was just started says that it is ready; gives how long that took since its start.
+    /// Waits until a node that was just spawned is ready, and returns the time since its start.
     ///
     /// # Errors
-    /// [`Error::Ended`] or [`Error::TimedOut`]; it does not run then.
+    /// [`Error::Ended`] or [`Error::TimedOut`]. The node is not running afterwards.
     pub async fn ready(&mut self, at: usize) -> Result<Duration, Error> {
         let last_fall = self.last_fall.clone();
         let node = self.node_mut(at)?;
@@ -267,7 +266,7 @@ impl LocalNetwork {
         ready
     }
 
-    /// Starts all nodes at once; gives how long each took to be ready, in their order.
+    /// Starts all nodes at once, and returns how long each took to be ready, in the nodes' order.
     pub async fn start_all(&mut self) -> Result<Vec<Duration>, Error> {
         for at in 0..self.nodes.len() {
             self.spawn(at)?;
@@ -279,10 +278,10 @@ impl LocalNetwork {
         Ok(took)
     }
 
-    /// Asks a node to stop (SIGTERM) and waits for its end.
+    /// Sends SIGTERM to a node, and waits until it exits.
     ///
     /// # Errors
-    /// [`Error::Ended`] when it did not end with 0; [`Error::TimedOut`] when it did not end, and was killed.
+    /// [`Error::Ended`] if its exit code is not 0; [`Error::TimedOut`] if it did not exit and was killed.
     pub async fn stop(&mut self, at: usize) -> Result<(), Error> {
         match self.node_mut(at)?.running.take() {
             Some(running) => running.stop().await,
@@ -290,7 +289,7 @@ impl LocalNetwork {
         }
     }
 
-    /// Asks all nodes to stop, the last first so that the lead ends on a unit, and waits for each.
+    /// Stops all nodes one by one, in reverse order, so that leadership ends up on a unit.
     pub async fn stop_all(&mut self) -> Result<(), Error> {
         for at in (0..self.nodes.len()).rev() {
             self.stop(at).await?;
@@ -298,7 +297,7 @@ impl LocalNetwork {
         Ok(())
     }
 
-    /// Kills a node (SIGKILL) and waits for its end.
+    /// Sends SIGKILL to a node, and waits until it exits.
     pub async fn kill(&mut self, at: usize) -> Result<(), Error> {
         match self.node_mut(at)?.running.take() {
             Some(running) => running.kill().await,
@@ -318,13 +317,12 @@ impl LocalNetwork {
         Ok(())
     }
 
-    /// The position of the node with this Raft number.
+    /// Returns the position of the node with this Raft id.
     pub fn position(&self, id: u64) -> Result<usize, Error> {
         self.nodes.iter().position(|node| node.id == id).ok_or(Error::NoSuchNode)
     }
 
-    /// Waits until a node that runs says that it leads, and as many follow it as are a majority of its voters; gives its
-    /// position.
+    /// Waits until a running node reports that it leads and a majority of its voters follow it. Returns that node's position.
     pub async fn leader(&self) -> Result<usize, Error> {
         let leader = self
             .until("a leader that the others follow", |statuses| {
@@ -345,8 +343,8 @@ impl LocalNetwork {
         self.position(leader)
     }
 
-    /// Waits until each node that runs follows one leader, is the voter or learner that it is to be, opens content if it
-    /// is to, and has applied what was committed when this was first so.
+    /// Waits until every running node follows one leader, has its intended role, and has the root key if it should. Then waits
+    /// until all have applied what was committed at that moment.
     pub async fn settle(&self) -> Result<(), Error> {
         let running = self.nodes.iter().filter(|node| node.running.is_some()).count();
         let mut goal = None;
@@ -364,15 +362,15 @@ impl LocalNetwork {
             if !(followed && as_described && unsealed) {
                 return None;
             }
-            // Under load the leader's index runs ahead for ever.
+            // Fix the goal once, because under load the leader's commit index never stops advancing.
             let goal = *goal.get_or_insert(leader.committed_index);
             statuses.iter().all(|status| status.applied_index >= goal).then_some(())
         })
         .await
     }
 
-    /// How many entries each node that answers, by its name, is behind what is committed: asked of all at once, so under load it
-    /// is right within what is committed during one answer.
+    /// Returns by name how many entries each responding node is behind the commit index. All nodes are asked at once, so under
+    /// load the error is what commits during one request.
     pub async fn behind(&self) -> Result<BTreeMap<String, u64>, Error> {
         self.until("the index of each node", |statuses| {
             let committed = statuses.iter().map(|status| status.committed_index).max()?;
@@ -385,7 +383,7 @@ impl LocalNetwork {
         .await
     }
 
-    /// Waits until all nodes that run have applied the same index, and gives their digests there.
+    /// Waits until all running nodes have applied the same index, and returns their digests at that index.
     pub async fn digests(&self) -> Result<Vec<NodeDigest>, Error> {
         let cluster = self.admins(|node| node.running.is_some())?;
         let deadline = Instant::now() + NETWORK_TIME_MAX;
@@ -423,7 +421,7 @@ impl LocalNetwork {
         Ok(Program { path: self.program.clone(), through: node.through.clone() })
     }
 
-    /// A cluster of which only the admin plane is used, of the nodes that `which` names.
+    /// Returns a client for only the admin ports of the nodes that `which` selects.
     fn admins(&self, which: impl Fn(&Node) -> bool) -> Result<Cluster, Error> {
         let mut context = self.context("operador");
         context.admin_endpoints = self.nodes.iter().filter(|node| which(node)).map(Node::admin).collect();
@@ -450,7 +448,7 @@ impl LocalNetwork {
         }
     }
 
-    /// Writes down which nodes there are, for [`Self::open`] and for the tool's contexts; [`Self::create`] has done so.
+    /// Writes the list of nodes, for [`Self::open`] and for the CLI's contexts. [`Self::create`] already calls this.
     pub fn publish(&self) -> Result<(), Error> {
         self.write_contexts()?;
         self.describe()
@@ -475,7 +473,7 @@ impl LocalNetwork {
     }
 }
 
-/// Waits a little, or ends the wait.
+/// Sleeps for one polling interval, or fails if `deadline` has passed.
 async fn pause_until(deadline: Instant, what: &str) -> Result<(), Error> {
     if Instant::now() >= deadline {
         return Err(Error::TimedOut { what: what.to_owned(), waited: NETWORK_TIME_MAX });

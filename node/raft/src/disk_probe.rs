@@ -23,7 +23,7 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
             drop(write);
             timer.set_refuses(matches!(written, Ok(Err(_))));
             timer.note_probe(written.ok().and_then(Result::ok).unwrap_or_default());
-            // The first few follow each other at once, so that one slow sync at the start raises no alarm.
+            // The first few probes run back to back, so that one slow sync at the start raises no alarm.
             if count >= FREQUENT {
                 sleep(PROBE_EVERY).await;
             }
@@ -51,7 +51,7 @@ fn probe(path: &Path) -> io::Result<Duration> {
     match File::options().create(true).truncate(false).write(true).mode(0o600).open(path) {
         Ok(file) => file.write_all_at(&[0], 0).and_then(|()| file.sync_data()).map(|()| began.elapsed()),
         Err(error) if matches!(error.kind(), ErrorKind::ReadOnlyFilesystem | ErrorKind::StorageFull) => Err(error),
-        // A process without free descriptors, for example, says nothing about the disk.
+        // Other errors, such as running out of file descriptors, say nothing about the disk.
         Err(_) => Ok(Duration::ZERO),
     }
 }

@@ -5,12 +5,12 @@ use rustix::fs::StatVfs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Between two looks: at a hundred megabytes a second the default reserve lasts longer.
+/// Interval between checks. Even at 100 MB/s, the default reserve lasts longer than this.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// A disk with room for fewer new files is full, whatever its free bytes.
 const FREE_FILES_MIN: u64 = 64;
 
-/// Looks at the disk below `directory`; without a reserve there is nothing to look for.
+/// Monitors the free space on the disk that holds `directory`. Does nothing if the reserve is zero.
 pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: DiskSpaceTable) {
     if reserve_bytes == 0 {
         return std::future::pending().await;
@@ -36,7 +36,7 @@ pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: Dis
     }
 }
 
-/// What the disk below `directory` can still take. Blocks.
+/// Returns the usable free bytes on the disk that holds `directory`. Blocks.
 pub fn free_bytes(directory: &Path) -> Option<u64> {
     rustix::fs::statvfs(directory).ok().as_ref().map(usable_bytes)
 }

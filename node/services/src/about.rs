@@ -1,4 +1,4 @@
-//! What the running node is: its identity, its start, and the parts whose state several services report.
+//! The running node's identity and start time, and the components whose state several services report.
 
 use crate::door::Door;
 use crate::lock::Locks;
@@ -19,7 +19,6 @@ pub struct About {
     pub node: Arc<NodeIdentity>,
     /// `fjall` or `sled`.
     pub engine: &'static str,
-    /// When the process started.
     pub started: Instant,
     pub certificate: watch::Receiver<ReloadStatus>,
     pub tasks: TaskReport,

@@ -1,5 +1,5 @@
-//! Rewrites the rows into a fresh directory when their engine asks for it, which on the off-site node moves the changed rows
-//! into sled (docs/decisions/storage.md).
+//! Rewrites the rows into a fresh directory when the storage engine asks for it. On the off-site node, this moves the changed
+//! rows into sled (docs/decisions/storage.md).
 
 use plantao_node_base::work::blocking;
 use plantao_node_raft::consensus::{DiskSpace, DiskSpaceTable};
@@ -13,15 +13,15 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 const LOOK_EVERY: Duration = Duration::from_secs(10);
-/// After a rewrite that failed, which may have read all rows.
+/// The delay after a failed rewrite is long, because the attempt may have read all rows.
 const RETRY_AFTER: Duration = Duration::from_secs(3_600);
-/// More new rows between two looks mean that bulk work goes on, and the next rewrite would be due at once.
+/// If the row count changes by more between two checks, bulk work is running, and another rewrite would be due at once.
 const QUIET_ROWS_MAX: u64 = 1_000;
 
 #[derive(Clone)]
 pub struct Compactor {
     pub state: Arc<dyn StateStore>,
-    /// Holds the engine's files.
+    /// The directory that holds the storage engine's files.
     pub directory: PathBuf,
     pub disk_space: DiskSpaceTable,
     pub stopping: CancellationToken,
@@ -50,7 +50,7 @@ impl Compactor {
         !self.stopping.is_cancelled() && self.disk_space.own() == DiskSpace::Enough
     }
 
-    /// Blocks.
+    /// Rewrites the rows if the engine asks for it. Blocks the thread.
     fn compact(&self) -> anyhow::Result<()> {
         if !self.state.wants_rewrite() {
             return Ok(());
@@ -73,7 +73,7 @@ mod tests {
     use plantao_node_store::storage::state::testing::{Place, batch};
 
     #[test]
-    fn a_grown_layer_moves_into_sled_once_and_keeps_every_row() {
+    fn compaction_moves_changed_rows_into_sled_once_and_keeps_every_row() {
         let root = tempfile::tempdir().unwrap();
         let place = Place::new(root.path(), EngineKind::Sled);
         let (state, _) = place.open();

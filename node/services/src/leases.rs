@@ -31,7 +31,7 @@ impl Leases {
         Self { requests, admissions: tls.server().admissions().clone(), tls }
     }
 
-    /// Tells the ports what the rows say, unless the clock row is still `seen`.
+    /// Passes the valid and ended certificates from the rows to the TLS ports, unless the clock row still equals `seen`.
     pub fn load(&self, seen: Option<LeaseClock>) -> Result<LeaseClock, Error> {
         let state = &**self.requests.state();
         let clock = rows::lease_clock(state)?;
@@ -45,7 +45,7 @@ impl Leases {
         Ok(clock)
     }
 
-    /// Two loops, so that a report that waits for a leader delays no revocation.
+    /// Loads leases and reports their use in separate loops, so that a report that waits for a leader delays no revocation.
     pub async fn run(self) {
         let follow = async {
             let mut seen = None;
@@ -67,12 +67,13 @@ impl Leases {
         tokio::join!(follow, report);
     }
 
-    /// The leader finds no relay to a node that refuses the Hellos of that relay, and could then never bring it the missing lease.
+    /// Lists the leader and the relay to it. If this node refused that relay's Hellos, the leader could never deliver the missing
+    /// lease.
     fn way_to_leader(&self) -> Vec<u64> {
         let consensus = self.requests.consensus();
         let Some(leader) = consensus.status().leader else { return Vec::new() };
         let links = consensus.reachability().links(&[], std::time::Instant::now());
-        // Only this node's own link counts, because any member can make up a report about another one.
+        // Only this node's own link counts, because any member can forge a report about another node's link.
         let own = links.iter().find(|link| (link.from, link.to) == (consensus.node(), leader));
         own.and_then(|link| link.way.relay()).into_iter().chain([leader]).collect()
     }
@@ -106,7 +107,7 @@ impl Leases {
     }
 }
 
-/// What this node has reported on one lease day.
+/// The certificate uses that this node has reported on one lease day.
 #[derive(Default)]
 struct Reported {
     day: u32,

@@ -1,11 +1,10 @@
-//! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a network.
+//! The gRPC services for programs (`api`) and operators (`admin`), and the background work of running a cluster.
 //!
 //! ```text
 //! admin ─► join ─► api ─► monitoring, with about and door ─► tasks ◄─ telemetry
 //!       └► keys, privacy, oversight, lead, leases, members, survivor, upgrade
 //! ```
 //! No service knows the whole configuration or starts another one. `plantao-node-app` does that.
-#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod about;
 pub mod admin;

@@ -1,4 +1,4 @@
-//! Keeps the last good address of each name over a restart, so that a node reconnects while its name servers fail.
+//! Persists the last good address of each host name across restarts, so that a node reconnects while its name servers fail.
 
 use plantao_client_core::transport::names;
 use plantao_node_base::work::blocking;
@@ -12,7 +12,7 @@ use tokio::time::sleep;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const FILE_BYTES_MAX: u64 = 128 << 10;
 
-/// Gives the addresses in `file` to the process. A missing or damaged file only costs a lookup. Blocks.
+/// Loads the addresses in `file` into the process's cache. A missing or damaged file only costs a lookup. Blocks the thread.
 pub fn recall(file: &Path) {
     for (name, address) in read(file) {
         names::note_good(&name, address);
@@ -27,7 +27,7 @@ pub async fn keep(file: PathBuf) {
         if good != saved {
             let (file, text) =
                 (file.clone(), String::from_iter(good.iter().map(|(name, at)| format!("{name} {at}\n"))));
-            // Other tasks report a failing disk.
+            // A write error can be ignored here, because other tasks report a failing disk.
             if let Ok(Ok(())) = blocking(move || write_durably(&file, text.as_bytes())).await {
                 saved = good;
             }

@@ -1,8 +1,8 @@
-//! The logs and restarts of this node's process and of its pages (docs/decisions/application.md).
+//! The logs and restarts of this node's process and of its web apps (docs/decisions/application.md).
 //!
 //! ```text
 //! operator ─► restart ─► the node's run: `plantaod run` rehearses, stops in order, and starts anew
-//!                     └► a page's run: noted ─► the answer to its next report ─► the page does the same
+//!                     └► a web app's run: noted ─► the answer to its next report ─► the web app does the same
 //! ```
 
 use crate::monitoring::pages::Pages;
@@ -17,19 +17,20 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-/// A page reports every second. An order that it has not fetched by then lapses, so that none strikes hours later.
+/// A restart order expires if the web app has not fetched it within this time, so that it cannot fire hours later. Web apps
+/// report every second.
 const REPORTS_WITHIN: Duration = Duration::from_secs(10);
-/// Of each page's log. The logs of the node and of several pages must fit one answer.
+/// The size limit of each web app's log. The logs of the node and of several web apps must fit into one response.
 const PAGE_LOG_BYTES_MAX: usize = 32 << 10;
 
-/// An operator's order to restart the node. It takes the answer, or why the node goes on as it is.
+/// An operator's order to restart the node. The receiver replies with success, or with the reason why the node keeps running.
 pub type RestartOrder = oneshot::Sender<Result<(), String>>;
 
 #[derive(Clone)]
 pub struct Processes {
     pub(crate) requests: Requests,
     pages: Pages,
-    /// By address. A page's last report stays after its end, because its log is needed most then.
+    /// Each web app's last report, by address. The report stays after the web app exits, because its log is needed most then.
     reports: Arc<Mutex<BTreeMap<String, Report>>>,
     orders: mpsc::Sender<RestartOrder>,
 }
@@ -45,9 +46,9 @@ impl Processes {
         Self { requests, pages, reports: Arc::default(), orders }
     }
 
-    /// The node and then each page that it expects, with so many lines of each log.
+    /// Lists this node's process and then each expected web app, with the last `lines` lines of each log.
     pub(crate) async fn all(&self, lines: usize) -> Vec<Process> {
-        // The program may lie on a disk that hangs.
+        // Use a timeout, because the executable may be on a disk that hangs.
         let outdated = tokio::time::timeout(Duration::from_secs(2), work::blocking(program::is_outdated)).await;
         let own = Process {
             run: program::run_id(),
@@ -67,11 +68,11 @@ impl Processes {
         [own].into_iter().chain(pages).collect()
     }
 
-    /// Does nothing for a run that has ended.
+    /// Restarts the process with this run id. Does nothing if that run has already ended.
     pub(crate) async fn restart(&self, run: u64) -> Result<(), String> {
         if run == program::run_id() {
             let (order, answer) = oneshot::channel();
-            // A node that takes no more orders is stopping already.
+            // If the channel is closed, the node is already stopping.
             let _ = self.orders.send(order).await;
             answer.await.unwrap_or(Ok(()))?;
         } else if let Some(report) = self.reports().values_mut().find(|report| report.process.run == run) {
@@ -101,7 +102,7 @@ impl Processes {
         };
         let needs_log = process.log.is_empty();
         reports.insert(page, Report { process, at: Instant::now(), ordered_at: None });
-        // `Pages` bounds their number.
+        // `Pages` limits the number of expected web apps, which bounds this map.
         reports.retain(|page, _| expected.iter().any(|(address, _)| address == page));
         ReportProcessResponse { restart, needs_log }
     }

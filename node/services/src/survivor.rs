@@ -22,90 +22,87 @@ use tokio::time::sleep;
 const ROUNDS: u32 = 3;
 /// The pause between two rounds. Each round waits three seconds for slow voters.
 const PAUSE: Duration = Duration::from_secs(2);
-/// As for the offline command: a sentence, of which the digest goes into the log.
+/// The limit on the reason, as in the offline command. The reason is one sentence, and its digest goes into the log.
 pub const REASON_BYTES_MAX: usize = 400;
 
 /// The recovery that this node carries out once it has stopped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Order {
-    /// Who asked: the trail of the new incarnation begins with him.
+    /// The operator who asked. The new incarnation's audit trail begins with this actor.
     pub by: ActorId,
-    /// Why, as the operator put it.
+    /// The reason that the operator gave.
     pub reason: String,
 }
 
 /// An operator's request for a quorum recovery.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Wanted {
-    /// The node that is to go on.
+    /// The node that is to continue alone.
     pub node: u64,
-    /// The network's name, typed out.
+    /// The cluster's name, as the operator typed it.
     pub network: String,
-    /// Who asks, and was found to be an operator.
+    /// The caller, already verified to be an operator.
     pub by: ActorId,
     pub reason: String,
-    /// Only say whether it would be accepted.
+    /// A dry run: only report whether the recovery would be accepted.
     pub trial: bool,
 }
 
 /// One voter, and how far it has applied the log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct VoterProgress {
-    /// Its number.
     pub node: u64,
     pub name: String,
-    /// How far it has applied; `None`: it did not answer once.
+    /// The voter's applied index, or `None` if it never responded.
     pub applied: Option<u64>,
 }
 
-/// What a recovery would keep. Everything later may be lost.
+/// The state that a quorum recovery would keep. Any later write may be lost.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Outlook {
-    /// The incarnation that begins.
+    /// The incarnation that the recovery would begin.
     pub incarnation: u32,
     /// The last entry of this node's log.
     pub last_index: u64,
-    /// When the last write that it has applied was stamped.
+    /// The timestamp of the last write that this node has applied.
     pub last_write_ms: i64,
-    /// All voters.
     pub voters: Vec<VoterProgress>,
 }
 
-/// Why this node does not go on alone.
+/// The reason why this node refuses to continue alone.
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
-    /// Nothing was lost, or it cannot be told.
+    /// A majority may still exist, so no recovery is needed.
     #[error("{}", text!("code-MAJORITY_MAY_LIVE.detail", answering, voters))]
     Majority {
-        /// This node included.
+        /// The number of responding voters, including this node.
         answering: usize,
-        /// All.
         voters: usize,
     },
-    /// It would be lost without need.
+    /// Another voter has applied entries that this node lacks, and they would be lost needlessly.
     #[error("{}", text!("code-NEWER_SURVIVOR.detail", name, node, applied, last))]
     Behind {
-        /// Who has more.
+        /// The voter that is ahead.
         node: u64,
         name: String,
-        /// Up to where.
+        /// That voter's applied index.
         applied: u64,
-        /// Where this node's log ends.
+        /// This node's last log index.
         last: u64,
     },
-    /// Another network or node was meant.
+    /// The request names a different cluster or node.
     #[error("{}", text!("code-OTHER_CLUSTER_CONFIRMED.detail", node, network))]
     Other { node: u64, network: String },
-    /// The order was given already.
+    /// A recovery has already been ordered.
     #[error("{}", Phrase("code-ALREADY_RECOVERING.detail"))]
     UnderWay,
-    /// The form of the request is wrong.
+    /// The request is malformed.
     #[error(transparent)]
     Request(#[from] RequestError),
 }
 
 impl Refusal {
-    /// The number in `PLT-nnnn`.
+    /// Returns the number in the error code `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
             Self::Majority { .. } => code::MAJORITY_MAY_LIVE,
@@ -128,7 +125,7 @@ pub struct Survivors {
 }
 
 impl Survivors {
-    /// For the node `us` of `network`. An accepted [`Order`] goes to the receiver of the channel.
+    /// `network` is the name of the cluster of the node `us`. An accepted [`Order`] goes to the receiver of the channel.
     pub fn new(
         requests: Requests,
         network: String,
@@ -139,10 +136,10 @@ impl Survivors {
         (Self { requests, network, us, channels, orders }, ordered)
     }
 
-    /// Accepts the order, or as a trial says what it would come to.
+    /// Checks and accepts the request. In a dry run, only reports what the recovery would keep.
     ///
     /// # Errors
-    /// See [`Refusal`]; nothing was begun then.
+    /// See [`Refusal`]. No recovery has started in that case.
     pub async fn recover(&self, wanted: Wanted) -> Result<Outlook, Refusal> {
         if wanted.node != self.us.node || wanted.network != self.network {
             return Err(Refusal::Other { node: self.us.node, network: self.network.clone() });
@@ -176,7 +173,7 @@ impl Survivors {
         let voters = consensus.status().members.into_iter().filter(|member| member.voter);
         let addresses = voters.map(|member| (member.id, member.member.peer_address)).collect();
         let told = ask_programs(addresses, self.us, consensus.levels().newest(), &self.channels).await;
-        // One that takes no part elects nobody, whatever it answers.
+        // A suspended node does not vote, so its response does not count.
         let votes = told.into_iter().filter(|(_, program)| !program.suspended);
         found.extend(votes.map(|(node, program)| (node, program.applied_index)));
         Ok(())
@@ -203,11 +200,11 @@ impl Survivors {
     }
 }
 
-/// Whether the voters that answered leave this node no choice, and none of them has what it lacks.
+/// Fails if a majority may still exist, or if a responding voter has entries that this node lacks.
 fn check(status: &Status, found: &BTreeMap<u64, u64>) -> Result<(), Refusal> {
     let voters: Vec<_> = status.members.iter().filter(|member| member.voter).collect();
     let answering = voters.iter().filter(|voter| voter.id == status.node || found.contains_key(&voter.id)).count();
-    // A leader that this node hears has a majority, whichever voters answered here.
+    // If this node hears a leader, a majority exists, whichever voters responded here.
     if status.leader.is_some() || answering * 2 > voters.len() {
         return Err(Refusal::Majority { answering, voters: voters.len() });
     }
@@ -253,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn only_without_a_majority_and_never_with_less_than_another_has() {
+    fn recovery_is_refused_with_a_majority_or_when_another_voter_is_ahead() {
         let found = |nodes: &[(u64, u64)]| nodes.iter().copied().collect::<BTreeMap<u64, u64>>();
         let code = |status: &Status, nodes: &[(u64, u64)]| check(status, &found(nodes)).err().map(|error| error.code());
         assert_eq!(code(&status(3, None), &[]), None);

@@ -5,7 +5,7 @@
 //! Task::ALL ─► Supervisor::supervise(task, make) fails ─► log, metric, warning ─► restarts after 1 s, 2 s … 1 min
 //!              Supervisor::once(task, future)    fails ─► log, metric, warning ─► the node stops, or runs without it
 //! ```
-//! A task fails when it panics, and when it ends although it should run on.
+//! A task fails when it panics, or when it returns although it should keep running.
 
 mod panics;
 mod switch;
@@ -31,22 +31,22 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 use tracing::error;
 
-/// Before the first new start of a task, and the longest pause between two: what fails at once each time must not fill the log.
+/// The restart delay grows from this to `PAUSE_MAX`, so that a task that always fails at once cannot flood the log.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// A task that ran for so long had recovered: its next pause is the shortest again.
+/// A task that ran for this long has recovered, and its restart delay returns to the minimum.
 const CALM_AFTER: Duration = Duration::from_secs(10 * 60);
-/// For how long after a failure the node warns of it.
+/// The node warns about a task's failure for this long.
 const WARN_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// What the supervisor does when a task fails.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Policy {
-    /// It starts again, after a pause that grows.
+    /// The task restarts after a growing delay.
     Restart,
     /// The node cannot work without the task. The process exits, and its service manager restarts it.
     StopNode,
-    /// It may end by itself. After a panic the node goes on without it.
+    /// The task may end by itself. After a panic, the node continues without it.
     Report,
 }
 
@@ -59,20 +59,19 @@ macro_rules! tasks {
         }
 
         impl Task {
-            /// Each of them.
             pub const ALL: &[Self] = &[$(Self::$task),*];
 
-            /// As logs, metrics and warnings name it.
+            /// Returns the task's name in logs, metrics and warnings.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$task => $name),* }
             }
 
-            /// What follows when it fails.
+            /// Returns what the supervisor does when the task fails.
             pub const fn policy(self) -> Policy {
                 match self { $(Self::$task => Policy::$policy),* }
             }
 
-            /// What does not happen without it.
+            /// Describes the work that stops without this task.
             pub const fn does(self) -> &'static str {
                 match self { $(Self::$task => $does),* }
             }
@@ -139,7 +138,7 @@ tasks! {
 }
 
 impl Task {
-    /// Whether the task also runs on a format level that the node does not serve. Those that do keep the node a member, safe and
+    /// Whether the task also runs at a format level that the node does not serve. Such tasks keep the node a member, safe and
     /// observable. All others may assume a served level.
     const fn runs_at_any_level(self) -> bool {
         use Task::*;
@@ -157,7 +156,7 @@ impl Task {
 /// How often a task failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Failed {
-    /// Since the node started.
+    /// The number of failures since the node started.
     pub(crate) times: u64,
     last: Instant,
 }
@@ -168,9 +167,9 @@ pub struct TaskReport(Arc<Report>);
 
 struct Report {
     failed: Mutex<BTreeMap<Task, Failed>>,
-    /// The task without which the node cannot go on.
+    /// Set to the task whose failure stops the node.
     fatal: watch::Sender<Option<Task>>,
-    /// Only in tests.
+    /// Set only in tests.
     switch: Option<PanicSwitch>,
 }
 
@@ -185,18 +184,18 @@ impl TaskReport {
         Self(Arc::new(Report { failed: Mutex::default(), fatal: watch::Sender::new(None), switch }))
     }
 
-    /// Tasks that failed within a day, with how often.
+    /// Lists the tasks that failed within the last day, with their failure counts.
     pub fn failed_lately(&self) -> Vec<(Task, Failed)> {
         let failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
         failed.iter().filter(|(_, failed)| failed.last.elapsed() < WARN_FOR).map(|(task, of)| (*task, *of)).collect()
     }
 
-    /// Waits for the failure of a task without which the node cannot go on. Cancel safe.
+    /// Waits until a task fails that the node cannot run without. Cancel safe.
     pub async fn fatal(&self) -> Task {
         let mut fatal = self.0.fatal.subscribe();
         match fatal.wait_for(Option::is_some).await.map(|task| *task) {
             Ok(Some(task)) => task,
-            // The sender lives as long as this.
+            // This cannot happen, because `self` owns the sender.
             _ => std::future::pending().await,
         }
     }
@@ -213,7 +212,7 @@ impl TaskReport {
 pub struct Supervisor {
     running: JoinSet<()>,
     report: TaskReport,
-    /// Once the node stops, a task may end.
+    /// Once this is cancelled, a task that ends has not failed.
     stopping: CancellationToken,
     levels: Option<Arc<Levels>>,
 }
@@ -223,7 +222,7 @@ impl Supervisor {
         Self { running: JoinSet::new(), report, stopping, levels: None }
     }
 
-    /// From now on, a task that assumes a served format level starts only once `levels` has one.
+    /// Holds back the tasks added from here on that need a served format level, until `levels` reaches one.
     pub fn hold_until_served(&mut self, levels: Arc<Levels>) {
         self.levels = Some(levels);
     }
@@ -237,7 +236,7 @@ impl Supervisor {
         self.start(task, first, Some(Box::new(move || make().boxed())));
     }
 
-    /// Runs a task that owns something and so cannot start a second time: if its policy is to restart, the node does.
+    /// Runs a task that owns a resource and so cannot be restarted. If its policy is to restart, the whole node restarts instead.
     pub fn once(&mut self, task: Task, run: impl Future<Output = ()> + Send + 'static) {
         self.start(task, run.boxed(), None);
     }
@@ -255,7 +254,7 @@ impl Supervisor {
         while self.running.join_next().await.is_some() {}
     }
 
-    /// Ends those that still run.
+    /// Aborts the tasks that are still running.
     pub async fn shutdown(&mut self) {
         self.running.shutdown().await;
     }

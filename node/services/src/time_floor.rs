@@ -1,5 +1,5 @@
-//! Keeps the last time of day that a majority agreed on, so that a node with an empty clock battery starts, and knows that its
-//! clock is wrong (docs/decisions/replication.md).
+//! Persists the last time of day that a majority agreed on, so that a node with a dead clock battery can start, and knows that
+//! its clock is wrong (docs/decisions/replication.md).
 
 use crate::monitoring::outages::{Outages, read_number, write_number};
 use plantao_client_core::time::unix_ms;
@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 const SAVE_EVERY: Duration = Duration::from_secs(1);
 
-/// The time that an earlier run saved. A directory without that file may still hold the last confirmed cluster time.
+/// Returns the time that an earlier run saved. Without that file, falls back to the last confirmed cluster time.
 pub fn saved(data: &DataDir) -> Option<SystemTime> {
     let saved_ms = read_number(&data.time_floor()).or_else(|| read_number(&data.confirmed()))?;
     Some(system_time(ClusterTime::saturating_from_millis(saved_ms)))

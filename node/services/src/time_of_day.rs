@@ -1,4 +1,4 @@
-//! While network time is ahead and stands still, the leader writes the time of day into the log.
+//! While cluster time is ahead of the clocks and stands still, the leader writes the time of day into the log.
 
 use plantao_client_core::identity::Identity;
 use plantao_domain::Command;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use tracing::debug;
 
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// A consent or a lockout ends so late at most. Each step costs an entry of the log.
+/// The time of day advances in steps of this size, so a consent or lockout ends at most this late. Each step costs a log entry.
 const STEP_MS: u64 = 60_000;
 
 pub async fn keep(requests: Requests, identity: Identity) {

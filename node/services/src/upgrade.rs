@@ -1,5 +1,5 @@
-//! Finishes an upgrade. It asks which formats each node's program reads and writes, and raises the network's format
-//! level once all of them read the new one (docs/decisions/storage.md).
+//! Finishes an upgrade. It asks which formats each node's program reads and writes, and raises the cluster's format level once
+//! all of them read the new one (docs/decisions/storage.md).
 //!
 //! ```text
 //! rows: who is a member, or is to be one ─► Hello to each ─► every one reads it? ─► RaiseLevel with what was found ─► rules
@@ -8,7 +8,7 @@
 //! applied, the rules compare the answers with the rows once more, so that a node that joined meanwhile is not
 //! overlooked.
 //!
-//! Only an operator raises the level past [`LEVEL_SERVED`]. Up to it the nodes do so by themselves, because they serve no lower one.
+//! Only an operator raises the level past [`LEVEL_SERVED`]. Nodes raise it that far themselves, as they serve no lower level.
 
 use crate::members::peer_address;
 use plantao_domain::cluster::NodeRow;
@@ -28,64 +28,63 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Status};
 
-/// The pause between two rounds of questions while the level is not served.
+/// The pause between two polls of the members, while the level is not served.
 const ASK_EVERY: Duration = Duration::from_millis(500);
-/// Nodes that start together need this long to answer and to elect. A node that waits longer logs why.
+/// Nodes that start together need this long to respond and to elect a leader. A node that waits longer logs why.
 const SILENT_WAIT_MAX: Duration = Duration::from_secs(10);
-/// Stored with a level that the nodes raised by themselves.
+/// The reason that is stored when the nodes raise the level themselves.
 const OWN_REASON: &str = "formato mínimo desta versão";
 
-/// One node and what it runs.
+/// One node and the program version that it runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeProgram {
-    /// Its number.
     pub node: NodeId,
     pub name: String,
-    /// Whether it votes, or is to.
+    /// Whether the node is a voter, or is to become one.
     pub voter: bool,
-    /// What it runs; `None`: it did not answer.
+    /// The node's program, or `None` if the node did not respond.
     pub program: Option<Program>,
 }
 
-/// The network's format level, and the program of each node.
+/// The cluster's format level, and the program of each node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UpgradeStatus {
-    /// What log and rows are written in.
+    /// The format level in which the log and the rows are written.
     pub level: u32,
-    /// Who raised it to there.
+    /// The record of who raised the format to this level.
     pub raised: Option<LevelRow>,
-    /// Every node that was not removed, by number.
+    /// Every node that was not removed, ordered by id.
     pub nodes: Vec<NodeProgram>,
 }
 
-/// Why the level does not rise.
+/// The reason why the format level is not raised.
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
-    /// The rules say no.
+    /// The domain rules reject the upgrade.
     #[error("{0}")]
     Rules(Rejection),
-    /// It is not known what it runs, and what cannot be asked cannot be relied on.
+    /// A node does not respond, so its program version is unknown.
     #[error("{}", text!("code-VERSION_UNKNOWN.detail", name, node))]
     Silent { node: NodeId, name: String },
-    /// It would stop at the first entry of the new level.
+    /// A node's program is too old, and would stop at the first entry of the new level.
     #[error("{}", text!("code-NODE_TOO_OLD.detail", name, node, version, newest, to))]
     TooOld {
         node: NodeId,
         name: String,
-        /// What it runs.
+        /// The version of that node's program.
         version: String,
-        /// What that reads.
+        /// The newest level that the program reads.
         newest: u32,
-        /// What it would have to read.
+        /// The requested level.
         to: u32,
     },
-    /// Nothing was decided, or it is not known.
+    /// The request failed, or its outcome is unknown.
     #[error(transparent)]
     Request(#[from] Error),
 }
 
 impl Refusal {
-    /// The number in `PLT-nnnn`.
+    /// Returns the number in the error code `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
             Self::Rules(rejection) => rejection.code(),
@@ -105,12 +104,11 @@ pub struct Upgrades {
 }
 
 impl Upgrades {
-    /// On the request layer, asking others over these channels.
     pub fn new(requests: Requests, us: Affiliation, channels: PeerChannels) -> Self {
         Self { requests, us, channels }
     }
 
-    /// Asks every node that these rows know.
+    /// Asks every node in this node's rows which program it runs.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -148,10 +146,10 @@ impl Upgrades {
         })
     }
 
-    /// Raises the level from `seen` to `to`; as a trial, says whether it would.
+    /// Raises the level from `seen` to `to`. In a dry run, only checks whether that would succeed.
     ///
     /// # Errors
-    /// See [`Refusal`]; [`Error::Unknown`] alone may have been done.
+    /// See [`Refusal`]. Only after [`Error::Unknown`] may the level have been raised.
     pub async fn finalize(
         &self,
         actor: Actor,
@@ -219,20 +217,20 @@ fn as_operator(node: Actor) -> Actor {
     Actor { role: Role::Operator, ..node }
 }
 
-/// The entry by which `node`, the only member of a restored cluster, raises its `level` to one that it serves, if it must.
+/// Returns the command with which `node`, the only member of a restored cluster, raises `level` to a served level, if needed.
 pub fn raise_alone(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Command)> {
     let (to, programs) = (LEVEL_SERVED, vec![Capability { node, newest: LEVEL_SERVED }]);
     (level < to)
         .then(|| (as_operator(actor), Command::RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
 }
 
-/// The warning of a node whose data has a level that it does not serve. A new member has no data yet, and no such warning.
+/// Returns a warning if this node's data has a level that it does not serve. A new member has no data yet, and gets no warning.
 pub(crate) fn unserved(consensus: &Consensus) -> Option<Case<Kind>> {
     let levels = consensus.levels();
     (!levels.is_served() && consensus.progress().index > 0).then(|| LEVEL_NOT_SERVED.with([&levels.reached()]))
 }
 
-/// That warning as the refusal of a call. The caller may try another node.
+/// Returns the warning about an unserved level as a status that refuses a call. The caller may try another node.
 pub fn unserved_status(consensus: &Consensus) -> Option<Status> {
     let Case { kind, values } = unserved(consensus)?;
     let (problem, remedy) = kind.lines(Lang::En, &values)?;

@@ -1,5 +1,5 @@
-//! The one way to open a copy, for `verify`, `restore`, `extract` and drills: the flags that choose archives and a time, and
-//! progress for the person who waits. `lacks` says what the opened copy does not give.
+//! Opens a copy of the archive for `verify`, `restore`, `extract` and drills. Holds the flags that choose archives and a time,
+//! and the progress output. The module `lacks` reports what is missing from the opened copy.
 
 use super::console::Console;
 use super::{erasures, histories};
@@ -48,7 +48,7 @@ impl ArchiveArguments {
         self.open_with(|| Ok(Secret::Paper(RecoveryPhrase::parse(&paper.to_text())?)), runtime)
     }
 
-    /// What the secret does not open counts as lost, like a damaged file.
+    /// Opens the archives with `secret`. Data that the secret cannot decrypt counts as lost, like a damaged file.
     pub(super) fn open_with(
         &self,
         secret: impl Fn() -> anyhow::Result<Secret>,
@@ -65,7 +65,7 @@ impl ArchiveArguments {
             let [from, until] = [sources.newest().until_ms, until_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             let paper = sources.newest_paper();
             sources.note_loss([text!("server-changes-from", from, until, paper).to_string()]);
-            // The replay would only say that the archive lacks this time.
+            // Report the loss here, because the replay would only say that the archive lacks the requested time.
             if self.at.is_some() {
                 sources.check_loss()?;
             }
@@ -88,7 +88,7 @@ pub(super) fn past_time(text: &str) -> Result<i64, String> {
     Ok(at_ms)
 }
 
-/// A line on the standard error now and then, so short work prints nothing.
+/// Prints progress to standard error at intervals, so a short command prints none.
 pub(super) struct Progress(Cell<Instant>);
 
 impl Progress {

@@ -1,4 +1,4 @@
-//! `plantaod check-config`: every fault at once, or the reference.
+//! `plantaod check-config`: reports all faults of the configuration at once, or prints the reference of settings.
 
 use super::{ConfigArguments, exit};
 use plantao_message::text;
@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::sync::mpsc;
 use std::time::Duration;
 
-/// How long a name may take. A resolver without a network waits far longer.
+/// The timeout of a DNS lookup. Without a network, the resolver's own timeout is far longer.
 const NAME_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Checks a configuration without opening a port or a directory.
@@ -21,7 +21,6 @@ pub struct CheckConfig {
     reference: bool,
 }
 
-/// Runs it.
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command's output")]
 pub fn run(arguments: &CheckConfig) -> ExitCode {
     if arguments.reference {
@@ -59,11 +58,11 @@ fn write_reference(out: &mut impl Write) -> io::Result<()> {
     }
 }
 
-/// What is found only on a computer: whether others can call this node.
+/// Results of the checks that depend on this server: whether other nodes can connect to this node.
 #[derive(Default, Debug)]
 struct Findings {
     faults: Vec<String>,
-    /// What may be right later, or elsewhere.
+    /// Problems that may go away later, or on another server.
     warnings: Vec<String>,
 }
 
@@ -81,7 +80,7 @@ impl Findings {
                 .push(text!("server-node-peer-address-example-give-node", at = format!("{at:?}")).to_string());
         } else if !resolves(at) {
             let text = text!("server-node-peer-address", at = format!("{at:?}"), port).to_string();
-            // A container has its name only while it runs.
+            // A container's name resolves only while the container runs.
             let list = if address::is_bare_name(at) { &mut found.warnings } else { &mut found.faults };
             list.push(text);
         }
@@ -95,7 +94,7 @@ impl Findings {
 fn resolves(at: &str) -> bool {
     let (tell, told) = mpsc::channel();
     let at = at.to_owned();
-    // It cannot be cut off; the process ends before it.
+    // A lookup cannot be cancelled, so the process may exit while this thread still waits.
     std::thread::spawn(move || tell.send(at.to_socket_addrs().is_ok_and(|mut found| found.next().is_some())));
     told.recv_timeout(NAME_TIME_MAX).unwrap_or(false)
 }
@@ -112,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_at_which_nobody_finds_this_node_is_a_fault() {
+    fn an_unreachable_peer_address_is_a_fault() {
         let (all, here) = (SocketAddr::from(([0, 0, 0, 0], 7402)), SocketAddr::from(([127, 0, 0, 1], 7402)));
         for (at, listen, is_found, expected) in [
             ("jardins.rede:7402", all, true, [0, 0]),

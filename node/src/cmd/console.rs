@@ -8,15 +8,14 @@ use std::io::{BufRead as _, IsTerminal as _, Read as _, Write as _};
 use std::str::FromStr;
 use std::sync::OnceLock;
 
-/// Of this process; English until [`Console::install`].
+/// The language of this process. It is English until [`Console::install`] is called.
 static LANG: OnceLock<Lang> = OnceLock::new();
 
 const ANSWER_BYTES_MAX: u64 = 4_096;
 
-/// The terminal, or whatever stands in for it.
+/// Prints results and asks questions, on a terminal or through pipes.
 #[derive(Clone, Copy, Debug)]
 pub struct Console {
-    /// The language of what it prints.
     pub lang: Lang,
 }
 
@@ -30,12 +29,12 @@ impl Console {
         Self { lang: LANG.get().copied().unwrap_or(Lang::En) }
     }
 
-    /// Prints a line of the result. A closed pipe stops no command halfway.
+    /// Prints a line of the result. Ignores a closed pipe, so that a command never stops halfway.
     pub(super) fn say(self, line: impl Display) {
         let _ = writeln!(std::io::stdout().lock(), "{}", self.lang.say(line));
     }
 
-    /// The value of `flag`, or else the answer to `question`. An empty answer or no input takes the default.
+    /// Returns the value of `flag`, or else asks `question`. An empty answer or no input selects the default.
     pub(super) fn ask<T>(
         self,
         (flag, given): (&str, Option<T>),

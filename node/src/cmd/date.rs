@@ -1,17 +1,17 @@
-//! Whether a computer's date can be right, before it becomes the date of a new network: network time never goes back, so a date that
-//! is a month ahead stays for a month.
+//! Checks that the server's date is plausible before a new cluster adopts it. Cluster time never goes back, so a date that is a
+//! month ahead stays wrong for a month.
 
 use anyhow::ensure;
 use plantao_client::time::format_rfc3339;
 use plantao_message::{Phrase, text};
 use std::io::{BufRead, IsTerminal, Write};
 
-/// This program was written after this day, Unix seconds: 2026-12-01.
+/// 2026-12-01 in Unix seconds. This program was written later, so an earlier date is wrong.
 const WRITTEN: i64 = 1_796_083_200;
-/// Certificates are used soon after they were issued: a weekend may lie between.
+/// A certificate is normally used soon after it is issued. This limit allows for a weekend in between.
 const SINCE_ISSUED_SECONDS_MAX: i64 = 3 * 86_400;
 
-/// What is odd about the date; Unix seconds.
+/// Returns why the date looks wrong, if it does. Both arguments are Unix seconds.
 fn doubt(now: i64, certificate_not_before: i64) -> Option<String> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string());
     let of = moment(certificate_not_before);
@@ -26,7 +26,7 @@ fn doubt(now: i64, certificate_not_before: i64) -> Option<String> {
     }
 }
 
-/// Asks a person at a terminal, and warns a script.
+/// If the date looks wrong, asks the operator at a terminal to confirm it. Without a terminal, only warns.
 ///
 /// # Errors
 /// The person says that the date is wrong.

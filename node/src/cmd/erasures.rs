@@ -1,4 +1,4 @@
-//! The erasure lists of `restore` and `extract`: reading `--erasures`, and saying what the lists did and how far they reach.
+//! The erasure lists of `restore` and `extract`: reads `--erasures`, and reports what the lists removed and what time they cover.
 
 use anyhow::Context;
 use plantao_client::archive::{ErasureList, PublicKey};
@@ -13,7 +13,7 @@ use std::path::PathBuf;
 /// Adds the lists in these files.
 ///
 /// # Errors
-/// A file cannot be read, or is no list of this network.
+/// A file cannot be read, or is not an erasure list of this cluster.
 pub(super) fn add_files(
     erasures: &mut Erasures,
     files: &[PathBuf],
@@ -27,7 +27,7 @@ pub(super) fn add_files(
     Ok(())
 }
 
-/// `erased` and `hidden` count the patients of the data that was read.
+/// Prints the effect of the erasure lists. `erased` and `hidden` count patients in the data that was read.
 ///
 /// # Errors
 /// The standard output fails.

@@ -53,7 +53,7 @@ pub(super) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
     std::process::exit(exit::USAGE.into())
 }
 
-/// The tree in a language. A line of the examples may be the id of a message.
+/// Translates the help of a command tree into `lang`. A line of the examples may be the id of a message.
 pub(super) fn pages(command: Command, lang: Lang) -> Command {
     let line = |line: &str| {
         let text = line.trim_start();

@@ -1,4 +1,4 @@
-//! Shows the histories of an archive to the person who restores it, and asks when there are several.
+//! Shows the timelines of an archive to the operator who restores it, and asks for a choice if there are several.
 
 use super::console::Console;
 use plantao_client::archive::History;
@@ -8,8 +8,8 @@ use plantao_node_data::archive::{ReadError, Sources};
 use plantao_text::{Lang, say};
 use std::io::{IsTerminal as _, Write as _};
 
-/// Calls `open` with the history that the flag names. If that leaves the choice open, it lists the histories and, at a
-/// terminal, asks. It offers no default, because nothing tells a rehearsal from the real network but the person.
+/// Calls `open` with the timeline that the flag names. If the choice is ambiguous, lists the timelines and, at a terminal, asks.
+/// There is no default, because only the operator can tell a rehearsal from the real cluster.
 pub(super) fn choose(
     flag: Option<&str>,
     open: impl Fn(Option<&str>) -> anyhow::Result<Sources>,
@@ -28,7 +28,7 @@ pub(super) fn choose(
     opened
 }
 
-/// Says if the history that was read began with a restore, which may have been a rehearsal, and names those that were not read.
+/// Reports if the chosen timeline began with a restore, which may have been a rehearsal, and lists the other timelines.
 pub(super) fn describe(sources: &Sources) {
     if let Some(began) = sources.history().began_ms().map(time) {
         let before = sources.ancestors_end_ms().map(time);

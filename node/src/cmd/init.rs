@@ -1,7 +1,7 @@
-//! `plantaod init`: the first node of a new network.
+//! `plantaod init`: creates the first node of a new cluster.
 //!
-//! It makes the cluster's keys, this node's identity, log, state and slots, begins a Raft group of one, and commits
-//! `CreateCluster`. The paper passphrase is written once; nobody can ask for it again.
+//! It creates the cluster's keys and this node's identity, log, state and slots, starts a Raft group of one, and commits
+//! `CreateCluster`. The recovery key is written once, and cannot be shown again.
 
 use super::{ConfigArguments, date};
 use anyhow::{Context, bail, ensure};
@@ -42,10 +42,10 @@ pub struct Init {
     recovery_file: PathBuf,
 }
 
-/// Runs it.
+/// Runs `plantaod init`.
 ///
 /// # Errors
-/// Anything that is not as it must be; nothing is left half made that `init` would take for a node.
+/// A check or a step fails. The failure leaves nothing that a later `init` would mistake for a node.
 pub async fn run(arguments: &Init) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let platform = Platform::default();
@@ -62,7 +62,7 @@ pub async fn run(arguments: &Init) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes the first node of a new network called `cluster`, and writes its paper passphrase to `recovery_file`.
+/// Creates the first node of a new cluster called `cluster`, and writes its recovery key to `recovery_file`.
 ///
 /// # Errors
 /// As [`run`].
@@ -77,7 +77,7 @@ pub async fn begin(
     begin_with(config, cluster, (&phrase, Some(recovery_file)), platform).await
 }
 
-/// As [`begin`], with a passphrase of the caller and the file for it, if any.
+/// Like [`begin`], but the caller supplies the recovery key and, optionally, a file for it.
 pub(super) async fn begin_with(
     config: &Config,
     cluster: &str,
@@ -159,7 +159,7 @@ pub(super) fn make_slots(
     Ok(Arc::new(StorageSeal::new(storage, identity.cluster, identity.node, entropy)))
 }
 
-/// A first node, for Raft and for the rows.
+/// Describes the first node, both as a Raft member and for the replicated state.
 pub(super) fn first_node(config: &Config) -> (Member, NodeDescription) {
     let NodeSettings { name, site, country, medium, peer_address, .. } = config.node.clone();
     let member = Member { name: name.clone(), peer_address: peer_address.clone(), keyed: true };

@@ -1,4 +1,4 @@
-//! `plantaod inspect` and `plantaod verify`: a stopped node's directory, read and never written.
+//! `plantaod inspect` and `plantaod verify`: examine a stopped node's directory without writing to it.
 
 use super::log_copies::Entries;
 use super::ownership::KeepOwner;
@@ -64,7 +64,7 @@ pub(super) struct Report {
     pub(super) incarnation: u32,
     keyed: bool,
     checks: Vec<Check>,
-    /// Of the log: absent where its files cannot be read at all.
+    /// The readable and lost entries of the log, or `None` if its files cannot be read at all.
     pub(super) log_entries: Option<Entries>,
 }
 
@@ -162,7 +162,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<Report> {
             let index = meta.applied.map_or(0, |id| id.index);
             let mut found =
                 text!("server-rows-at-index", rows = meta.rows, index, sequence = trail.sequence).to_string();
-            // Rows are synced at checkpoints only: a crash, or rot in what an engine wrote last, leaves them behind.
+            // Rows are synced only at checkpoints, so a crash or damage to the engine's last writes leaves them behind the log.
             if let Some(more) = last.and_then(|last| last.checked_sub(index)).filter(|more| *more > 0) {
                 found.push_str(&text!("server-log-more-entries", more).to_string());
             }
@@ -237,7 +237,7 @@ fn print(report: &Report, output: Output) -> anyhow::Result<()> {
 /// Runs `inspect`.
 ///
 /// # Errors
-/// The directory is in use, or is no node's.
+/// The directory is in use, or does not belong to a node.
 pub fn inspect(arguments: &Inspect) -> anyhow::Result<()> {
     print(&examine(&arguments.config)?, arguments.output)
 }
@@ -245,7 +245,7 @@ pub fn inspect(arguments: &Inspect) -> anyhow::Result<()> {
 /// Runs `verify`.
 ///
 /// # Errors
-/// The directory is in use, or is no node's.
+/// The directory is in use, or does not belong to a node.
 pub fn verify(arguments: &Verify) -> anyhow::Result<ExitCode> {
     if !arguments.copy.from.is_empty() {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;

@@ -54,10 +54,10 @@ pub struct Join {
     recovery_file: Option<PathBuf>,
 }
 
-/// Runs it.
+/// Runs `plantaod join`.
 ///
 /// # Errors
-/// Anything that is not as it must be. The token is spent once the network answered.
+/// A check or a step fails. The token is spent as soon as the cluster has responded.
 pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
         let invitation = arguments.invitation.as_deref().unwrap_or_default().parse()?;
@@ -95,17 +95,17 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
             cluster_name = identity.cluster_name
         )
     )?;
-    // The token is spent and the node is whole; only its root slot is missing.
+    // If this fails, the token is spent and the node is complete except for its root slot.
     joined.rooted.context(Phrase("server-joined-but-recovery-key-did"))
 }
 
-/// Whether the network reaches this node, as far as a member can say. What else is wrong is found when it joins.
+/// Asks a member whether it can connect back to this node. Other problems are left for the join itself to report.
 #[expect(clippy::print_stderr, reason = "a command's output")]
 async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, token: &str) -> anyhow::Result<()> {
     let Ok(credentials) = Credentials::load(paths, std::time::SystemTime::now()) else { return Ok(()) };
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let at = &config.node.peer_address;
-    // A job that joins in a pod of its own is never where the service leads.
+    // In Kubernetes, the join may run in a separate pod, to which the node's service does not route.
     let in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
     let target = Target { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
     let (why, may_come) =
@@ -126,29 +126,28 @@ async fn check_reached(config: &Config, paths: &CredentialsPaths, peer: &str, to
     bail!(text!("server-member-at-not-reach-node", peer, at, why, peer2 = config.listen.peer))
 }
 
-/// `plantao token create` may have said more than the token.
+/// Finds the token in `text`, which may be the whole output of `plantao token create`.
 fn find_token(text: &str) -> anyhow::Result<&str> {
     let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
     words.find(|word| word.starts_with("plt-")).context(Phrase("server-file-no-token"))
 }
 
-/// What joining takes beside a configuration.
+/// The inputs of a join, besides the configuration.
 pub struct Ticket {
     /// A certificate `spiffe://<network>/node/new/<name>`.
     pub paths: CredentialsPaths,
     /// Peer listener of any member, `host:port`.
     pub peer: String,
-    /// A text that has the token in it: it may be what `plantao token create` printed.
+    /// Text that contains the token, such as the output of `plantao token create`.
     pub token: String,
-    /// The paper passphrase, where no unit is left to hand over the root key.
+    /// The recovery key, for a cluster that has no unit left to hand over the root key.
     pub phrase: Option<RecoveryPhrase>,
 }
 
 /// A node that joined.
 pub struct Joined {
-    /// Who it is from now on.
     pub identity: NodeIdentity,
-    /// Whether its root slot was made where the paper passphrase was given; the node is whole without it.
+    /// The result of creating the root slot from the recovery key, if one was given. The node works without that slot.
     pub rooted: anyhow::Result<()>,
 }
 
@@ -193,13 +192,13 @@ pub async fn join(config: &Config, ticket: Ticket, platform: &Platform) -> anyho
     make_directory(config, joined, phrase, platform)
 }
 
-/// Why a call failed: the last cause in the transport, or else the member's answer.
+/// Returns why a call failed: the innermost transport error, or else the member's response.
 pub(super) fn reason(status: &tonic::Status) -> Text {
     let cause = std::iter::successors(std::error::Error::source(status), |&error| error.source()).last();
     cause.map_or_else(|| received(text_in(status, TEXT_KEY).as_ref(), status.message()), plantao_message::cause)
 }
 
-/// Writes the files of a node that has received its number, the identity last.
+/// Writes the files of a node that has received its id. The identity file is written last.
 pub(super) fn make_directory(
     config: &Config,
     joined: JoinResponse,

@@ -1,5 +1,5 @@
-//! What an opened copy lacks. Every command that reads a copy finds that here and prints it from here, so that none approves what
-//! another refuses.
+//! Finds and prints what is missing from an opened copy of the archive. Every command that reads a copy uses this module, so that
+//! no command accepts a copy that another refuses.
 
 use super::archived::Progress;
 use super::{histories, repositories};
@@ -13,31 +13,32 @@ use plantao_node_store::storage::scan::scan;
 use serde_json::{Value, json};
 use std::io::Write as _;
 
-/// Answers whether the sources have a chunk, and may store it.
+/// A callback that returns whether the sources have a chunk. It may also store the chunk.
 pub(super) type Take<'a> = &'a mut dyn FnMut(ChunkId) -> Result<bool>;
 
-/// What a walk over the chunks has found. The sources have a note of each loss.
+/// The result of checking all chunks. Each loss is also recorded in the `Sources`.
 #[derive(Default)]
 pub(super) struct Walked {
-    /// Of the images.
+    /// The total size of the images.
     pub(super) bytes: u64,
-    /// No source has them, and nobody has accepted that before.
+    /// Chunks that no source has, and whose loss no operator has accepted before.
     pub(super) lost_chunks: Vec<ChunkId>,
-    /// Images and files of backups whose loss an operator has accepted earlier.
+    /// The number of images and backup files whose loss an operator accepted earlier.
     pub(super) given_up: u64,
-    /// Files of backups that had not reached two sites. They must not keep the clinic from its charts.
+    /// The number of backup files that had not reached two sites. Their absence must not block the restore of the clinic's
+    /// charts.
     pub(super) unfinished: u64,
 }
 
 impl Walked {
-    /// Offers `take` each chunk of all images, documents and backups of computers.
+    /// Calls `take` for each chunk of all images, documents and backups of computers.
     pub(super) fn all(sources: &Sources, view: &dyn View, take: Take<'_>) -> Result<Self> {
         let mut walked = Self::images(sources, view, |_| true, take)?;
         repositories::each_chunk(sources, view, take, &mut walked)?;
         Ok(walked)
     }
 
-    /// The same for the wanted images alone.
+    /// Calls `take` for each chunk of the selected images only.
     pub(super) fn images(
         sources: &Sources,
         view: &dyn View,
@@ -61,7 +62,7 @@ impl Walked {
         Ok(walked)
     }
 
-    /// Gives the chunks of one file that are missing and were not given up.
+    /// Calls `take` for the chunks of one file. Returns those that are missing and whose loss was not accepted earlier.
     pub(super) fn offer(&mut self, view: &dyn View, chunks: Vec<ChunkId>, take: Take<'_>) -> Result<Vec<ChunkId>> {
         let (mut lost, mut is_given_up) = (Vec::new(), false);
         for chunk in chunks {
@@ -76,7 +77,7 @@ impl Walked {
     }
 }
 
-/// All that a command must tell besides what the copy gives.
+/// The losses and damage that a command must report about a copy.
 pub(super) struct Lacks {
     /// Empty unless the operator accepts the loss.
     lost: Vec<String>,
@@ -88,7 +89,7 @@ pub(super) struct Lacks {
 }
 
 impl Lacks {
-    /// Called after the last read. It warns of an attacked bucket first, because that may explain the error.
+    /// Collects the losses after the last read. Warns of an attacked bucket first, because the attack may explain the error.
     ///
     /// # Errors
     /// Something is lost, and the operator has not accepted that.
@@ -119,7 +120,7 @@ impl Lacks {
         Ok(())
     }
 
-    /// Adds the same to a report in JSON.
+    /// Adds the losses and damage to a JSON report.
     pub(super) fn add_to(&self, report: &mut Value) {
         self.warn_of_files();
         let outboxes = self.outboxes.iter().map(|(place, requests)| json!({ "place": place, "requests": requests }));

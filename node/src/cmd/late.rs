@@ -1,13 +1,13 @@
-//! What comes minutes after the computer: the address of a VPN whose router is still starting, a key or a certificate on a
-//! medium that is mounted late. A node waits for it by itself, because nobody is there at four in the morning.
+//! Waits for resources that may appear minutes after boot: the address of a VPN whose router is still starting, or a key or
+//! certificate on a drive that is mounted late. The node waits by itself, because nobody is there at four in the morning.
 //!
 //! ```text
 //! listen.*  the address is of no interface here ─┐
 //! tls.*     the file is not there                ├─► said once, on stderr and in the log ─► looked at each second ─► start
 //! slots.*   the file is not there                ┘                                        a signal ends it
 //! ```
-//! What does not come by itself is an error at once: a port that another program has, a file that others can read. Nothing is
-//! open meanwhile, so `plantaod probe` says that no node runs.
+//! A problem that waiting cannot fix is an error at once: a port that another program holds, or a file that others can read. No
+//! listener is open during the wait, so `plantaod probe` reports that no node runs.
 
 use plantao_client::lock::KeyFolder;
 use plantao_message::text;
@@ -24,15 +24,15 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-/// Between two looks.
+/// The interval between checks.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// One thing that is not there yet.
+/// A resource that the node needs and that is not available yet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Late {
-    /// No interface has the address of this key.
+    /// No interface has the address that this setting names.
     Address(&'static str, SocketAddr),
-    /// The file of this key.
+    /// The file that this setting names does not exist.
     File(&'static str, PathBuf),
 }
 
@@ -52,7 +52,7 @@ impl fmt::Display for Late {
     }
 }
 
-/// Whether some interface has this address. Port 0 takes any that is free, so nobody is in the way.
+/// Whether a local interface has this address. The test binds port 0, so a port in use does not affect the result.
 fn is_here(mut address: SocketAddr) -> bool {
     address.set_port(0);
     !matches!(TcpListener::bind(address), Err(error) if error.kind() == io::ErrorKind::AddrNotAvailable)
@@ -84,17 +84,17 @@ fn find(config: &Config) -> BTreeSet<Late> {
     addresses.chain(files).collect()
 }
 
-/// Returns once everything is there that a start needs from outside, and whether it had to wait. Cancel safe.
+/// Waits until every address and file that a start needs is available, and returns whether it had to wait. Cancel safe.
 pub(super) async fn wait(config: &Config) -> bool {
     let mut told = BTreeSet::new();
     if !DataDir::new(&config.node.data_dir).identity().exists() {
-        // Never made, or lost: the start says which command is due.
+        // The node was never created, or is lost. Do not wait: the start reports which command to run.
         return false;
     }
     loop {
         let late = find(config);
         for one in late.difference(&told) {
-            // The log may be turned down to errors, and a person at a terminal reads text.
+            // Also print to stderr, because the log may be limited to errors and a person at a terminal expects plain text.
             let _ = writeln!(io::stderr().lock(), "plantaod waits: {one}");
             warn!(waits_for = %one, "this node waits, and starts by itself");
         }
@@ -118,16 +118,16 @@ mod tests {
     use std::time::Instant;
 
     #[test]
-    fn an_address_is_here_when_an_interface_has_it_whoever_uses_its_ports() {
+    fn an_address_is_local_if_an_interface_has_it_even_when_its_port_is_taken() {
         let taken = TcpListener::bind("127.0.0.1:0").unwrap();
         assert!(is_here(taken.local_addr().unwrap()));
         assert!(is_here("0.0.0.0:1".parse().unwrap()));
-        // Of a block for documentation, which nobody has.
+        // This address is reserved for documentation, so no interface has it.
         assert!(!is_here("192.0.2.1:7402".parse().unwrap()));
     }
 
     #[tokio::test]
-    async fn a_start_waits_for_a_key_whose_medium_is_mounted_late_and_goes_on_by_itself() {
+    async fn a_start_waits_for_a_key_on_a_drive_that_is_mounted_late() {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().join(name);
         let reference = plantao_node_app::config::reference();

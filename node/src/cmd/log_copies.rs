@@ -1,5 +1,5 @@
-//! `plantaod log-copies`: what `plantaod verify -o json` said on several stopped nodes, put together: for each entry of the log that
-//! one of them cannot read any more, which of them has it whole. It opens no directory and changes nothing.
+//! `plantaod log-copies`: combines the reports of `plantaod verify -o json` from several stopped nodes. For each log entry that
+//! one node cannot read, it lists the nodes that have an intact copy. It opens no data directory and changes nothing.
 
 use super::exit;
 use super::inspect::{Output, Report};
@@ -25,7 +25,7 @@ pub struct LogCopies {
     output: Output,
 }
 
-/// A range of indices, both ends in it.
+/// An inclusive range of log indices.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Range {
     from: u64,
@@ -41,10 +41,10 @@ struct Run {
     leader: u64,
 }
 
-/// What is left of one node's log.
+/// The intact and the lost entries of one node's log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Entries {
-    /// The entries that were in it for certain; those before were purged.
+    /// The entries that the log certainly contained. Earlier entries were purged.
     known: Option<Range>,
     whole: Vec<Run>,
     pub(super) lost: Vec<Range>,
@@ -71,7 +71,7 @@ impl Entries {
         }
     }
 
-    /// Who wrote the entry, if it is whole here.
+    /// Returns the term and leader of the entry at `index`, if this node has it intact.
     fn at(&self, index: u64) -> Option<(u64, u64)> {
         let after = self.whole.partition_point(|run| run.from <= index);
         let run = self.whole.get(after.checked_sub(1)?)?;
@@ -87,7 +87,7 @@ pub(super) fn ranges(ranges: &[Range]) -> String {
     ranges.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
-/// A whole copy.
+/// An intact copy of a log entry on one node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 struct Copy {
     node: u64,
@@ -96,13 +96,14 @@ struct Copy {
     leader: u64,
 }
 
-/// One entry that somebody lost.
+/// A log entry that at least one node has lost.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 struct Lost {
     index: u64,
     /// Nodes that had it and cannot read it.
     lost_on: Vec<u64>,
-    /// Copies of one entry have the same term and leader. Others in that place were never decided, or are older.
+    /// The intact entries at this index. Copies of one entry share term and leader; an entry that differs was never committed, or
+    /// is older.
     whole_on: Vec<Copy>,
 }
 
@@ -114,7 +115,7 @@ struct Found {
     lost: Vec<Lost>,
 }
 
-/// Where each entry that one of the nodes lost is whole.
+/// Finds the intact copies of each entry that some node has lost.
 fn find(nodes: &[(u64, String, Entries)]) -> Vec<Lost> {
     let of = |entries: &Entries| entries.lost.iter().flat_map(|range| range.from..=range.to).collect::<BTreeSet<u64>>();
     let mut lost: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
@@ -159,7 +160,7 @@ fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, Entries)>> {
 /// Runs the command.
 ///
 /// # Errors
-/// A report cannot be read, or they are of several networks.
+/// A report cannot be read, or the reports come from different clusters.
 pub fn run(arguments: &LogCopies) -> anyhow::Result<ExitCode> {
     let nodes = read(&arguments.reports)?;
     let lost = find(&nodes);

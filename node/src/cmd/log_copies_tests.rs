@@ -1,5 +1,5 @@
-//! Three replicas of a log with four entries, and every set of damaged ones among the twelve: 4,096. What each replica decides when
-//! it is opened, what that means for the network, and whether the reports name every whole copy and no other.
+//! Tries all 4,096 combinations of damaged entries in three replicas of a log with four entries. Checks whether each replica
+//! opens, whether the cluster can continue, and that the reports name exactly the intact copies.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 use super::*;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 const REPLICAS: usize = 3;
 const ENTRIES: usize = 4;
 
-/// The files of one replica as they were acknowledged, and where in the log's file each entry's record is.
+/// One replica's files as they were acknowledged, and the position of each entry's record in the log file.
 struct Replica {
     node: u64,
     seal: Arc<TagSeal>,
@@ -33,7 +33,7 @@ fn entry(index: usize) -> LogEntry {
 impl Replica {
     fn new(node: u64) -> Self {
         let directory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
-        // Each node has a storage key of its own, so that no file of one is another's.
+        // Each node has its own storage key, so no two nodes have identical files.
         let seal = Arc::new(TagSeal([u8::try_from(node).unwrap(); 32]));
         let data = DataDir::new(directory.path());
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
@@ -125,7 +125,7 @@ fn each_of_4096_damages_is_survived_or_refused_and_every_whole_copy_is_named() {
                         .map(|index| usize::try_from(index).unwrap())
                         .collect();
                     assert_eq!(named, lost, "pattern {pattern:012b}: the refusal of replica {n}");
-                    // A refusal cuts and mends nothing.
+                    // A log that refuses to open must not truncate or repair its file.
                     assert!(
                         fs::read(&replica.file).unwrap() == bytes,
                         "pattern {pattern:012b}: replica {n} was changed"
@@ -134,7 +134,7 @@ fn each_of_4096_damages_is_survived_or_refused_and_every_whole_copy_is_named() {
                 Err(other) => panic!("pattern {pattern:012b}, replica {n}: {other}"),
             }
         }
-        // Two logs with every acknowledged entry are a majority: the network goes on by itself. Else nothing does.
+        // Two logs with every acknowledged entry are a majority, and the cluster continues by itself. With fewer, it stops.
         let whole = (0..REPLICAS).filter(|n| (0..ENTRIES).all(|index| !damaged(*n, index))).count();
         assert_eq!(open.len(), whole);
         if open.len() * 2 > REPLICAS {
@@ -155,12 +155,12 @@ fn each_of_4096_damages_is_survived_or_refused_and_every_whole_copy_is_named() {
         }
     }
     println!("4,096 damages: the network goes on in {served}, stays down and names every copy in {stopped}");
-    // None damaged, or any entries of one replica.
+    // The cluster serves if no entry is damaged, or if all damage is in one replica.
     assert_eq!((served, stopped), (1 + REPLICAS * ((1 << ENTRIES) - 1), 4096 - 46));
 }
 
 #[test]
-fn ranges_are_told_shortly_and_an_index_is_found_in_its_run() {
+fn ranges_are_formatted_compactly_and_an_index_is_found_in_its_run() {
     let run = |from, to, term| Run { from, to, term, leader: 1 };
     let entries = Entries { known: None, whole: vec![run(3, 5, 1), run(7, 7, 2)], lost: vec![], unread_bytes: 0 };
     let terms: Vec<_> = (2..9).map(|index| entries.at(index).map(|(term, _)| term)).collect();

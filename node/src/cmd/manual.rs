@@ -1,5 +1,5 @@
-//! `plantaod man` and `plantaod completion`: manual pages and completion, made of the tree of the command line, so that neither
-//! can fall behind it. The tool's own are in `cli/src/cmd/man.rs`; its pages are in two languages, these in English.
+//! `plantaod man` and `plantaod completion`: generates man pages and shell completion from the command tree, so that neither can
+//! go stale. The CLI's counterpart is `cli/src/cmd/man.rs`; its pages are in two languages, these only in English.
 
 use anyhow::Context as _;
 use clap::Command;
@@ -35,10 +35,10 @@ pub enum Shell {
     Fish,
 }
 
-/// Writes the pages of `command` and of all below it.
+/// Writes the man pages of `command` and of all its subcommands.
 ///
 /// # Errors
-/// A page is there and was not to be replaced (then nothing is written), or the disk refuses.
+/// A page exists and must not be replaced (nothing is written then), or a write fails.
 pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
     let out = &arguments.out;
     std::fs::create_dir_all(out).with_context(|| text!("server-cannot-make", folder = out.display()))?;
@@ -53,10 +53,10 @@ pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints the script.
+/// Prints the completion script.
 ///
 /// # Errors
-/// The output takes no more.
+/// Writing to standard output fails.
 pub fn completion(arguments: &Completion, command: Command) -> anyhow::Result<()> {
     match io::stdout().lock().write_all(&script(arguments.shell, command)) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -77,13 +77,13 @@ fn script(shell: Shell, command: Command) -> Vec<u8> {
     script
 }
 
-/// One page.
+/// One man page.
 struct Page {
     file: String,
     text: String,
 }
 
-/// The tree without the command `help`, which is no page of its own.
+/// Returns the command tree without the subcommand `help`, which gets no page of its own.
 fn without_help(command: Command) -> Command {
     command.disable_help_subcommand(true).mut_subcommands(without_help)
 }
@@ -115,7 +115,7 @@ fn page(command: &Command) -> io::Result<Page> {
     Ok(Page { file: man.get_filename(), text })
 }
 
-/// What [`super::examples`] says of a command: `Examples:` with indented lines that stay as they are, and a line `Exit codes: …`.
+/// Formats a text of [`super::examples`] for a man page: `Examples:` with verbatim indented lines, and a line `Exit codes: …`.
 fn after(text: &str) -> String {
     let mut page = String::new();
     for line in text.lines() {
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_has_its_page_and_no_line_becomes_a_command_of_the_page() {
+    fn every_command_has_a_man_page_and_no_text_is_read_as_a_roff_command() {
         let mut pages = pages(tree()).unwrap();
         pages.sort_by(|a, b| a.file.cmp(&b.file));
         let files: Vec<&str> = pages.iter().map(|page| page.file.as_str()).collect();
@@ -159,14 +159,14 @@ mod tests {
     }
 
     #[test]
-    fn every_shell_completes_what_stands_deep_in_the_tree() {
+    fn every_shell_completes_nested_subcommands() {
         for shell in [Shell::Bash, Shell::Zsh, Shell::Fish] {
             let text = String::from_utf8(script(shell, tree())).unwrap();
             assert!(["quorum", "show", "against"].iter().all(|word| text.contains(word)), "{shell:?}: {text}");
         }
     }
 
-    /// A page may have been put there by somebody else.
+    /// An existing page may come from somebody else.
     #[test]
     fn a_page_that_is_there_is_replaced_only_when_asked_and_else_nothing_is_written() {
         let directory = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Commands of `plantaod`. Those that work on files take the directory lock; none talks to another node's files.
+//! Commands of `plantaod`. A command that works on a node's files takes the directory lock, and touches no other node's files.
 
 mod archived;
 pub mod check_config;
@@ -55,10 +55,10 @@ pub struct ConfigArguments {
 }
 
 impl ConfigArguments {
-    /// Reads it.
+    /// Loads the configuration.
     ///
     /// # Errors
-    /// All faults at once.
+    /// The configuration is invalid. The error lists all its faults.
     pub fn load(&self) -> Result<Config, config::LoadError> {
         let environment = std::env::vars().filter(|(name, _)| name.starts_with("PLANTAO_")).collect();
         config::load(&Sources { file: &self.config, environment: &environment, flags: &self.set })
@@ -71,6 +71,6 @@ pub mod exit {
     pub const FAILED: u8 = 1;
     /// The command line or the configuration is wrong.
     pub const USAGE: u8 = 2;
-    /// What was verified is damaged.
+    /// A verification found damage.
     pub const DAMAGED: u8 = 9;
 }

@@ -1,5 +1,5 @@
-//! The newest rows of a node's directory. It may be a copy whose files are of different moments: such a log must never vote
-//! again, but what it says was committed is true.
+//! Reads the newest rows from a stopped node's directory. The directory may be a copy whose files date from different moments. A
+//! node must never vote with such a log, but the entries that the log marks as committed are committed.
 
 use crate::cmd::ownership::KeepOwner;
 use anyhow::Context;
@@ -31,11 +31,11 @@ pub(super) struct NodeDirectory {
     _owner: KeepOwner,
 }
 
-/// What the node had and the rows do not show.
+/// The log entries that the returned rows do not reflect.
 pub(super) struct Tail {
-    /// Entries after the last one that is known to be committed.
+    /// The number of entries after the last one that is known to be committed.
     pub(super) uncertain: u64,
-    /// Committed entries that the log lacks, in words.
+    /// A message that describes the committed entries which the log lacks.
     pub(super) gap: Option<String>,
 }
 
@@ -43,12 +43,13 @@ pub(super) struct Tail {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reach {
     Committed,
-    /// Also the last entries. A node notes a commit only with its next sync, so after a crash they usually are committed too.
+    /// Also apply the entries after the known commit index. A node records a commit only with its next sync, so after a crash
+    /// these are usually committed too.
     WholeLog,
 }
 
 impl NodeDirectory {
-    /// `in_use` is the error if a node runs on it.
+    /// Opens the directory. `in_use` is the error message if a node is running on it.
     pub(super) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
         let data = DataDir::new(&config.node.data_dir);
         let keep_owner = KeepOwner::of(&data);
@@ -67,7 +68,7 @@ impl NodeDirectory {
         Ok(Self { cluster: identity.cluster, identity, state, data, seal, _lock: lock, _owner: keep_owner })
     }
 
-    /// Provisional work and refused files, which exist only in this directory.
+    /// Counts the provisional requests and refused files, which exist only in this directory.
     pub(super) fn waiting_requests(&self) -> anyhow::Result<usize> {
         let files = match std::fs::read_dir(self.data.outbox()) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
@@ -77,7 +78,7 @@ impl NodeDirectory {
         Ok(names.filter(|name| matches!(name, Name::Request { .. })).count())
     }
 
-    /// The rows on disk may be older than the log, whose entries are applied on top, in memory.
+    /// Returns the rows with the log's newer entries applied in memory, because the rows on disk may lag behind the log.
     pub(super) fn rows(&self, reach: Reach) -> anyhow::Result<(Overlay<'_, dyn StateStore>, Tail)> {
         let (mut view, mut next) = (Overlay::new(&*self.state), self.state.meta().applied.map_or(0, |id| id.index + 1));
         let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.mark());

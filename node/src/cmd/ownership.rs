@@ -1,12 +1,12 @@
-//! Whose files a node's are. One start as root, "to see what is wrong", leaves files behind that the service cannot open
-//! afterwards; a log that cannot be opened looks like one that was lost.
+//! Checks who owns a node's files. A single start as root, "to see what is wrong", leaves files that the service cannot open
+//! afterwards, and a log that cannot be opened looks like a lost log.
 //!
 //! ```text
 //! run, as root, and the node belongs to somebody else ─► refused, with the command that runs it as its user
 //! run, as its user, and some files are another's      ─► refused, with the `chown` that mends it
 //! commands on a stopped node, as root                 ─► done, and new files go to the node's owner
 //! ```
-//! Who a node belongs to is the owner of its `identity`. A container whose root made the files itself goes on as it is.
+//! A node belongs to the owner of its `identity` file. So a container whose root user created the files keeps working.
 
 use plantao_node_app::config::{Config, LoadError};
 use plantao_node_store::crypto::SlotSource;
@@ -18,50 +18,45 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, chown};
 use std::path::{Path, PathBuf};
 
-/// Names that are looked at; images have far more, and each of them is read again and again anyway.
+/// The check stops after this many directory entries. Images have far more files, which are read regularly anyway.
 const NAMES_MAX: usize = 20_000;
-/// A text file of the system with its users.
 const USERS: &str = "/etc/passwd";
 
 /// Why the node does not run under this user.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum OwnerError {
-    /// What root writes, the service could not open.
+    /// Root is starting another user's node, and that user could not open the files that root would write.
     #[error(
         "you are root, and the node in {directory} belongs to {owner}, who could not open what root writes; start the \
          service (`systemctl start plantaod`), or run it as its user: `{command}`. If root is to run it from now on: \
          `{take}`"
     )]
     Root {
-        /// The data directory.
         directory: PathBuf,
-        /// Whose it is.
         owner: User,
-        /// What to run instead.
+        /// The command that runs the node as its owner.
         command: String,
-        /// What makes it root's.
+        /// The command that makes root the node's owner.
         take: String,
     },
-    /// Somebody else made them, mostly root.
+    /// Some of the node's files belong to another user, usually root.
     #[error(
         "permission denied: {first} belongs to {owner}, and you are {us} ({count} such file(s)); nothing is damaged: \
          `{command}`, then start the node again"
     )]
     Foreign {
-        /// One of them.
+        /// The first file that belongs to another user.
         first: PathBuf,
-        /// Whose it is.
         owner: User,
-        /// Who runs this.
+        /// The user who runs this process.
         us: User,
-        /// How many were found.
         count: usize,
-        /// What mends it.
+        /// The `chown` command that fixes the ownership.
         command: String,
     },
 }
 
-/// A user of this machine.
+/// A system user of this server.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct User {
     id: u32,
@@ -83,7 +78,7 @@ impl User {
         let found = users.lines().find_map(|line| {
             let mut fields = line.split(':');
             let (name, _, number, own) = (fields.next()?, fields.next()?, fields.next()?, fields.next()?);
-            // A name that a shell could take for something else is not shown in a command.
+            // A name that a shell could misinterpret is not used in a suggested command.
             let plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.'));
             (number.parse() == Ok(id) && plain && !name.starts_with('-')).then(|| (name.to_owned(), own.parse().ok()))
         });
@@ -97,7 +92,7 @@ impl User {
         Self::find(metadata.uid(), metadata.gid(), &users())
     }
 
-    /// As `chown` takes it.
+    /// Formats the user and group as an argument of `chown`.
     fn pair(&self) -> String {
         match &self.name {
             Some(name) => format!("{name}:"),
@@ -110,14 +105,14 @@ fn users() -> String {
     fs::read_to_string(USERS).unwrap_or_default()
 }
 
-/// A path as a shell takes it.
+/// Quotes a path for a shell.
 pub(super) fn quoted(path: &Path) -> String {
     let text = path.display().to_string();
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-+:@%".contains(&byte);
     if text.bytes().all(plain) { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
-/// Whose file a new one in this directory would be: in a container or on a network disk, root may be somebody else.
+/// Returns the uid that would own a new file in `directory`. A container or a network disk may map root to another user.
 fn writes_as(directory: &Path) -> io::Result<u32> {
     let path =
         directory.join(format!("owner.{}{}", std::process::id(), plantao_node_store::storage::fs::TEMPORARY_SUFFIX));
@@ -127,10 +122,10 @@ fn writes_as(directory: &Path) -> io::Result<u32> {
     owner
 }
 
-/// Whether the node may run under this user. `file` is its configuration. Blocking.
+/// Checks that the node may run under the current user. `file` is its configuration file. Blocks.
 ///
 /// # Errors
-/// See [`OwnerError`]. Whatever cannot be looked at is left to those who open it.
+/// See [`OwnerError`]. A path that cannot be inspected is skipped; the code that opens it reports the error.
 pub(super) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
     let (data, chunks) = (DataDir::new(&config.node.data_dir), config.chunk_dir());
     if geteuid().is_root() {
@@ -168,7 +163,7 @@ pub(super) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
     Ok(())
 }
 
-/// A configuration that cannot be read for want of rights, with the command that mends it.
+/// If the configuration is unreadable for lack of permission, adds the command that fixes this to the error.
 pub(super) fn explain(error: LoadError, file: &Path) -> anyhow::Error {
     let owner = denied(file, Access::READ_OK);
     let error = anyhow::Error::new(error);
@@ -181,12 +176,12 @@ pub(super) fn explain(error: LoadError, file: &Path) -> anyhow::Error {
     }
 }
 
-/// What a start reads outside of the node's directories.
+/// Lists the files outside the node's directories that a start reads.
 fn read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
     let slots = [Some(&config.slots.storage), config.slots.root.as_ref()];
     let secrets = slots.into_iter().flatten().filter_map(|source| match source {
         SlotSource::KeyFile(path) | SlotSource::PassphraseFile(path) => Some(path.clone()),
-        // Systemd gives these to the service's user.
+        // Systemd passes credentials to the service's user, so they need no check.
         SlotSource::Credential(_) | SlotSource::Process => None,
     });
     let tls = &config.tls;
@@ -194,7 +189,7 @@ fn read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
     tls.into_iter().chain(secrets.collect::<Vec<_>>())
 }
 
-/// Whose the path is, where this process may not use it so. What is not there is no matter of rights.
+/// Returns the metadata of `path` if this process is denied `wanted` access to it. A missing path is not a permission problem.
 fn denied(path: &Path, wanted: Access) -> Option<Metadata> {
     match accessat(CWD, path, wanted, AtFlags::EACCESS) {
         Err(rustix::io::Errno::ACCESS) => {
@@ -212,7 +207,7 @@ struct Foreign {
 }
 
 impl Foreign {
-    /// Looks at what a node has in its directory; a disk of its own has more there, as `lost+found`.
+    /// Checks only the node's own files in its directory. A dedicated disk has other entries there, such as `lost+found`.
     fn node(&mut self, data: &DataDir) {
         self.look(data.root(), Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK);
         let files = [
@@ -233,7 +228,7 @@ impl Foreign {
         }
     }
 
-    /// Looks at everything below `root`; below `images`, at directories alone.
+    /// Checks everything below `root`, but below `images` only the directories.
     fn tree(&mut self, root: &Path, images: &Path) {
         let mut directories = vec![root.to_owned()];
         while let Some(directory) = directories.pop() {
@@ -261,7 +256,7 @@ impl Foreign {
         }
     }
 
-    /// `command` has `{}` where the owner belongs.
+    /// Builds the error. `command` has `{}` as the placeholder for the owner.
     fn error(&self, first: PathBuf, owner: &Metadata, command: &str) -> OwnerError {
         let us = User::find(geteuid().as_raw(), rustix::process::getegid().as_raw(), &users());
         let command = format!("sudo {}", command.replacen("{}", &us.pair(), 1));
@@ -269,12 +264,12 @@ impl Foreign {
     }
 }
 
-/// Gives what root makes in a node's directory to the node's owner, when it is dropped.
+/// A guard that, when dropped, gives the files that root created in a node's directory to the node's owner.
 #[derive(Debug)]
 pub(super) struct KeepOwner(Option<(PathBuf, u32, u32)>);
 
 impl KeepOwner {
-    /// For a command that opens the directory of a stopped node, or fills an empty one.
+    /// Creates the guard for a command that opens a stopped node's directory, or fills an empty one.
     pub(super) fn of(data: &DataDir) -> Self {
         let owner = fs::metadata(data.identity()).or_else(|_| fs::metadata(data.root()));
         let owner = owner.ok().filter(|identity| geteuid().is_root() && identity.uid() != 0);
@@ -290,7 +285,7 @@ impl Drop for KeepOwner {
             for entry in fs::read_dir(&directory).into_iter().flatten().flatten() {
                 let Ok(metadata) = entry.metadata() else { continue };
                 if metadata.uid() == 0 && !metadata.is_symlink() {
-                    // A file that stays root's is named by the next start.
+                    // A failure is ignored, because the next start reports any file that still belongs to root.
                     let _ = chown(entry.path(), Some(user), Some(group));
                 }
                 if metadata.is_dir() {
@@ -310,7 +305,7 @@ mod tests {
         "root:x:0:0:root:/root:/bin/sh\nplantao:x:998:997::/var/lib/plantao:/bin/false\n$(x):x:5:5::/:\n";
 
     #[test]
-    fn an_owner_is_named_as_a_shell_and_chown_take_it() {
+    fn an_owner_is_formatted_for_a_shell_and_for_chown() {
         let plantao = User::find(998, 1, USERS);
         assert_eq!((plantao.to_string(), plantao.pair(), plantao.group), ("plantao".into(), "plantao:".into(), 997));
         let unknown = User::find(10_001, 10_002, USERS);
@@ -321,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn what_this_user_made_is_not_foreign() {
+    fn files_created_by_the_current_user_pass_the_ownership_check() {
         let directory = tempfile::tempdir().unwrap();
         let data = DataDir::new(directory.path());
         data.create().unwrap();

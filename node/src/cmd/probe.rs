@@ -1,5 +1,5 @@
-//! `plantaod probe`: whether the node on this machine runs, for a container without a shell, a supervisor or a script. It
-//! reads the node's metrics, because the other listeners speak to certificates only, and a supervisor has none.
+//! `plantaod probe`: checks that the node on this server runs, for a container without a shell, a supervisor or a script. It
+//! reads the node's metrics, because the other listeners require a client certificate, and a supervisor has none.
 
 use super::ConfigArguments;
 use anyhow::{Context, bail, ensure};
@@ -9,7 +9,8 @@ use std::io::{Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
-/// For the whole answer: below what Docker and Kubernetes wait by default would be too little for a loaded machine.
+/// The timeout for the whole response. A value below the defaults of Docker and Kubernetes would be too short for a loaded
+/// server.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(5);
 /// A node's metrics are some ten kilobytes.
 const ANSWER_BYTES_MAX: usize = 1024 * 1024;
@@ -23,10 +24,10 @@ pub struct Probe {
     leader: bool,
 }
 
-/// Runs it.
+/// Runs `plantaod probe`.
 ///
 /// # Errors
-/// The configuration is wrong, no listener is configured, or the node does not answer as it must.
+/// The configuration is wrong, no listener is configured, or the node does not respond correctly.
 pub fn run(arguments: &Probe) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let listen = config.listen.metrics.context(Phrase("server-listen-metrics-not-set"))?;
@@ -37,7 +38,7 @@ pub fn run(arguments: &Probe) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Where a listener is reached on the same machine.
+/// Returns the address at which this server reaches its own listener.
 fn reachable(listen: SocketAddr) -> SocketAddr {
     let loopback: IpAddr = if listen.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() };
     if listen.ip().is_unspecified() { SocketAddr::new(loopback, listen.port()) } else { listen }
@@ -80,7 +81,7 @@ mod tests {
     use super::*;
     use std::net::TcpListener;
 
-    /// One connection that reads a question and gives these bytes.
+    /// Starts a server that accepts one connection, reads the request, and responds with `bytes`.
     fn answering(bytes: &'static [u8]) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
@@ -98,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_node_in_good_order_is_one() {
+    fn probe_reads_the_leader_metric_and_rejects_bad_responses() {
         let good = ask(answering(b"HTTP/1.1 200 OK\r\n\r\nplantao_raft_leader_known 1\n")).unwrap();
         assert!(knows_a_leader(&good));
         let alone = ask(answering(b"HTTP/1.1 200 OK\r\n\r\nplantao_raft_leader_known 0\n")).unwrap();
@@ -111,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_listener_on_every_address_is_asked_on_loopback() {
+    fn a_wildcard_listener_is_probed_on_loopback() {
         let at = |text: &str| reachable(text.parse().unwrap()).to_string();
         assert_eq!(at("0.0.0.0:7403"), "127.0.0.1:7403");
         assert_eq!(at("[::]:7403"), "[::1]:7403");

@@ -1,5 +1,5 @@
-//! `plantaod` as a program: its commands, and what it ends with. The runtime is entered here and not in `main.rs`, so that whatever
-//! is awaited is compiled with this library, once for every program that has it.
+//! The entry point of `plantaod`: its commands and exit codes. The runtime is entered here and not in `main.rs`, so that the
+//! futures are compiled once with this library, and not again for each program that links it.
 
 use super::console::Console;
 use super::install;
@@ -74,19 +74,19 @@ enum Command {
     Thumbnail,
 }
 
-/// Half of the processors: what waits for a sync or computes for long (log, applied rows, images) has threads of its own, and tasks
-/// that wake each other across threads cost more than they do (docs/decisions/replication.md).
+/// Returns half the number of CPUs. Work that waits for a sync or computes for long (log, apply, images) has its own threads, and
+/// waking tasks across threads costs more than the tasks' own work (docs/decisions/replication.md).
 fn async_threads() -> usize {
     std::thread::available_parallelism().map_or(1, |processors| processors.get().div_ceil(2))
 }
 
-/// How long the end of the program waits for work that nobody waits for any more.
+/// At exit, the program waits at most this long for abandoned blocking tasks.
 const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
-/// The pool wakes its idle threads in turn. With a longer time, ordinary load keeps all threads of a burst alive, each with a
-/// heap of some 2 MiB. Starting a thread takes far less time than this.
+/// An idle blocking thread exits after this time. The pool wakes idle threads in rotation, so with a longer time ordinary load
+/// keeps all threads of a burst alive, each with a heap of about 2 MiB. Starting a thread takes far less time than this.
 const IDLE_THREAD_TIME_MAX: Duration = Duration::from_millis(20);
 
-/// Does what the command line says.
+/// Parses the command line and runs the command.
 pub fn main() -> ExitCode {
     let words = Vec::from_iter(std::env::args_os());
     let console = Console::install(language(&words));
@@ -139,7 +139,7 @@ pub fn main() -> ExitCode {
             return runtime.block_on(demo::run(options.clone(), console.lang)).unwrap_or_else(|error| report(&error));
         }
     };
-    // A node that was told to stop, or failed, while it read its rows must not stay until all are read.
+    // A node that stops or fails while it reads its rows must not linger until that read has finished.
     runtime.shutdown_timeout(LEFT_OVER_TIME_MAX);
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -150,7 +150,7 @@ pub fn main() -> ExitCode {
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
 fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCode {
     let mut message = console.lang.say(plantao_message::cause(error.as_ref()));
-    // The reader of archives asks for another copy by the flag that all other commands have.
+    // The archive reader suggests `--from` for another copy, but `setup` calls that flag `--restore`.
     if matches!(command, Command::Setup(_)) && error.is::<ReadError>() {
         message = message.replace(" --from", " --restore");
     }
@@ -171,7 +171,7 @@ fn report(error: &anyhow::Error, command: &Command, console: Console) -> ExitCod
 mod tests {
     use super::*;
 
-    /// The words of a command line as a shell reads them; an example needs no more than quotes.
+    /// Splits a command line into words as a shell does. The examples need no shell syntax other than quotes.
     fn words(line: &str) -> Vec<String> {
         let mut words = vec![String::new()];
         let mut quoted = false;
@@ -193,7 +193,7 @@ mod tests {
         let examples: Vec<&str> = lines.by_ref().take_while(|line| line.starts_with("  ")).collect();
         assert_eq!(examples.len(), 2, "{path}: {after}");
         for example in &examples {
-            // What stands behind a gap is said of the example.
+            // Text after two spaces is a remark on the example, not part of the command.
             let line = example.trim_start().split("  ").next().unwrap();
             assert!(
                 path == "plantaod" || line == path || line.starts_with(&format!("{path} ")),
@@ -210,7 +210,7 @@ mod tests {
         }
     }
 
-    /// The texts of a command and of all below it that are no id of the catalogue.
+    /// Collects the help texts of a command and its subcommands that are not ids in the message catalogue.
     fn untranslated(command: &clap::Command, found: &mut Vec<String>) {
         let helps = command.get_arguments().filter_map(clap::Arg::get_help);
         let mut texts: Vec<String> = command.get_about().into_iter().chain(helps).map(ToString::to_string).collect();
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn every_help_page_has_its_portuguese() {
+    fn every_help_page_is_translated_to_portuguese() {
         let mut found = Vec::new();
         untranslated(&Arguments::command(), &mut found);
         assert!(found.is_empty(), "help.ftl lacks:\n{}", found.join("\n"));
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_has_two_examples_that_are_understood_and_its_exit_codes() {
+    fn every_command_has_two_examples_that_parse_and_lists_its_exit_codes() {
         let mut seen = 0;
         walk(&crate::cmd::help::pages(Arguments::command(), Lang::En), "plantaod", &mut seen);
         assert!(seen > 10, "{seen} commands were walked");

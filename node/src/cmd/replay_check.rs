@@ -29,7 +29,7 @@ pub(super) struct ReplayArguments {
 }
 
 impl ReplayArguments {
-    /// The rows go to a temporary directory, under a key that ends with the process.
+    /// Replays the archive into a temporary directory, encrypted with a key that exists only in this process.
     pub(super) fn run(&self, output: Output, runtime: &Handle) -> anyhow::Result<()> {
         let (from, recovery_file, history) = (self.from.clone(), self.recovery_file.clone(), self.history.clone());
         let archive = ArchiveArguments { from, recovery_file, history, ..ArchiveArguments::default() };

@@ -12,8 +12,8 @@ use plantao_message::text;
 use plantao_node_data::archive::{Sources, chunks_of_upload};
 use plantao_node_data::requests::Plaintext;
 
-/// Offers `take` each chunk of all computers' files, also of those that restic has deleted and an operator can restore.
-/// A missing one is a loss, unless its file had not reached two sites.
+/// Calls `take` for each chunk of all computers' backup files, including files that restic has deleted but an operator can
+/// restore. A missing chunk is a loss, unless its file had not reached two sites.
 pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, walked: &mut Walked) -> Result<()> {
     let (progress, mut done) = (Progress::new(), 0_u64);
     for computer in rows::computers(view)? {
@@ -38,7 +38,7 @@ pub(super) fn each_chunk(sources: &Sources, view: &dyn View, take: Take<'_>, wal
     Ok(())
 }
 
-/// The bytes of a file, compared with its name. `None` if a chunk is missing.
+/// Reads a repository file, and verifies its bytes against the digest in its name. Returns `None` if a chunk is missing.
 pub(super) fn read(
     plain: &Plaintext<'_>,
     computer: &ComputerRow,
@@ -60,7 +60,7 @@ pub(super) fn read(
     Ok(Some(bytes))
 }
 
-/// Where restic keeps a file in a directory.
+/// Returns the file's relative path in a restic repository.
 pub(super) fn path(file: FileName) -> String {
     let name = HEXLOWER.encode(&file.sha256);
     match file.kind {

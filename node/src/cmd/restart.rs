@@ -1,4 +1,4 @@
-//! Decides whether a running node follows an order to restart. A node that does not come back costs a journey.
+//! Decides whether a running node obeys an order to restart. If the node did not come back, somebody would have to travel to it.
 
 use super::ConfigArguments;
 use plantao_client::process::program;
@@ -7,7 +7,7 @@ use plantao_node_services::processes::RestartOrder;
 use std::net::{SocketAddr, TcpListener};
 use tokio::sync::mpsc;
 
-/// Answers each order, and returns after the first that the node can follow.
+/// Responds to each restart order, and returns after the first one that the node can safely obey.
 pub(super) async fn agreed(
     mut orders: Option<mpsc::Receiver<RestartOrder>>,
     arguments: &ConfigArguments,
@@ -16,10 +16,11 @@ pub(super) async fn agreed(
     while let Some(orders) = &mut orders
         && let Some(order) = orders.recv().await
     {
-        // Settings that only the new program reads have passed its rehearsal.
+        // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
+        // rehearsal.
         let ports = |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
         let answer = program::rehearse().await.and_then(ports);
-        // An operator who has hung up would not watch the node come back.
+        // Do not restart if the operator has disconnected, because nobody would watch the node come back.
         if order.send(answer.clone()).is_ok() && answer.is_ok() {
             return;
         }
@@ -32,7 +33,8 @@ fn addresses(config: &Config) -> Vec<SocketAddr> {
     [listen.public, listen.admin, listen.peer].into_iter().chain(listen.metrics).collect()
 }
 
-/// The rehearsal cannot tell this node's own ports from those of another program.
+/// Checks that newly configured ports are free. The rehearsal cannot do so, because it cannot tell this node's ports from another
+/// program's.
 fn check_ports(held: &[SocketAddr], wanted: &[SocketAddr]) -> Result<(), String> {
     for address in wanted {
         let overlaps =

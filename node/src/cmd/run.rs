@@ -1,4 +1,4 @@
-//! `plantaod run`: a node, until a signal or a fault.
+//! `plantaod run`: runs a node until a signal or a fatal error.
 
 use super::{ConfigArguments, late, ownership, quorum, restart};
 use anyhow::Context;
@@ -15,9 +15,9 @@ use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{error, info, warn};
 
-/// As long as systemd waits for a stop.
+/// The timeout of a graceful stop, which matches systemd's.
 const STOP_TIME_MAX: Duration = Duration::from_secs(30);
-/// An empty file in the data directory.
+/// An empty file in the data directory that marks the node as removed from its cluster.
 pub(super) const REMOVED: &str = "removed";
 
 /// Runs the node of a configuration.
@@ -29,7 +29,7 @@ pub struct Run {
     check: bool,
 }
 
-/// Runs it. Prints one line on standard output once it listens.
+/// Runs the node. Prints one line on standard output once it listens.
 ///
 /// # Errors
 /// The node does not start, or stops by itself.
@@ -41,7 +41,8 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     ownership::check(&config, &file)?;
     let mark = config.node.data_dir.join(REMOVED);
     if let Some(folder) = KeyFolder::of(&config.tls.key).filter(|_| mark.exists() && !arguments.check) {
-        // The last run may have ended before it could. A closed box refuses.
+        // A removed node locks its key store, and the last run may have ended before it did. If it is locked already, the call
+        // fails harmlessly.
         let _ = folder.call::<()>(&Request::Close);
     }
     anyhow::ensure!(!mark.exists(), text!("server-node-removed-from-cluster", mark));
@@ -58,7 +59,7 @@ pub async fn run(arguments: &Run) -> anyhow::Result<()> {
     let (data, images) = (config.node.data_dir.clone(), config.chunk_dir());
     let ended = tokio::select! {
         ended = Box::pin(node(config, &arguments.config)) => ended,
-        // Nobody is left to wait for an orderly stop, and a node survives any sudden end.
+        // The owning process is gone, so nobody waits for a graceful stop, and a node survives any sudden exit.
         () = plantao_node_local::local_network::owner_ended() => std::process::exit(1),
     };
     if ended.is_err() {
@@ -82,7 +83,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         _ = interrupt.recv() => return Ok(()),
     };
     if waited {
-        // What came late may be somebody else's.
+        // A file that appeared during the wait may belong to another user.
         ownership::check(&config, &arguments.config)?;
     }
     let platform = Platform::default();
@@ -103,9 +104,9 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         at.peer
     );
     let _ = std::io::stdout().lock().flush();
-    // In a task: this future is polled by a thread of its own, which nothing but the end should wake.
+    // This is spawned as a task, because the enclosing future has its own thread, which should wake only when the node ends.
     let fatal = tokio::spawn(app.fatal());
-    // Not in a task, which would keep the state open during a quorum recovery.
+    // This is not spawned, because a task would keep the state open during a quorum recovery.
     let removal = Box::pin(app.removal());
     let restarting = restart::agreed(app.take_restart_orders(), arguments, &config);
     tokio::select! {
@@ -125,7 +126,7 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
         }
         () = restarting => {
             info!("restarting");
-            // A node survives any sudden end.
+            // A timeout is harmless, because a node survives any sudden exit.
             let _ = tokio::time::timeout(STOP_TIME_MAX, app.stop()).await;
             recent_log::save(&directory);
             return Err(program::start_anew()).context(Phrase("server-process-could-not-restart-itself"));
@@ -139,8 +140,8 @@ async fn node(config: Config, arguments: &ConfigArguments) -> anyhow::Result<()>
     Ok(())
 }
 
-/// The stopped node's directory becomes that of the only voter of a new incarnation, and the process starts anew on it. Where it
-/// cannot, it ends with a failure, and whoever supervises it starts it.
+/// Makes the stopped node the only voter of a new incarnation, and restarts the process on its directory. If that fails, the
+/// process exits with an error, and its supervisor restarts it.
 async fn go_on_alone(config: Config, order: Order) -> anyhow::Result<()> {
     let recovering = tokio::task::spawn_blocking(move || quorum::recover_own(&config, &order));
     let incarnation = recovering.await.context(Phrase("server-recovery-interrupted"))??;

@@ -1,9 +1,9 @@
-//! `plantaod unlock`: the service that opens a locked computer's box, and then writes it for the programs that change a key.
+//! `plantaod unlock`: the service that unlocks a server's key store, and afterwards saves it for the programs that change a key.
 //!
 //! ```text
-//! closed ─► asks each keeper in turn, or the page brings the card ─► open: the node and the page find their keys, and start
+//! locked ─► asks each unlock server, or the web app brings the code ─► unlocked: node and web app find their keys, and start
 //! ```
-//! Stopping this service, the node or the page closes nothing. Only the end of the power does, and the node's removal.
+//! Stopping this service, the node or the web app does not lock the key store. Only a power cut or the node's removal does.
 
 use super::ConfigArguments;
 use super::key_box::{Contents, KeyBox, OpenBox, Opener, Stage, check_active_swap};
@@ -35,7 +35,7 @@ use tracing::{info, warn};
 use zeroize::Zeroizing;
 
 const ASK_EVERY: Duration = Duration::from_secs(2);
-/// A refusal lasts until a person acts.
+/// After a refusal the service retries less often, because a refusal lasts until a person acts.
 const ASK_AFTER_REFUSAL: Duration = Duration::from_secs(10);
 const CALLERS_MAX: usize = 16;
 const CALLER_TIME_MAX: Duration = Duration::from_secs(5);
@@ -111,7 +111,7 @@ impl Service {
     }
 
     async fn ask_keepers(&self, attempt: u64) -> Result<(), Closure> {
-        // A keeper that lags may not know of the removal.
+        // Check the local marker, because an unlock server that lags may not know that this node was removed.
         if self.config.node.data_dir.join(super::run::REMOVED).exists() {
             return Err(Closure::Removed);
         }
@@ -129,9 +129,9 @@ impl Service {
                     return Ok(());
                 }
                 Ok(_) => {}
-                // The card was faster.
+                // A person has unlocked the server with the unlock code in the meantime.
                 Err(_) if self.key_box.is_open() => return Ok(()),
-                // The other keepers would say the same, each in an e-mail.
+                // Stop here: the other unlock servers would refuse too, and each would send an e-mail.
                 Err(refusal) if refusal > Closure::SilentTooLong => return Err(refusal),
                 Err(other) => closure = closure.max(other),
             }
@@ -167,7 +167,7 @@ impl Service {
                     open.save()?;
                 }
                 let fault = check(&open).err().map(|fault| fault.to_string());
-                // What has reached the disk once may stay there.
+                // A key that has reached the disk once may remain recoverable there, so the key store records that permanently.
                 let Contents { stage, may_hold_old_keys, had_stick, .. } = &mut open.contents;
                 if fault.is_some() && *stage == Stage::Done && (*had_stick || !*may_hold_old_keys) {
                     (*may_hold_old_keys, *had_stick) = (true, false);
@@ -210,7 +210,7 @@ fn operator_of(key: &Path) -> Option<String> {
     (identity.kind() == Some(Kind::Operator)).then(|| identity.to_string())
 }
 
-/// Needs nothing from inside the box.
+/// Builds the client that asks the unlock servers. It needs nothing from inside the key store.
 pub(super) fn asker(config: &Config, seed: &[u8; 32]) -> anyhow::Result<Asker> {
     let network = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity())?.cluster_name;
     Ok(Asker(plantao_client::pki::locked_tls(seed, &network, &config.tls.roots, floor(config))?))
@@ -220,7 +220,7 @@ pub(super) fn now_ms(config: &Config) -> i64 {
     plantao_client::time::unix_ms(floor(config).raise(SystemTime::now()))
 }
 
-/// The last known time, for a computer whose clock battery is empty.
+/// The last known time, for a server whose clock battery is empty.
 fn floor(config: &Config) -> TimeFloor {
     let floor = TimeFloor::default();
     floor.set(time_floor::saved(&DataDir::new(&config.node.data_dir)));

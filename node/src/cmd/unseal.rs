@@ -1,5 +1,5 @@
-//! `plantaod unseal`: a unit that has no root key, or has missed a rotation, gets the key from the paper passphrase.
-//! The recovery slot is a row, so the unit must have run until it had caught up.
+//! `plantaod unseal`: uses the recovery key to give the root key to a unit that has none or has missed a rotation. The recovery
+//! slot is a replicated row, so the unit must have caught up before it was stopped.
 
 use super::ConfigArguments;
 use super::console::Console;
@@ -18,7 +18,7 @@ use std::io::{IsTerminal as _, Write};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-/// A passphrase is a line.
+/// A recovery key is a single line, so a larger file is not one.
 const PHRASE_BYTES_MAX: u64 = 4096;
 
 /// Makes a stopped unit's root slot from the paper passphrase.
@@ -31,25 +31,25 @@ pub struct Unseal {
     recovery_file: Option<PathBuf>,
 }
 
-/// The paper passphrase in a file.
+/// Reads the recovery key from a file.
 ///
 /// # Errors
-/// It cannot be read, or is none.
+/// The file cannot be read, or holds no recovery key.
 pub(super) fn read_phrase(path: &Path) -> anyhow::Result<RecoveryPhrase> {
     let bytes = Zeroizing::new(read_bounded(path, PHRASE_BYTES_MAX)?);
     let text = text_file::decode(&bytes).context(Phrase("server-recovery-key-not-text"))?;
     parse_phrase(&text)
 }
 
-/// A passphrase as a person copies it: a phone or a word processor ends it with a full stop.
+/// Parses a recovery key. A final full stop is ignored, because a phone or a word processor may add one.
 ///
 /// # Errors
-/// It is none.
+/// The text is not a recovery key.
 pub(super) fn parse_phrase(text: &str) -> anyhow::Result<RecoveryPhrase> {
     RecoveryPhrase::parse(text.trim().trim_end_matches('.')).context(Phrase("server-not-recovery-key"))
 }
 
-/// `why` is the error if there is neither a file nor a terminal.
+/// Reads the recovery key from `file` or from the terminal. `why` is the error message if there is neither.
 pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) -> anyhow::Result<RecoveryPhrase> {
     if let Some(file) = file {
         return read_phrase(file);
@@ -59,10 +59,10 @@ pub(super) fn paper(file: Option<&Path>, why: &'static str, console: Console) ->
     parse_phrase(&typed)
 }
 
-/// Runs it.
+/// Runs `plantaod unseal`.
 ///
 /// # Errors
-/// The directory is in use or is no unit's, or the passphrase is another network's; the slot is as before then.
+/// The directory is in use or is not a unit's, or the recovery key belongs to another cluster. The slot is then unchanged.
 pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let node = NodeDirectory::open(&config, Phrase("server-directory-in-use-stop-node-first").local())?;
@@ -84,10 +84,11 @@ pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
     let slots = DataDir::new(&config.node.data_dir).slots();
     let held = SlotFile::new(&slots, "root").load().ok();
     let held = held.and_then(|loaded| loaded.slot.open_root(identity.cluster, identity.node, &secret).ok());
-    // The rows on the disk may still need the former key. The node drops it once they have passed the rotation.
+    // A new root key goes into a second slot, because the rows on disk may still need the former key. The node drops that key
+    // once it has applied the rotation.
     let file =
         SlotFile::new(&slots, if held.is_some_and(|held| held.id() != root.id()) { "root-next" } else { "root" });
-    // Whatever is wrong with an old slot, the new one comes after it; one that cannot be read is replaced.
+    // The new slot gets a higher serial than the old one, so it always wins. An unreadable old slot is replaced.
     let before = file.load().map_or(0, |loaded| loaded.slot.place().serial);
     let place = SlotPlace { cluster: identity.cluster, node: identity.node, serial: before.saturating_add(1) };
     file.store(&Slot::seal_root(&root, place, &secret, cost, &SystemEntropy)?)?;

@@ -1,10 +1,9 @@
-//! What one node keeps on its disk, and the keys that seal it.
+//! The data that one node stores on its disk, and the keys that encrypt it.
 //!
 //! ```text
 //! outbox ─► chunks, journal ─► crypto ─► storage (log, rows, snapshots)
 //! ```
 //! Nothing here opens a socket or knows another node.
-#![allow(missing_docs, reason = "a comment that only repeats a name is left out")]
 
 pub mod chunks;
 pub mod crypto;

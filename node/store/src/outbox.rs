@@ -1,12 +1,12 @@
-//! The files of an outbox, and their copies in a mirror. The caller seals and opens what is in them.
+//! The files of an outbox, and their copies in a mirror. The caller encrypts and decrypts their content.
 //!
 //! ```text
 //! 0000000042-<request id>.request     one request; the number is its position
 //! <request id>-<number>.part          one chunk of a file that waits; they are written before their request
 //! position                            the last position that was given away
 //! ```
-//! A file gets its name after its bytes are synced, so a named file that does not open is damaged, never torn. One file for each
-//! request costs a second sync, and in return damage takes one request at most, and `cp` can rescue the rest.
+//! A file gets its name after its bytes are synced, so a named file that does not decrypt is damaged, never torn. One file per
+//! request costs a second sync. In return, damage loses at most one request, and `cp` can rescue the rest.
 
 use crate::chunks::FileObserver;
 use crate::storage::fs::{self, FsError, TEMPORARY_SUFFIX, failed};
@@ -20,10 +20,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tracing::warn;
 
-/// A chunk of a mebibyte with its frame is the largest content.
+/// Size limit of a file. The largest content is an encrypted chunk of 1 MiB.
 pub const FILE_BYTES_MAX: u64 = 2 << 20;
 const POSITION: &str = "position";
-/// A copy on its way into the mirror. Its own name may be in use by the writer of that very file.
+/// The temporary name of a file being copied into the mirror. The file's writer may be using the usual temporary name.
 const MENDING: &str = "mending";
 const DAMAGED_SUFFIX: &str = ".damaged";
 
@@ -35,7 +35,7 @@ pub enum Name {
 }
 
 impl Name {
-    /// `None` for any other file.
+    /// Parses a file name. Returns `None` if it is not the name of a request or a part.
     pub fn parse(text: &str) -> Option<Self> {
         let name = match text.rsplit_once('.')? {
             (stem, "request") => {
@@ -66,7 +66,7 @@ impl std::fmt::Display for Name {
     }
 }
 
-/// Whether the second directory has everything.
+/// The state of the mirror: not configured, complete, or possibly missing files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mirror {
     None,
@@ -74,18 +74,18 @@ pub enum Mirror {
     Failing,
 }
 
-/// The directory and its mirror. All methods block.
+/// The outbox directory and its mirror. All methods block.
 pub struct OutboxFiles {
     directory: PathBuf,
     mirror: Option<PathBuf>,
-    /// A mirror that fails stops no work. [`Self::mend_mirror`] makes it whole again.
+    /// Writes continue while the mirror fails. [`Self::mend_mirror`] brings the mirror up to date again.
     is_mirror_failing: AtomicBool,
     mirror_failures: AtomicU64,
     observer: Option<Arc<dyn FileObserver>>,
 }
 
 impl OutboxFiles {
-    /// Touches nothing. The directory is made with its first file.
+    /// Does no I/O. The first write creates the directory.
     pub fn new(directory: PathBuf, mirror: Option<PathBuf>, observer: Option<Arc<dyn FileObserver>>) -> Self {
         Self {
             directory,
@@ -104,7 +104,7 @@ impl OutboxFiles {
         }
     }
 
-    /// Takes the files that only the mirror has, and returns all names in order. Nothing may be written meanwhile.
+    /// Copies in the files that only the mirror has, and returns all names in order. No write may run concurrently.
     pub fn load(&self) -> Result<BTreeSet<Name>, FsError> {
         self.directories().for_each(remove_half_written);
         let mut own = list(&self.directory)?;
@@ -123,7 +123,7 @@ impl OutboxFiles {
         Ok(own)
     }
 
-    /// Copies what the mirror lacks, while work goes on. Returns whether the mirror has files for [`Self::load`].
+    /// Copies missing files to the mirror, while writes continue. Returns whether the mirror has files for [`Self::load`].
     pub fn mend_mirror(&self) -> bool {
         let Some(mirror) = &self.mirror else { return false };
         let failures = self.mirror_failures.load(Ordering::Relaxed);
@@ -131,7 +131,8 @@ impl OutboxFiles {
             let theirs = make_mirror(mirror).and_then(|()| list(mirror))?;
             let own = list(&self.directory)?;
             for name in own.difference(&theirs).map(Name::to_string) {
-                // It was delivered meanwhile, or it is reported when its request is opened.
+                // Skip an unreadable file. Either its request was delivered meanwhile, or reading the request will report the
+                // damage.
                 let Ok(bytes) = read(&self.directory, &name) else { continue };
                 self.write_in(mirror, MENDING, &bytes)?;
                 fs::rename_durably(&mirror.join(MENDING), &mirror.join(name))?;
@@ -145,15 +146,15 @@ impl OutboxFiles {
         has_more.unwrap_or(false)
     }
 
-    /// Returns when the file is durable in the directory, and in a mirror that works.
+    /// Returns when the file is durable in the directory, and in the mirror unless the mirror fails.
     pub fn write(&self, name: Name, bytes: &[u8]) -> Result<(), FsError> {
         self.write_named(&name.to_string(), bytes)
     }
 
-    /// The first copy of a file that `open` accepts; `None` if all are damaged or gone.
+    /// Returns the first copy of a file that `open` accepts, or `None` if all copies are damaged or missing.
     ///
     /// # Errors
-    /// A copy may be good, and cannot be read now: for want of rights, say.
+    /// Fails if a copy that may be good is unreadable at the moment, for example because of its permissions.
     pub fn read<T>(&self, name: Name, open: impl Fn(Vec<u8>) -> Option<T>) -> Result<Option<T>, FsError> {
         let mut passing = None;
         for directory in self.directories() {
@@ -166,15 +167,15 @@ impl OutboxFiles {
         passing.map_or(Ok(None), Err)
     }
 
-    /// The removal is not synced: a delivered request that comes back has its result, and is removed again.
+    /// Deletes a file without a sync. If a crash brings a delivered request back, it has its result and is deleted again.
     pub fn remove(&self, name: Name) {
         for directory in self.directories() {
-            // A file that stays is removed at the next start.
+            // If the deletion fails, the next start deletes the file.
             let _ = std::fs::remove_file(directory.join(name.to_string()));
         }
     }
 
-    /// Keeps a request that does not open, and its parts, under names that no start reads.
+    /// Renames a damaged request and its parts, so that they are kept but never loaded again.
     pub fn set_aside(&self, damaged: Name) {
         for directory in self.directories() {
             let parts = list(directory).unwrap_or_default().into_iter();
@@ -189,30 +190,30 @@ impl OutboxFiles {
         }
     }
 
-    /// When a file was written, by this computer's clock.
+    /// Returns a file's modification time, by this server's clock.
     pub fn written_at(&self, name: Name) -> Option<ClusterTime> {
         let modified = std::fs::metadata(self.directory.join(name.to_string())).ok()?.modified().ok()?;
         ClusterTime::from_millis(modified.duration_since(std::time::UNIX_EPOCH).ok()?.as_millis().try_into().ok()?)
     }
 
-    /// The last position that was saved; 0 if none was.
+    /// Returns the last saved position, or 0 if none was saved.
     pub fn position(&self) -> u32 {
         let saved = |directory| std::str::from_utf8(&read(directory, POSITION).ok()?).ok()?.trim().parse().ok();
         self.directories().filter_map(saved).max().unwrap_or(0)
     }
 
-    /// Called before the newest request is removed, so that no provisional version is ever given out twice.
+    /// Saves the position. Call this before removing the newest request, so that no provisional version is issued twice.
     pub fn save_position(&self, position: u32) -> Result<(), FsError> {
         self.write_named(POSITION, format!("{position}\n").as_bytes())
     }
 
-    /// Bytes that the directory's disk has left.
+    /// Returns the free space on the directory's disk.
     pub fn free_bytes(&self) -> Option<u64> {
         let disk = rustix::fs::statvfs(self.directory.parent()?).ok()?;
         Some(disk.f_bavail.saturating_mul(disk.f_frsize))
     }
 
-    /// Whether a request waits here or in the mirror. It needs no key.
+    /// Whether the directory or the mirror holds a request. Needs no key.
     pub fn has_requests(&self) -> bool {
         let mut names = self.directories().filter_map(|directory| list(directory).ok()).flatten();
         names.any(|name| matches!(name, Name::Request { .. }))
@@ -265,7 +266,7 @@ fn read(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
     fs::read_bounded(&directory.join(name), FILE_BYTES_MAX)
 }
 
-/// A bad sector never heals, and the other requests must not wait for it.
+/// Whether a read error is permanent. A bad sector counts as permanent, so that the other requests do not wait for it.
 fn is_lasting(error: &FsError) -> bool {
     match error {
         FsError::Io { source, .. } => {
@@ -275,7 +276,7 @@ fn is_lasting(error: &FsError) -> bool {
     }
 }
 
-/// Only the last component is made: a missing parent is a disk that is not mounted.
+/// Creates only the last path component, because a missing parent means that the mirror's disk is not mounted.
 fn make_mirror(mirror: &Path) -> Result<(), FsError> {
     if mirror.parent().is_some_and(Path::is_dir) { fs::create_dir_durably(mirror) } else { fs::sync_dir(mirror) }
 }
@@ -292,7 +293,7 @@ fn list(directory: &Path) -> Result<BTreeSet<Name>, FsError> {
     Ok(names)
 }
 
-/// Nobody was told that these are kept.
+/// Deletes temporary files. Their writes were never acknowledged.
 fn remove_half_written(directory: &Path) {
     for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().strip_suffix(TEMPORARY_SUFFIX).and_then(Name::parse).is_some() {
@@ -311,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_exact_names_of_an_outbox_are_read() {
+    fn only_canonical_outbox_file_names_are_parsed() {
         let part = Name::Part { request: RequestId::from_bytes([7; 16]), number: 3 };
         for name in [request(42), part] {
             assert_eq!(Name::parse(&name.to_string()), Some(name));
@@ -341,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_cannot_be_read_now_is_not_damaged_and_a_damaged_one_keeps_its_parts() {
+    fn a_temporarily_unreadable_file_is_not_damaged_and_a_damaged_request_keeps_its_parts() {
         let root = tempfile::tempdir().unwrap();
         let files = OutboxFiles::new(root.path().to_owned(), None, None);
         let part = Name::Part { request: request(1).request(), number: 0 };
@@ -356,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mirror_that_is_not_mounted_stops_no_work_and_is_filled_when_it_is_back() {
+    fn an_unmounted_mirror_blocks_no_write_and_is_refilled_when_it_returns() {
         let root = tempfile::tempdir().unwrap();
         let mirror = root.path().join("disk/outbox");
         let files = OutboxFiles::new(root.path().join("own"), Some(mirror.clone()), None);

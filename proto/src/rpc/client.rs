@@ -1,4 +1,4 @@
-//! One try of a method without streams. Retries and deadlines belong to the caller.
+//! One attempt at a unary gRPC call. Retries and deadlines belong to the caller.
 
 use super::{AnyCodec, Decoded, Outgoing, Reader, Unary, Wire as _};
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
-/// A request and the reader of its answer, without their types. It can be sent any number of times.
+/// A type-erased request and the decoder of its response. It can be sent any number of times.
 pub struct Call {
     path: &'static str,
     request: Outgoing,
@@ -17,12 +17,12 @@ pub struct Call {
 }
 
 impl Call {
-    /// A call with tonic's limits: none for the request, and 4 MiB for the answer.
+    /// Creates a call with tonic's size limits: none for the request, and 4 MiB for the response.
     pub fn new<R: Unary>(request: R) -> Self {
         Self { path: R::PATH, request: Arc::new(request), reader: Reader(R::Response::read), message_bytes_max: None }
     }
 
-    /// Limits the request and the answer to this size.
+    /// Limits the request and the response to this size.
     #[must_use]
     pub fn message_bytes_max(self, bytes: usize) -> Self {
         Self { message_bytes_max: Some(bytes), ..self }

@@ -10,9 +10,9 @@
 //! A message is still read inside tonic's decoder, by [`crate::strict`], and written straight into tonic's buffer. So the bytes,
 //! the limits and the refusals are those of the generated code, which other programs go on using.
 //!
-//! An answer that cannot be decoded fails its attempt, so the client treats the outcome of a write as unknown. Clients of
-//! streams, of Raft, of chunks, of the peers' archive and of the installation use the generated code. This module is no stable
-//! path.
+//! A response that cannot be decoded fails its attempt, so the client treats the outcome of a write as unknown. Clients of
+//! streams, of Raft, of chunks, of the peers' archive and of the installation use the generated code. This module is not a stable
+//! API.
 
 mod client;
 mod server;
@@ -29,8 +29,8 @@ use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder
 
 include!(concat!(env!("OUT_DIR"), "/rpc.rs"));
 
-/// A message that a method takes or gives. The generated implementations are not generic, so prost's code for each message is
-/// compiled in this crate alone.
+/// A request or response message. The generated implementations are not generic, so prost's code for each message is compiled in
+/// this crate alone.
 pub trait Wire: Send + Sync + 'static {
     /// Appends the message to tonic's buffer.
     fn write(&self, to: &mut EncodeBuf<'_>) -> Result<(), prost::EncodeError>;
@@ -41,15 +41,15 @@ pub trait Wire: Send + Sync + 'static {
         Self: Sized;
 }
 
-/// The request of a method without streams. No other such method takes this type, so the request names the method.
+/// The request of a unary method. No other unary method takes this type, so the type identifies the method.
 pub trait Unary: Wire {
     /// `/package.Service/Method`.
     const PATH: &'static str;
-    /// What the method answers.
+    /// The method's response type.
     type Response: Wire;
 }
 
-/// A message that was read, without its type.
+/// A decoded, type-erased message.
 #[derive(Debug)]
 pub struct Decoded(Box<dyn Any + Send + Sync>);
 
@@ -58,10 +58,10 @@ impl Decoded {
         Ok(Self(Box::new(crate::strict::read::<M>(from)?)))
     }
 
-    /// The answer to a [`Call`] that was made from an `R`.
+    /// Downcasts to the response of a [`Call`] that was made from an `R`.
     ///
     /// # Panics
-    /// The call was made from another type. The bytes that arrive have no say in this.
+    /// The call was made from another type. Received bytes cannot cause this panic.
     pub fn response_to<R: Unary>(self) -> R::Response {
         self.into_message()
     }
@@ -71,10 +71,10 @@ impl Decoded {
     }
 }
 
-/// A message to be written. It is shared, so that each try of a call sends the same request without a copy.
+/// A message to be sent. It is shared, so that each retry of a call sends the same request without a copy.
 type Outgoing = Arc<dyn Wire>;
 
-/// Writes any message, and reads with `D`.
+/// A codec that encodes any message, and decodes with `D`.
 struct AnyCodec<D>(D);
 
 impl<D: Decoder<Error = Status, Item: Send> + Clone + Send + 'static> Codec for AnyCodec<D> {
@@ -92,7 +92,8 @@ impl<D: Decoder<Error = Status, Item: Send> + Clone + Send + 'static> Codec for 
     }
 }
 
-/// Each call allocates two buffers, and most messages are far below tonic's 8 KiB. The second number is tonic's own.
+/// Returns small buffer settings: each call allocates two buffers, and most messages are far below tonic's 8 KiB. The second
+/// number is tonic's default.
 fn small_buffer() -> BufferSettings {
     BufferSettings::new(1 << 10, 32 << 10)
 }
@@ -112,7 +113,7 @@ impl Encoder for Writer {
     }
 }
 
-/// [`Wire::read`] of one type.
+/// A decoder that calls [`Wire::read`] of one message type.
 #[derive(Clone, Copy)]
 struct Reader(fn(Bytes) -> Result<Decoded, Status>);
 

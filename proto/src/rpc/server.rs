@@ -4,7 +4,7 @@
 //! The trait has plain `async fn`s, and implementing it also implements tonic's. With `async_trait`, the compiler would prove for
 //! each method anew that the whole node is `Send`, because the macro's lifetime bounds keep it from reusing that proof.
 //!
-//! Every answer leaves as a stream, of one message if the method has no more. That is also how tonic sends it.
+//! Every response is sent as a stream, with a single message for a unary method. tonic does the same.
 
 use super::{AnyCodec, Decoded, Outgoing, Reader, Wire};
 use crate::strict::{Received, StrictDecoder};
@@ -28,7 +28,7 @@ pub struct Router {
 }
 
 impl Router {
-    /// `others` has the services that libraries bring, such as reflection. It also refuses the paths that nobody serves.
+    /// Creates a router. `others` has the services from libraries, such as reflection, and also rejects unknown paths.
     pub fn new(others: Routes) -> Self {
         Self { methods: Arc::default(), others: others.prepare() }
     }
@@ -109,7 +109,7 @@ impl Methods {
         self.0.push((path, Method { serve, request_bytes_max: None }));
     }
 
-    /// Adds a method that takes a stream. The trait names the type of that stream, so its reading is compiled for each.
+    /// Adds a method that takes a stream. The trait names the stream's type, so the decoding is compiled for each such method.
     pub(super) fn taking_many<T: Send + Sync + 'static, Q: Received, A: 'static>(
         &mut self,
         path: &'static str,

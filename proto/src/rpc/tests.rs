@@ -20,7 +20,7 @@ use tonic::{Request, Response};
 const GET_CONDITION: &str = GetConditionRequest::PATH;
 const BYTES_MAX: usize = 8;
 
-/// Gives the request's metadata back, or refuses.
+/// A service that echoes the request's metadata, or refuses the request.
 struct Echo;
 
 #[tonic::async_trait]
@@ -117,7 +117,7 @@ fn the_router_answers_and_refuses_as_the_generated_server_does() {
         (GetProtectionRequest::PATH, framed(&[]), "7", None),
         (GET_CONDITION, unknown_field.clone(), "3", Some("1402")),
         (GET_CONDITION, framed(&[0x80]), "3", Some("1403")),
-        // The first message is judged before the second one is noticed.
+        // The first message is validated before the second one is noticed.
         (GET_CONDITION, [unknown_field, framed(&[])].concat(), "3", Some("1402")),
         (GET_CONDITION, [framed(&[]), framed(&[])].concat(), "13", None),
         (GET_CONDITION, Vec::new(), "13", None),

@@ -1,4 +1,4 @@
-//! The walk against a naive model, and against prost on bytes that are not as they should be.
+//! Compares the strict check with a naive model, and with prost on malformed bytes.
 
 use super::*;
 use crate::refusal::{CODE_KEY, HELP_KEY, NOT_DONE, OUTCOME_KEY};
@@ -9,7 +9,7 @@ use prost_types::field_descriptor_proto::Type;
 use prost_types::{DescriptorProto, FileDescriptorSet};
 use std::collections::BTreeMap;
 
-/// The contract as the descriptors say it, read again by other code than that of `build.rs`.
+/// The contract, read from the descriptors by code that is independent of `build.rs`.
 struct Contract {
     messages: BTreeMap<String, DescriptorProto>,
     enums: BTreeMap<String, Vec<i32>>,
@@ -81,7 +81,7 @@ fn every_request_of_the_public_and_admin_plane_is_read_strictly_and_nothing_else
     for name in planes(false).flat_map(|(_, input, output)| [input, output]).chain(planes(true).map(|(.., o)| o)) {
         assert!(!REQUESTS.iter().any(|(strict, _)| strict == name), "{name} is read strictly");
     }
-    // That the table is the one that the codec uses.
+    // Check that the codec uses this same table.
     assert_eq!(public::v1::BookRequest::FORM.unwrap().name, "BookRequest");
     assert_eq!(admin::v1::GetStatusRequest::FORM.unwrap().name, "GetStatusRequest");
     assert!(public::v1::BookResponse::FORM.is_none());
@@ -125,7 +125,7 @@ fn refused<U: Received>(bytes: &[u8]) -> Status {
 }
 
 #[test]
-fn a_refusal_says_what_and_what_to_do_and_nothing_of_the_content() {
+fn a_refusal_gives_reason_and_advice_but_none_of_the_requests_content() {
     let good = booking().encode_to_vec();
     assert_eq!(read::<public::v1::BookRequest>(Bytes::copy_from_slice(&good)).unwrap(), booking());
     let secret = b"Ana Maria";
@@ -164,9 +164,9 @@ fn a_refusal_says_what_and_what_to_do_and_nothing_of_the_content() {
     }
 }
 
-/// A newer node may tell more than an older program reads, and nodes of two versions must understand each other.
+/// A newer node may send more than an older program reads, and nodes of two versions must understand each other.
 #[test]
-fn answers_and_what_nodes_send_each_other_may_have_more() {
+fn responses_and_peer_requests_may_have_unknown_fields() {
     let more = field(1007, WireType::LengthDelimited, b"later");
     let answer = public::v1::BookResponse { outcome: Some(public::v1::WriteOutcome { outcome: None, index: 9 }) };
     let bytes = [answer.encode_to_vec(), more.clone()].concat();
@@ -174,12 +174,12 @@ fn answers_and_what_nodes_send_each_other_may_have_more() {
     let vote = peer::v1::VoteRequest { vote: Some(peer::v1::VoteState::default()), ..Default::default() };
     let bytes = [more, vote.encode_to_vec()].concat();
     assert_eq!(read::<peer::v1::VoteRequest>(Bytes::copy_from_slice(&bytes)).unwrap(), vote);
-    // A status, not a panic, as tonic's own codec gives it.
+    // Malformed bytes give the same status as in tonic's own codec, and no panic.
     assert_eq!(refused::<peer::v1::VoteRequest>(&[0xff; 20]).code(), Code::Internal);
 }
 
 #[test]
-fn enumerations_are_looked_at_alone_and_in_lists() {
+fn enum_values_are_checked_in_single_and_repeated_fields() {
     let purposes = |list: &[u64], packed: bool| {
         let mut body = Vec::new();
         for value in list {
@@ -195,17 +195,17 @@ fn enumerations_are_looked_at_alone_and_in_lists() {
     for packed in [false, true] {
         assert_eq!(purposes(&[1, 5, 0, 5], packed), Ok(()));
         assert_eq!(purposes(&[1, 2, 99], packed), unknown);
-        // Negative, and a number whose lower half alone is known: protobuf takes that half.
+        // A negative value is unknown. A value whose lower 32 bits are known passes, because Protobuf uses only those bits.
         assert_eq!(purposes(&[u64::MAX], packed), unknown);
         assert_eq!(purposes(&[(7 << 32) | 5], packed), Ok(()));
     }
 }
 
-/// A message that holds itself, as none of ours does so far.
+/// A recursive message. None of the real messages is recursive.
 static CHAIN: Form = Form { name: "Chain", fields: &[Field { number: 1, content: Content::Message(&CHAIN) }] };
 
 #[test]
-fn messages_inside_of_each_other_are_followed_as_far_as_prost_goes() {
+fn nested_messages_are_checked_to_prosts_depth_limit() {
     let chain = |links: usize| (0..links).fold(Vec::new(), |inner, _| field(1, WireType::LengthDelimited, &inner));
     assert_eq!(check(&CHAIN, &chain(100), DEPTH_MAX), Ok(()));
     let deep = Err(Fault::Malformed { message: "Chain", why: "it is nested too deeply" });
@@ -217,7 +217,7 @@ fn messages_inside_of_each_other_are_followed_as_far_as_prost_goes() {
 }
 
 #[test]
-fn numbers_are_read_as_prost_reads_them() {
+fn varints_are_decoded_as_prost_decodes_them() {
     let samples: [&[u8]; 10] = [
         &[],
         &[0],
@@ -236,14 +236,14 @@ fn numbers_are_read_as_prost_reads_them() {
         assert_eq!(read, decode_varint(&mut theirs).ok(), "{bytes:?}");
         assert!(read.is_none() || ours == theirs, "{bytes:?}: another end");
     }
-    // Field 0, a number beyond 32 bits, groups, and the two kinds that protobuf never gave a meaning.
+    // Field 0, a field number beyond 32 bits, groups, and the two undefined wire types.
     let form = public::v1::BookRequest::FORM.unwrap();
     for bytes in [&[0][..], &[2, 0], &[0x88, 0x80, 0x80, 0x80, 0x10, 0], &[0x0b, 0x0c], &[0x0c], &[0x0e], &[0x0f]] {
         assert!(matches!(check(form, bytes, DEPTH_MAX), Err(Fault::Malformed { .. })), "{bytes:?}");
     }
 }
 
-/// Whether something in `bytes` is unknown, found by prost's own functions; `None` when they cannot be read.
+/// Whether `bytes` has an unknown field or value, according to prost's own functions. `None` if the bytes are malformed.
 fn has_unknown(contract: &Contract, name: &str, mut bytes: &[u8]) -> Option<bool> {
     let message = &contract.messages[name];
     let mut unknown = false;
@@ -276,8 +276,8 @@ fn has_unknown(contract: &Contract, name: &str, mut bytes: &[u8]) -> Option<bool
     Some(unknown)
 }
 
-/// What the walk lets through has nothing unknown in it; what it refuses as unknown prost would have taken, or could
-/// not have read either.
+/// Asserts that the strict check agrees with prost. Accepted bytes have nothing unknown in them. Bytes refused as unknown are
+/// either accepted by prost or unreadable to prost too.
 fn assert_agrees<U: Received>(contract: &Contract, name: &str, bytes: &[u8]) {
     let form = U::FORM.unwrap();
     let unknown = has_unknown(contract, name, bytes);
@@ -290,7 +290,7 @@ fn assert_agrees<U: Received>(contract: &Contract, name: &str, bytes: &[u8]) {
 }
 
 #[test]
-fn every_prefix_and_every_flipped_bit_has_a_verdict_that_is_right() {
+fn every_truncation_and_bit_flip_is_judged_as_the_model_judges_it() {
     let contract = contract();
     let state = public::v1::ChangeAppointmentStateRequest {
         header: Some(header()),
@@ -316,16 +316,16 @@ fn every_prefix_and_every_flipped_bit_has_a_verdict_that_is_right() {
     try_all(&contract, ".plantao.public.v1.GrantConsentRequest", &consent);
 }
 
-/// One step of a message that is written by chance: which field, and what for.
+/// One random step in generating a message: the choice of a field, and the values for it.
 type Step = (usize, u64, Vec<u8>);
 
-/// Writes a message of that form: fields in any order, again and again; where a step says so, one that is unknown.
-/// Gives whether there is one.
+/// Generates a message of this form, with fields repeated and in any order. Some steps add an unknown field. Returns whether the
+/// message has one.
 fn write(form: &Form, steps: &mut impl Iterator<Item = Step>, depth: u32, into: &mut Vec<u8>) -> bool {
     let mut unknown = false;
     while let Some((pick, value, text)) = steps.next() {
         if pick % 7 == 0 && depth < DEPTH_MAX {
-            // The end of this message; the rest goes to the outer one.
+            // This step ends the current message. The remaining steps go to the outer message.
             return unknown;
         }
         if pick % 31 == 0 || form.fields.is_empty() {

@@ -33,7 +33,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
         "plantao backup attach s3://cofre --lang en",
         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set",
     );
-    // Each network of the tests has loopback addresses of its own.
+    // Each test cluster has its own loopback addresses.
     let host = clinic.world.network.node("cofre").public().split(':').next().unwrap().to_owned();
     std::fs::create_dir(clinic.path("s3")).unwrap();
     std::fs::write(clinic.path("s3/users.json"), USERS).unwrap();
@@ -79,7 +79,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     let attach = "plantao backup attach s3://cofre/rede";
     says(1, "segredo", attach, "o bucket precisa de object lock");
 
-    // A weak lock and a harmful rule are named, and the copy is made all the same.
+    // The command warns of a weak object lock and a harmful lifecycle rule, and still makes the copy.
     configure("object-lock", &lock("GOVERNANCE"));
     configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "fraca/"));
     let weak = says(0, "segredo", "plantao backup attach s3://cofre/fraca", "está no modo GOVERNANCE");
@@ -125,7 +125,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &Clinic) {
     let extract = "plantaod extract --from s3://cofre/rede --recovery-file papel.txt --out do-bucket-extraido";
     says(0, "segredo", extract, "attach --verify");
 
-    // A network that still runs uploads them again.
+    // A cluster that still runs uploads the files again.
     says(0, "segredo", &format!("{attach} --verify"), "A cópia está em dia");
     assert!(!says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
 }

@@ -13,7 +13,7 @@ use plantao_tests::wait::until;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-/// With `sha256sum`, `openssl` and all five drills.
+/// Runs the commands of the manual's page on backups, including `sha256sum`, `openssl` and all five drills.
 pub(crate) fn the_page_works_as_printed(clinic: &Clinic) {
     let has_openssl = clinic.desk.run(&clinic.world, "openssl version").status.success();
     let page = include_str!("../../../docs/operations/backups.md");
@@ -45,7 +45,7 @@ pub(crate) fn an_unchanged_run_writes_almost_nothing_and_nothing_in_clear(clinic
         .for_each(|text| scanner.add(text));
     let (found, bytes) = scanner.find_in_files(&clinic.path("disco"));
     assert!(found.is_empty() && bytes > 2 << 20, "{found:?} in {bytes} bytes");
-    // A chunk that the network does not name is noted, and stays for now.
+    // A chunk that the cluster does not reference is reported, but not deleted yet.
     let stray = format!("disco/chunks/00/{:064}", 0);
     clinic.output(0, &format!("mkdir -p disco/chunks/00 && echo x >{stray}"));
     clinic.output(0, "plantao backup attach disco");
@@ -103,7 +103,7 @@ pub(crate) fn a_fat32_disk_is_refused_on_the_first_day(clinic: &Clinic) {
     assert_eq!(left.trim(), "");
 }
 
-/// Also the checks that only the paper passphrase makes possible.
+/// Also covers the checks that need the recovery key.
 pub(crate) fn verify_says_what_a_restore_would_give(clinic: &Clinic) {
     clinic.output(0, "plantao backup attach conferido");
     let verify = "plantao backup verify conferido --lang en";

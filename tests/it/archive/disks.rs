@@ -40,7 +40,7 @@ impl Port<'_> {
         self.site.spawn(machine, &format!("exec plantao backup auto {flags}"))
     }
 
-    /// Plugs in a disk, waits for `words` on the page at `host`, and unplugs it. Returns whether a byte changed.
+    /// Plugs in a disk, waits for `words` on the web page at `host`, and unplugs it. Returns whether a byte of the disk changed.
     fn visit(&self, image: &str, host: &str, words: &str) -> bool {
         let (page, sum) = (format!("curl -sS http://{host}:7480/"), format!("cksum {image}"));
         let before = self.site.run("centro", &sum);
@@ -71,7 +71,7 @@ fn set_up(site: &mut Site, machine: &str, flags: &str) -> String {
     site.address(machine)
 }
 
-/// The copies of this medium that the network knows.
+/// Returns the cluster's known copies on this medium.
 fn copies(site: &Site, medium: &str) -> Vec<Value> {
     let all = site.json("centro", "plantao backup status")["copies"].as_array().unwrap().clone();
     all.into_iter().filter(|copy| copy["medium"] == medium).collect()
@@ -108,7 +108,7 @@ fn a_backup_goes_to_a_known_disk_and_to_nothing_that_stands_in_for_it() {
     let mail = &site.json("reserva", "plantao notice show")["mail"];
     assert!(mail["server"] == "" && mail["waiting"] == serde_json::json!([]), "{mail}");
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Nova"));
-    // The rows on the disk know only its update before the last one.
+    // The rows stored on the disk record only the disk's second-to-last update.
     let restored = site.json("reserva", "plantao backup status")["copies"].take();
     let newest = |all: &[Value]| {
         let disks = all.iter().filter(|copy| copy["medium"] == "disk");
@@ -182,7 +182,7 @@ fn a_clone_becomes_a_copy_of_its_own(site: &Site) {
     usb.by_hand("a", "cp -a /media/cofre/plantao clone");
     usb.by_hand("b", &format!("cp -a clone /media/cofre/plantao && {ATTACH}"));
     assert_eq!(copies(site, "disk").len(), 2);
-    // This one has the same UUID too, and shows only when the two take turns.
+    // This clone has the same UUID too, and is detected only when the two disks are used alternately.
     site.run("centro", "cp b twin");
     for image in ["b", "twin", "a", "b", "twin"] {
         usb.by_hand(image, ATTACH);
@@ -220,7 +220,7 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     );
     site.run("centro", "plantao unit add nova --name 'Unidade Nova'");
     let service = usb.serve("centro");
-    // A repair makes the trial due.
+    // Repairing the disk makes a trial restore due.
     let drills = || site.json("centro", "plantao drill list")["drills"].as_array().unwrap().len();
     let before = drills();
     usb.plug("a");
@@ -237,7 +237,7 @@ fn plugging_in_a_known_disk_starts_its_backup(site: &Site, host: &str) {
     usb.by_hand("a", &format!("test ! -e {old} && test -z \"$(find /media/cofre/plantao -user root)\""));
 }
 
-/// The first disk at this path has failed already, and is not repaired.
+/// The first disk at this path has already failed, and is not repaired.
 fn a_second_disk_that_does_not_mount_gets_an_e_mail_of_its_own(site: &Site, host: &str) {
     expect(site, "falhou", "dona");
     // Linux refuses a file system with a feature that it does not know.

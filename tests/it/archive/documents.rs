@@ -20,13 +20,14 @@ fn pdf(seed: u8, bytes: usize) -> Bytes {
 }
 
 impl Clinic {
-    /// A command line of the clinic's software. The desk's own certificate is an operator's, which opens no document.
+    /// Builds a command line with the certificate of the clinic's software. The desk's own certificate is an operator's, which
+    /// cannot read documents.
     fn as_software(&self, words: &str) -> String {
         let ((certificate, key), node) = (self.world.network.credentials(SOFTWARE), self.world.network.node("centro"));
         format!("plantao --cert {} --key {} --endpoint {} {words}", certificate.display(), key.display(), node.public())
     }
 
-    /// Stores a file of the desk, and gives the document's id.
+    /// Stores a file from the desk's directory, and returns the document's id.
     fn put(&self, name: &str, content: &[u8], flags: &str) -> Id {
         fs::write(self.path(name), content).unwrap();
         let stored = self.json(0, &self.as_software(&format!("file put {name} {flags}")));
@@ -34,7 +35,7 @@ impl Clinic {
         stored["file"]["id"].as_str().unwrap().parse().unwrap()
     }
 
-    /// One key of each file of a list.
+    /// Lists the files, and returns the value of the JSON key `key` for each.
     fn listed(&self, flags: &str, key: &str) -> Vec<String> {
         let list = self.json(0, &self.as_software(&format!("file list {flags}")));
         list["files"].as_array().unwrap().iter().map(|file| file[key].as_str().unwrap().to_owned()).collect()

@@ -1,4 +1,4 @@
-//! Drills that do not pass, and those that nobody asks for.
+//! Drills that fail, and drills that start automatically.
 
 use super::Clinic;
 use crate::cluster::machine::{FAKETIME, has_faketime};

@@ -11,7 +11,7 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
     shift(&software, clinic.bookings[0], 1, clinic.world.jardins.slot(1, START + DAY, 30)).await;
     amend(&software, clinic.record).await;
     clinic.world.network.digests_agree().await;
-    // Each file of another moment, as a backup program leaves them.
+    // Copy each file at a different moment, as a backup program would.
     clinic.output(0, "mkdir copia && cp -a cofre/data/log copia");
     clinic.add_records(20).await;
     clinic.world.network.digests_agree().await;
@@ -48,7 +48,7 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
     clinic.says(0, &format!("{tool} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
     merges_and_purposes_come_back(clinic, other, &tool).await;
 
-    // No rows, and a hole in the log that would rebuild them.
+    // Remove the rows, and leave a gap in the log from which they would be rebuilt.
     clinic.output(0, "rm -r lacuna/state lacuna/snapshots");
     let log = std::fs::read_dir(clinic.path("lacuna/log")).unwrap().map(|entry| entry.unwrap().path());
     let log = log.filter(|path| path.extension().is_some_and(|ending| ending == "wal")).min().unwrap();
@@ -58,7 +58,7 @@ pub(crate) async fn an_extract_is_imported_into_another_network(clinic: &mut Cli
     clinic.says(9, &extract("lacuna"), "of the log");
 }
 
-/// A merge and a consent for images alone are imported, extracted with a paper that Notepad saved, and read again.
+/// Imports a merge and an image-only consent, extracts them with a recovery key that Notepad saved, and imports them again.
 async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool: &str) {
     let patient = |id: &str, more: &str| {
         let unit = r#""managingOrganization":{"reference":"Organization/centro"}"#;
@@ -93,7 +93,7 @@ async fn merges_and_purposes_come_back(clinic: &Clinic, mut other: Network, tool
         .output(0, &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()));
     clinic.output(0, "grep -q '\"replaces\"' de-sul/patients.ndjson && grep -q replaced-by de-sul/patients.ndjson");
     clinic.output(0, "grep objection- de-sul/records.ndjson | grep -q inactive");
-    // Under another id, so that the import makes a second consent of it.
+    // The consent gets another id, so that the import creates a second consent from it.
     clinic.output(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >linha");
     let mut consent: serde_json::Value = serde_json::from_slice(&std::fs::read(clinic.path("linha")).unwrap()).unwrap();
     consent["id"] = "copia".into();

@@ -1,4 +1,4 @@
-//! What a node's own archive holds.
+//! The content of a node's own archive.
 
 use super::{Clinic, START};
 use crate::clinic::undo::{cancel, now, shift};
@@ -20,7 +20,7 @@ fn sources(clinic: &Clinic, place: &str) -> Sources {
         .unwrap()
 }
 
-/// On the node without the root key, whose log is purged long before the interval of its archive is over.
+/// Runs on the node without the root key, whose log is purged long before its archive interval ends.
 pub(crate) async fn each_moment_is_rebuilt_as_the_nodes_and_the_versions_had_it(clinic: &Clinic) {
     let (world, software, mut moments) = (&clinic.world, clinic.world.through("centro"), Vec::new());
     for (nth, version) in (0..20).zip(1..) {
@@ -46,7 +46,7 @@ pub(crate) async fn each_moment_is_rebuilt_as_the_nodes_and_the_versions_had_it(
     let mut compared = 0;
     for (digest, at_ms) in moments {
         let (replayed, state, _) = &rebuild(Some(at_ms));
-        // A node may have written something of its own between the two looks.
+        // A node may have written an entry of its own between the two reads.
         if replayed.last.index == digest.applied_index {
             assert_eq!(state.meta().content.as_slice(), digest.content);
             compared += 1;
@@ -59,7 +59,7 @@ pub(crate) async fn each_moment_is_rebuilt_as_the_nodes_and_the_versions_had_it(
     assert!(compared >= 10 && sources.check_loss().unwrap().is_empty(), "{compared}");
 }
 
-/// A head without one key file, as an erasure would leave it.
+/// Uses an archive head that lacks one key file, as an erasure would leave it.
 pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &Clinic) {
     let (world, patient) = (&clinic.world, id());
     let demographics = Some(Demographics { name: "Esquecida Para Sempre".into(), ..Default::default() });
@@ -85,7 +85,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     for (path, bytes) in Catalog::sign(head, old.files, &signer).index_files() {
         place.write(&path, bytes).await.unwrap();
     }
-    // No erasure list names the key, so it is lost.
+    // No erasure list names the key, so it counts as lost.
     let extract = "plantaod extract --from apagado --recovery-file papel.txt";
     clinic.says(9, &format!("{extract} --out recusado"), "the keys of 1 patients");
     clinic.says(0, &format!("{extract} --accept-loss --out sem-uma"), "1 patients have no key");
@@ -99,7 +99,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
 }
 
 pub(crate) async fn a_pause_is_told_and_other_nodes_fill_its_gap(clinic: &mut Clinic) {
-    // More is free than the reserve, and less than twice as much.
+    // Set the reserve so that the free space is between one and two times the reserve.
     let disk = rustix::fs::statvfs(clinic.path("")).unwrap();
     clinic
         .restart("centro", &[&format!("storage.reserve={} MiB", (disk.f_bavail * disk.f_frsize * 2 / 3) >> 20)])

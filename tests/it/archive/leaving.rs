@@ -1,4 +1,4 @@
-//! What a copy lacks is named, and a clinic leaves with everything.
+//! Commands report what a copy lacks, and a clinic can leave with all its data.
 
 use super::Clinic;
 use crate::clinic::undo::amend;
@@ -96,10 +96,10 @@ async fn the_night_changes_nothing(software: &Cluster, export: &Path) {
     assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
 }
 
-/// Gives the folder of the export, and what its import has reported.
+/// Returns the folder of the export, and the report of its import.
 async fn import_the_old_program(clinic: &Clinic) -> (PathBuf, ImportReport) {
     let (export, software) = (clinic.path("antigo"), clinic.world.through("centro"));
-    // As `plantao unit add` makes it: the ids of the import's own rooms derive from the unit's.
+    // Use the unit id that `plantao unit add` would, because the ids of the import's rooms derive from it.
     let id = id_for_label(LabelKind::Unit, "sul").to_wire();
     let unit = Some(v1::Unit { id, slug: "sul".into(), name: "Sul".into(), ..Default::default() });
     software.register_unit(v1::RegisterUnitRequest { header: None, unit }).await.unwrap();
@@ -145,7 +145,7 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     let report = import(&software, &extract, None).await;
     assert_eq!(added(&report), (0, 0), "{report:#?}");
 
-    // In the other history, two patients had other names, and one of them one more note.
+    // In the other timeline, two patients had other names, and one of them had one more note.
     let note = format!(
         r#"{{"resourceType":"Observation","id":"{}","subject":{{"reference":"Patient/{}"}}}}"#,
         id(),
@@ -164,7 +164,7 @@ async fn a_network_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     let report = import(&software, &extract, None).await;
     assert_eq!(added(&report), (0, 0), "{report:#?}");
 
-    // The other history corrected a record that is no resource. Here, a later night has changed a booking.
+    // The other timeline corrected a record that is no FHIR resource. In this one, a later import has changed a booking.
     let [old, new] = ["%PDF-1.4 exame", "%PDF-1.4 certo"].map(|text| format!("$(printf %s '{text}' | base64)"));
     clinic.output(0, &format!("sed -i \"s|{old}|{new}|\" saida/records.ndjson"));
     fs::write(export.join("agenda.csv"), EXPORT[3].1.replace("Confirmado", "Faltou")).unwrap();

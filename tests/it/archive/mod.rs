@@ -1,4 +1,4 @@
-//! Yesterday comes back: from a node's archive, a disk or a bucket, in a drill and for real.
+//! Restores from a node's archive, a disk or a bucket, both in drills and for real.
 
 pub(crate) mod bucket;
 pub(crate) mod copies;
@@ -30,7 +30,7 @@ use std::process::{Child, Output};
 pub(crate) const START: i64 = NOON + 400 * DAY;
 const RECORD_TEXT: &str = "evolução sigilosa da paciente";
 
-/// A network with a day of bookings, a record and an image, and an operator's shell.
+/// A cluster with a day of bookings, a record and an image, and an operator's shell.
 pub(crate) struct Clinic {
     pub(crate) world: World,
     pub(crate) desk: Desk,
@@ -67,7 +67,7 @@ impl Clinic {
         clinic
     }
 
-    /// Every node has archived everything.
+    /// Waits until every node has archived everything.
     pub(crate) async fn flush(&self) {
         for name in ["centro", "jardins", "cofre"] {
             until("an archive to be up to date", || async {
@@ -102,7 +102,7 @@ impl Clinic {
         told(&self.output(code, &format!("{command} -o json")))
     }
 
-    /// The command that restores into a directory of the desk.
+    /// Returns the command that restores into a directory of the desk.
     pub(crate) fn restore(&self, into: &str, flags: &str) -> String {
         let data = self.path(into);
         format!(
@@ -111,7 +111,7 @@ impl Clinic {
         )
     }
 
-    /// Flips a bit in the last file that a pattern of the shell names, and gives the file's name.
+    /// Flips a bit in the last file that matches a shell pattern, and returns the file's name.
     pub(crate) fn damage(&self, pattern: &str) -> String {
         let path = self.path(text(&self.output(0, &format!("ls {pattern} | tail -n 1"))).trim());
         let mut bytes = std::fs::read(&path).unwrap();

@@ -1,7 +1,7 @@
-//! The whole life of a backup, against a model that only remembers what each network held at each moment.
+//! Random sequences of backup operations, checked against a model that only remembers what each cluster held at each moment.
 //!
-//! The promise: whenever `attach` or `verify` ends with 0, a restore from that disk alone gives exactly the state that
-//! they named. `PLANTAO_MODEL_SEEDS=1..20` draws other lives, and `PLANTAO_MODEL_PROGRAMS=DIR` tests other programs.
+//! The promise: whenever `attach` or `verify` exits with 0, a restore from that disk alone gives exactly the state that the
+//! command reported. `PLANTAO_MODEL_SEEDS=1..20` draws other sequences, and `PLANTAO_MODEL_PROGRAMS=DIR` tests other programs.
 
 use crate::first_day::site::Site;
 use crate::support::gallery;
@@ -16,17 +16,17 @@ const PROGRAMS: &str = "PLANTAO_MODEL_PROGRAMS";
 const STEPS: usize = 24;
 const DISKS: usize = 3;
 const SOFTWARE: &str = "plantao --cert software.crt --key software.key -q";
-/// Reads disks, and is no part of any network.
+/// The machine that reads disks. It belongs to no cluster.
 const LAPTOP: &str = "laptop";
 
-/// The network of the clinic, or a rehearsal on a spare machine.
+/// The clinic's real cluster, or a rehearsal on a spare server.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Role {
     Real,
     Spare,
 }
 
-/// Numbers are disks. A step that is not possible at its time does nothing.
+/// One step of a sequence. A number selects a disk. A step that is impossible in the current state does nothing.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Write(Role),
@@ -34,16 +34,16 @@ enum Step {
     TakeOver(Role, usize),
     /// The disk is pulled out during `attach`.
     Pull(usize),
-    /// A snapshot and a chunk become empty or short, or get other bytes.
+    /// A snapshot and a chunk on the disk are emptied, truncated or overwritten.
     Spoil(usize),
     /// Files are copied by hand from one disk to another, which is wiped first.
     Copy(usize, usize),
     Verify(usize),
-    /// The real network gets a second unit and an off-site machine.
+    /// The real cluster gets a second unit and an off-site server.
     Grow,
-    /// Both units get new machines.
+    /// Both units get new servers.
     Replace,
-    /// The network in that role is lost, if there is one, and is restored from a disk.
+    /// The cluster in that role, if there is one, is lost and then restored from a disk.
     Restore(Role, usize, When),
 }
 
@@ -59,7 +59,7 @@ struct State {
     images: usize,
 }
 
-/// What a network held, from old to new. A restored one begins with the moments that it shares with its parent.
+/// A cluster's states over time, oldest first. A restored cluster begins with the states that it shares with its parent.
 #[derive(Clone, Default)]
 struct Timeline(Vec<(i64, State)>);
 
@@ -70,21 +70,21 @@ impl Timeline {
 }
 
 struct Network {
-    /// Its place in `Life::histories`.
+    /// The cluster's index in `Life::histories`.
     history: usize,
     /// Machines by the names of their nodes.
     machines: BTreeMap<&'static str, String>,
-    /// Since when a machine that is never replaced has archived.
+    /// The time since which the off-site server, which is never replaced, has been archiving.
     off_site_since: Option<i64>,
 }
 
 #[derive(Clone, Default)]
 struct Disk {
-    /// The history and the time of the last `attach` that ended with 0.
+    /// The timeline and the time of the last successful `attach`.
     attached: Option<(usize, i64)>,
-    /// Every history that may have written to it.
+    /// Every timeline that may have written to the disk.
     writers: BTreeSet<usize>,
-    /// The history of a later `attach` that was interrupted, perhaps after its head.
+    /// The timeline of a later `attach` that was interrupted, perhaps after it wrote its head.
     pulled: Option<usize>,
     is_spoiled: bool,
 }
@@ -129,7 +129,7 @@ pub(super) fn seeds() -> std::ops::RangeInclusive<u64> {
 }
 
 fn now() -> i64 {
-    // The next write then has a later time than this moment.
+    // Sleep, so that the next write gets a later timestamp than this moment.
     std::thread::sleep(Duration::from_millis(3));
     let now = unix_ms(SystemTime::now());
     std::thread::sleep(Duration::from_millis(3));
@@ -162,7 +162,7 @@ impl Life {
     }
 
     fn draw(&mut self) -> Step {
-        // Trouble needs the same disk again and again.
+        // Favour disk 0, because the interesting failures need several steps on the same disk.
         let disk = [0, 0, 0, 1, 1, 2][self.chance.below(6)];
         let role = if self.networks.contains_key(&Role::Spare) && self.chance.below(2) == 0 {
             Role::Spare
@@ -236,7 +236,7 @@ impl Life {
         );
     }
 
-    /// A patient, and often an image of hers if the network has the two sites that images need.
+    /// Registers a patient, and often adds an image if the cluster has the two sites that images need.
     fn write(&mut self, role: Role) {
         let (office, history) = (self.office(role), self.networks[&role].history);
         let (id, mut state) = (self.name("p"), self.histories[history].at(i64::MAX));
@@ -287,7 +287,7 @@ impl Life {
         }
     }
 
-    /// The JSON of a command, if it ends with 0.
+    /// Runs a command, and returns its JSON output if it exits with 0.
     fn told(&self, machine: &str, command: &str) -> Result<Value, String> {
         let (code, text) = self.site.spawn(machine, &format!("{command} -o json >told.json")).end();
         let told = || serde_json::from_slice(&fs::read(self.site.path(machine).join("told.json")).unwrap()).unwrap();
@@ -322,7 +322,7 @@ impl Life {
 
         let mut named = periods(&told["restore"]["periods"]);
         named.extend(periods(&told["copy"]["periods"]));
-        // The time since the last run is on the disk, or else attach says that it is not and no node has it.
+        // Either the disk covers the time since the last run, or `attach` reports the gap and no node has that data.
         let since_ms = before.attached.filter(|(writer, _)| *writer == history && !before.is_spoiled).map(|(_, ms)| ms);
         let next = timeline.0.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
         let is_lost = |ms: &i64| {
@@ -349,7 +349,7 @@ impl Life {
         self.disks[disk].pulled = Some(history);
     }
 
-    /// Only on a disk of the real network alone, whose node still has every file to send again.
+    /// Damages files, but only on a disk written by the real cluster alone, whose node can still send every file again.
     fn spoil(&mut self, disk: usize) {
         if self.disks[disk].attached.is_some()
             && self.disks[disk].writers == [self.networks[&Role::Real].history].into()
@@ -361,7 +361,7 @@ impl Life {
         }
     }
 
-    /// What the disk's history held up to the disk's end, and the periods that `verify` named, if it ends with 0.
+    /// If `verify` succeeds, returns the model's states up to the disk's end, and the periods that `verify` reported.
     fn verify(&mut self, disk: usize) -> Option<(Timeline, Vec<(i64, i64)>)> {
         let Disk { attached, pulled, is_spoiled, .. } = self.disks[disk].clone();
         let told = self.told(LAPTOP, &format!("plantao backup verify /media/{disk}"));
@@ -391,7 +391,7 @@ impl Life {
         self.write(role);
     }
 
-    /// What the disk alone gives. `extract` reads as a restore does, images included, and needs no machine.
+    /// Reads the state from the disk alone. `extract` reads as a restore does, images included, and needs no server.
     fn read(&mut self, disk: usize, at_ms: Option<i64>) -> Result<State, String> {
         self.checks += 1;
         self.read_with(disk, &at_flag(at_ms))
@@ -456,7 +456,7 @@ fn a_rehearsal_never_wins_unseen_and_each_branch_can_be_restored() {
     let aside = checked["check"]["restore"]["other_histories"][0]["id"].as_str().unwrap();
     assert_eq!(life.read_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
 
-    // As a disk that older programs mixed: both branches went on, and nobody chose.
+    // Simulate a disk that older programs mixed: both timelines continued, and nobody chose one.
     life.site.run(LAPTOP, "rm /media/0/archive/*/heads/*.aside");
     let ours = checked["check"]["restore"]["history"].as_str().unwrap();
     let refusal = life.read_with(0, "").unwrap_err();

@@ -1,4 +1,4 @@
-//! `plantaod restore`: a network from one disk and the paper.
+//! `plantaod restore`: restores a cluster from one disk and the recovery key.
 
 use super::{Clinic, Process, RECORD_TEXT, START};
 use crate::clinic::undo::{agenda, amend, cancel, now, record};
@@ -20,7 +20,7 @@ use std::time::Duration;
 pub(crate) fn what_cannot_be_restored_is_refused_and_leaves_nothing(clinic: &Clinic) {
     std::fs::write(clinic.path("outro.txt"), RecoveryPhrase::generate(&SystemEntropy).to_text().as_bytes()).unwrap();
     clinic.output(0, "cp -r disco forjado && mkdir vazio");
-    // Anybody can encrypt to the network and sign with keys of their own.
+    // Anybody can encrypt to the cluster's public key and sign with keys of their own.
     let forge = async {
         let (place, forger) = (Place::private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
         let real = Survey::of(&place).await.unwrap().catalogs.remove(0);
@@ -79,7 +79,7 @@ pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &Clinic) {
             std::thread::sleep(Duration::from_millis(1));
         }
     }
-    // The last one may have got to its end.
+    // The last run may have finished before it was killed.
     if !clinic.path("morto/identity").exists() {
         clinic.output(0, &command);
     }

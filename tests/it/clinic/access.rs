@@ -1,5 +1,5 @@
-//! Who may do what, on the wire: every role against the table of `domain::access`, and every certificate that is not one
-//! for the port it comes to.
+//! Access control over gRPC: checks every role against the table in `domain::access`, and checks that each port rejects
+//! certificates that are not meant for it.
 
 use crate::support::raw;
 use crate::support::world::{DAY, NOON, World, booking, id};
@@ -34,7 +34,7 @@ fn role_of(kind: Kind) -> Option<Role> {
     })
 }
 
-/// What the deeds below work on, in one unit.
+/// The objects in one unit on which the attempted operations work.
 struct Things {
     unit: Id,
     patient: Id,
@@ -43,8 +43,8 @@ struct Things {
     place: crate::support::world::Place,
 }
 
-/// One deed of each kind that the table tells apart on the public plane. Each is made to fail harmlessly after the right was
-/// looked at, or to do something that is in nobody's way.
+/// One operation for each entry of the access table on the public plane. Each either fails harmlessly after the access check, or
+/// makes a change that disturbs no other operation.
 const DEEDS: [(Module, Action); 32] = [
     (Module::Directory, Action::Create),
     (Module::Patients, Action::Read),
@@ -188,7 +188,7 @@ async fn attempt(who: &Cluster, deed: (Module, Action), on: &Things, n: i64) -> 
     }
 }
 
-/// The computer does not exist, so it belongs to no unit. The rules' own tests try the computers of another unit.
+/// The computer does not exist, so it belongs to no unit. The tests in `domain` cover computers of another unit.
 async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<(), Error> {
     let (header, name) = (None, "nenhum".to_owned());
     let answer = match action {
@@ -214,7 +214,7 @@ async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<
     refused_with(UNKNOWN, answer)
 }
 
-/// Only the page serves restic. No role even gets as far as the check of an account.
+/// Only the web app serves restic, so every role is denied even before the account is checked.
 async fn assert_repositories_are_denied(who: &Cluster, kind: Kind) {
     let answers = [
         who.offer_repositories(wire::OfferRepositoriesRequest::default()).await.map(drop),
@@ -228,7 +228,7 @@ async fn assert_repositories_are_denied(who: &Cluster, kind: Kind) {
     assert_eq!(answers.map(|answer| answer.err().and_then(|error| error.code())), [Some(1001); 7], "{kind}");
 }
 
-/// A refusal by the rule itself shows that the right was there.
+/// Treats a refusal with this code as success, because a business rule is reached only after the access check has passed.
 fn refused_with<T>(code: u32, answer: Result<T, Error>) -> Result<(), Error> {
     answer.map(drop).or_else(|error| if error.code() == Some(code) { Ok(()) } else { Err(error) })
 }
@@ -276,7 +276,7 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
     }
     let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
     for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
-        // Through the other unit's node: rights follow the certificate, not the place.
+        // Connect through the other unit's node, because rights depend on the certificate and not on the node.
         let who = world.network.client(&format!("centro/{kind}/tabela"), &["jardins"]);
         assert_repositories_are_denied(&who, kind).await;
         for (at, on) in things.iter().enumerate() {
@@ -286,14 +286,14 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
                 let expected = match right {
                     Scope::Network => true,
                     Scope::OwnUnit if deed.0 == Module::Backups => true,
-                    // A patient is amended in the unit of the caller.
+                    // Amending a patient counts as an action in the caller's own unit.
                     Scope::OwnUnit => at == 0 || deed == (Module::Patients, Action::Amend),
                     Scope::Nowhere => false,
                 };
                 let (allowed, said) = match attempt(&who, deed, on, n).await {
                     Ok(()) => (true, "done".to_owned()),
                     Err(error) if error.code() == Some(1001) => (false, "denied".to_owned()),
-                    // The amendment of an old version, which shows that the right was there.
+                    // A refusal for a stale version shows that the access check passed.
                     Err(error) if error.code() == Some(1203) => (true, "done".to_owned()),
                     Err(error) => (!expected, error.to_string()),
                 };
@@ -505,7 +505,7 @@ pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhe
     };
     let before = world.listing().await;
 
-    // On the wrong port, a good certificate is told so.
+    // A valid certificate on the wrong port gets an error that says so.
     let (certificate, key) = network.credentials("centro/reception/balcao");
     let status = ClusterServiceClient::new(raw::with_files(network, &certificate, &key, &admin))
         .get_status(GetStatusRequest {})
@@ -525,7 +525,7 @@ pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhe
         .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
 
-    // Of another network, over, not yet begun, signed by itself, without an identity: no connection at all.
+    // The handshake fails if the certificate is foreign, expired, not yet valid, self-signed, or without an identity.
     let cluster = CLUSTER.parse().unwrap();
     let foreign = Authority::create(&cluster, &directory.join("foreign"), SystemTime::now()).unwrap();
     let who = format!("spiffe://{CLUSTER}/unit/rede/integration/software");
@@ -544,14 +544,14 @@ pub(crate) async fn a_certificate_for_another_port_or_network_or_time_gets_nowhe
         assert!(refused.is_err(), "{name} got through: {refused:?}");
     }
     assert!(handshake(None, &public).await.is_err(), "no certificate got through");
-    // The probe itself gets through with a good one, or the refusals above would mean nothing.
+    // The probe must succeed with a valid certificate, or the refusals above would prove nothing.
     let (certificate, key) = network.credentials(crate::support::world::SOFTWARE);
     handshake(Some((&certificate, &key)), &public).await.unwrap();
 
     assert_eq!(world.listing().await, before, "and the node is well");
 }
 
-/// Whether the server at `address` talks to whoever offers this certificate and key, or none.
+/// Whether the server at `address` accepts a client that offers this certificate and key, or none.
 async fn handshake(files: Option<(&Path, &Path)>, address: &str) -> Result<(), String> {
     let (certificate, key) =
         files.map_or((None, None), |(certificate, key)| (Some(certificate.into()), Some(key.into())));

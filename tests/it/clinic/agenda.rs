@@ -1,4 +1,4 @@
-//! Nobody is booked twice: no professional, no room and no patient, through whichever node, in whichever unit.
+//! No professional, room or patient is booked twice, through any node and in any unit.
 
 use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, code};
 use plantao_client::{Error, Id};
@@ -32,12 +32,12 @@ pub(crate) async fn a_taken_slot_is_refused_through_every_node(world: &World) {
     let room = Slot { practitioner_id: here.practitioners[1].to_wire(), ..here.slot(0, late, 30) };
     let refused = held(jardins.book(booking(bruno, room)).await);
     assert_eq!(refused, (ResourceKind::Room, here.rooms[0], holder));
-    // A person is in one place at a time: another unit, professional and room do not help.
+    // A patient can be in only one place at a time, even with another unit, professional and room.
     let refused = held(jardins.book(booking(anna, world.jardins.slot(0, late, 30))).await);
     assert_eq!(refused, (ResourceKind::Patient, anna, holder));
     assert_eq!(world.listing().await, before, "a refusal changed something");
 
-    // Half open: one begins when the other ends.
+    // Intervals are half-open, so a booking may begin when another ends.
     jardins.book(booking(anna, here.slot(0, NOON + 30 * MINUTE, 30))).await.unwrap();
     jardins.book(booking(anna, here.slot(0, NOON - 30 * MINUTE, 30))).await.unwrap();
 }
@@ -77,12 +77,12 @@ pub(crate) async fn an_encaixe_needs_a_right_and_a_reason_and_never_doubles_a_pa
     };
     let before = world.listing().await;
     assert_eq!(code(reception.book(wish(bruno, "dor aguda")).await), 1001);
-    // No program has this right for itself.
+    // No program may overbook on its own authority.
     assert_eq!(code(world.through("centro").book(wish(bruno, "dor aguda")).await), 1001);
     assert_eq!(held(manager.book(wish(anna, "retorno")).await).0, ResourceKind::Patient);
     assert_eq!(world.listing().await, before, "a refusal changed something");
     manager.book(wish(bruno, "dor aguda")).await.unwrap();
-    // And what overlaps an encaixe must be one too.
+    // A booking that overlaps an overbooking (encaixe) must be an overbooking too.
     held(world.through("centro").book(booking(caio, world.centro.slot(0, start, 30))).await);
 }
 
@@ -112,8 +112,8 @@ pub(crate) async fn a_change_of_an_old_version_is_refused(world: &World) {
     assert_eq!(world.listing().await, before, "a refusal changed something");
 }
 
-/// A booking that is moved between a short and a long time all the while is in each page once: a page that were read at several
-/// moments would show it twice, or not at all.
+/// A booking that keeps moving between a short and a long slot must appear exactly once in each page of the agenda. A page that
+/// was read at several moments would show it twice, or not at all.
 pub(crate) async fn a_page_shows_the_agenda_of_one_moment(world: &World) {
     let (centro, jardins) = (world.through("centro"), world.through("jardins"));
     let (start, unit) = (NOON + 5 * DAY, world.centro.unit);

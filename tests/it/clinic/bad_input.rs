@@ -1,4 +1,4 @@
-//! A bad input gets a clear refusal and changes nothing: not a row, not a digest, and the process stays up.
+//! Bad input gets a clear refusal, changes no row or digest, and does not crash the node.
 
 use crate::support::raw;
 use crate::support::world::{DAY, NOON, SOFTWARE, World, booking, code, id};
@@ -37,8 +37,8 @@ fn code_of(status: &Status) -> Option<&str> {
     status.metadata().get(CODE_KEY)?.to_str().ok()
 }
 
-/// The leader's digest once every node has registered its chunk directory and no read note waits any more: from then on
-/// nothing changes by itself.
+/// Returns the leader's digest once every node has registered its chunk directory and no read note is waiting. After that, the
+/// state does not change by itself.
 pub(crate) async fn quiet_digest(world: &World) -> (Vec<u8>, u64) {
     until("all directories and read notes to be in the log", || async {
         for node in world.network.nodes() {

@@ -27,7 +27,7 @@ fn batch(mode: BatchMode, writes: impl IntoIterator<Item = Write>) -> wire::Writ
     wire::WriteBatchRequest { header: None, mode: mode.into(), writes }
 }
 
-/// 0 for a confirmed write.
+/// Returns the error code of each write, or 0 for a confirmed write.
 fn codes(answers: &[Result<Written, Error>]) -> Vec<u32> {
     answers.iter().map(|answer| answer.as_ref().map_or_else(|error| error.code().unwrap(), |_| 0)).collect()
 }
@@ -103,7 +103,8 @@ async fn each_write_has_its_own_answer_and_its_own_right(world: &World) {
     assert_eq!(codes(&reception.write_batch(batch(BatchMode::Each, writes)).await.unwrap()), [1001, 1001, 0]);
 }
 
-/// The later write has the right version by chance, and would change what its sender has never seen.
+/// When a write is refused, a later write that builds on it may still have a matching version by chance, and would change data
+/// that its sender never saw.
 async fn a_write_does_not_outlive_the_refusal_of_its_base(world: &World) {
     let (software, record, other) = (world.through("centro"), id(), id());
     let amend = |seen_version, text: &'static str| {

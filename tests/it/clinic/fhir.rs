@@ -1,4 +1,4 @@
-//! `/fhir`, as programs meet it. The scenes are in `tests/browser`, and the one with the door runs from `first_day::door`.
+//! Tests `/fhir` as programs use it. The scenarios are in `tests/browser`; `first_day::door` runs the one with the gateway.
 
 use super::pages::play_on;
 use crate::cluster::quorum::commands;
@@ -7,7 +7,7 @@ use crate::first_day::site::Site;
 use plantao_test_needs::{has_python, has_tools};
 use serde_json::json;
 
-/// The npm packages lie beside that program.
+/// Whether the stock FHIR clients are installed. Their npm packages are installed beside `proto-loader-gen-types`.
 pub(crate) fn has_clients() -> bool {
     has_tools("node curl proto-loader-gen-types") && has_python("fhirpy, fhirclient")
 }
@@ -58,7 +58,7 @@ fn the_sandbox_prints_a_curl_that_works_and_the_first_booking_runs_as_written() 
     let (site, root) = (Site::new(), plantao_tidy::root());
     let modules = r#""$(dirname "$(command -v proto-loader-gen-types)")/..""#;
     site.run(OFFICE, &format!("cp '{}'/docs/integrate/* . && ln -s {modules} node_modules", root.display()));
-    // The demo stops its pages when this test closes its input, also after a failure.
+    // The demo stops its web apps when this test closes its input, also after a failure.
     let mut demo = site.spawn(OFFICE, "{ plantaod demo --dir demo & cat; kill -INT $!; } | tee demo.txt");
     demo.word_after("Authorization:");
     let printed = site.until(OFFICE, "grep -A3 'export FHIR=' demo.txt", 0, "Patient");

@@ -1,14 +1,13 @@
-//! The times that the node offers are those that it books, and every change of the agenda meets the blocks.
+//! The free times that a node offers are exactly those that it would book, and every change of the agenda respects blocked times.
 
 use crate::support::world::{DAY, MINUTE, NOON, Place, World, booking, id};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self, AppointmentState, ResourceKind, Slot};
 
-/// All drawn times and lengths are multiples of it, so trying each quarter of an hour finds every free time.
+/// All random times and lengths are multiples of a quarter of an hour, so trying each quarter finds every free time.
 const QUARTER: i64 = 15 * MINUTE;
 const QUARTERS: i64 = 16;
 
-/// A seeded source of numbers.
 struct Dice(u64);
 
 impl Dice {
@@ -17,7 +16,7 @@ impl Dice {
         (self.0 >> 33) as usize % end
     }
 
-    /// Any professional, in a room of this unit.
+    /// Draws a slot with any professional, in a room of this unit.
     fn slot(&mut self, places: &[Place], unit: usize, opens_ms: i64) -> Slot {
         let (start_ms, minutes) = (opens_ms + self.below(14) as i64 * QUARTER, 15 + 15 * self.below(5) as i64);
         let practitioner_id = places[self.below(3)].practitioners[0].to_wire();

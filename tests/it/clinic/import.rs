@@ -1,4 +1,4 @@
-//! Patients under the labels of their sources, on real nodes: whose id says nothing, and whose chart stays their own.
+//! Imported patients on real nodes: an id does not reveal the source's label, and a chart stays with its own patient.
 
 use crate::support::world::{SOFTWARE, World};
 use plantao_client::id::{Id, LabelKind, id_for_label};
@@ -29,14 +29,14 @@ pub(crate) async fn the_id_of_a_patient_does_not_tell_the_label(world: &World) {
     };
     let software = world.network.client(SOFTWARE, &["centro", "jardins"]);
     assert!(software.register_patient(register(ids[0])).await.unwrap().changed);
-    // A program of the first version registers the hash of the label. Whoever had a chart before keeps it.
+    // A program of the first version uses the label's hash as the id. A patient who already had a chart keeps it.
     assert!(software.register_patient(register(public)).await.unwrap().changed);
     assert_eq!(software.patient_ids(&label, LINEARIZABLE).await.unwrap(), [ids[0]]);
     let older = ["11-2-b".to_owned()];
     let public = id_for_label(LabelKind::Patient, &older[0]);
     assert!(software.register_patient(register(public)).await.unwrap().changed);
     assert_eq!(software.patient_ids(&older, LINEARIZABLE).await.unwrap(), [public]);
-    // A UUID is itself.
+    // A label that is a UUID is used as the id.
     assert_eq!(software.patient_ids(&[public.to_string()], LINEARIZABLE).await.unwrap(), [public]);
     for bad in [Vec::new(), vec![String::new()], vec!["a\nb".to_owned()], vec!["x".repeat(161)]] {
         let request = plantao_proto::public::v1::ResolvePatientLabelsRequest { read: None, labels: bad };

@@ -1,4 +1,4 @@
-//! The node's side of an import, through raw calls: what it tells of a source's items, what it marks, and what an undo takes back.
+//! The node's side of an import, through raw calls: comparing a source's items, marking imported items, and undoing an import.
 
 use crate::support::gallery::{dicom, image, put};
 use crate::support::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, code, id};
@@ -47,7 +47,7 @@ async fn compare(cluster: &Cluster, query: wire::ItemQuery) -> wire::ItemFinding
     cluster.compare_items(request).await.unwrap().findings.remove(0)
 }
 
-/// Whether it is the same, and whether the staff changed it.
+/// Returns whether the stored item equals the query's, and whether staff have changed it.
 async fn verdict(cluster: &Cluster, query: wire::ItemQuery) -> (bool, bool) {
     let found = compare(cluster, query).await;
     assert!(found.exists, "{found:?}");

@@ -1,4 +1,4 @@
-//! The pages of a network that was installed by the manual. The scenes are in `tests/browser`.
+//! The web apps of a cluster that was installed as the manual says. The scenarios are in `tests/browser`.
 
 use plantao_test_needs::has_tools;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ fn play(scene: &str, needs: &str) {
     }
 }
 
-/// For a scene that ends with a unit which only reads.
+/// Plays a scenario that ends with a read-only unit.
 fn play_without_provisional_work(scene: &str) {
     if has_tools(BROWSER) {
         let mut site = Site::new();
@@ -25,7 +25,7 @@ fn play_without_provisional_work(scene: &str) {
     }
 }
 
-/// `more` adds to the scene's `world.json`.
+/// Plays a browser scenario on `site`. `more` is added to the scenario's `world.json`.
 #[expect(clippy::print_stdout, reason = "a scene prints its figures")]
 pub(crate) fn play_on(mut site: Site, scene: &str, more: serde_json::Value) {
     let mut world = serde_json::json!({
@@ -126,7 +126,7 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
     site.join(site.spawn("centro", "plantao member add jardins"), "jardins", "--page-host jardins.example");
     for unit in ["centro", "jardins"] {
         site.run("centro", &format!("plantao unit add {unit} --name Unidade"));
-        // A node learns the address of its page from the page's first call, a moment after `join` has ended.
+        // A node learns its web app's address from the web app's first call, a moment after `join` has ended.
         let deadline = Instant::now() + plantao_tests::wait::PATIENCE;
         for attempt in 0.. {
             let invite = format!("plantao person invite de.{unit}.{attempt} --name Ana --role reception --unit {unit}");

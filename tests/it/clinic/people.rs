@@ -1,4 +1,4 @@
-//! Calls that name a person, without a page.
+//! Calls on behalf of a person, made without the web app.
 
 use crate::cluster::machine::FAKETIME;
 use crate::first_day::site::Site;

@@ -1,4 +1,4 @@
-//! A retry is harmless: one request id is done once, whichever nodes are asked, and never for another content.
+//! Retries are safe: a request id takes effect once, through any node, and cannot be reused for different content.
 
 use crate::support::world::{DAY, MINUTE, NOON, World, booking, code};
 use plantao_client::Id;
@@ -24,7 +24,7 @@ pub(crate) async fn a_repeated_request_gets_its_first_answer(world: &World) {
         let again = client.book(request.clone()).await.unwrap();
         assert_eq!((again.version, again.changed), (first.version, first.changed), "the stored answer");
     }
-    // The answer to a refused request is as fixed: the slot is free meanwhile, and it stays refused.
+    // A refusal is stored too: the retry is still refused although the slot has become free.
     let mut refused = booking(world.patients[1], world.centro.slot(0, NOON + 10 * DAY, 30));
     refused.header = header(5 * MINUTE);
     assert_eq!(code(centro.book(refused.clone()).await), 1204);
@@ -45,7 +45,7 @@ pub(crate) async fn a_request_has_a_time_of_its_own(world: &World) {
     let mut request = booking(world.patients[0], world.centro.slot(0, NOON + 11 * DAY, 30));
     request.header = header(30 * MINUTE);
     assert_eq!(code(centro.book(request.clone()).await), 1103);
-    // Sent once all the same: by which clock it is late is for the network to say.
+    // The client still sends an expired request once, because only the cluster's clock decides whether it is late.
     request.header = header(-MINUTE);
     assert_eq!(code(centro.book(request).await), 1101);
     assert_eq!(world.listing().await, before);

@@ -1,5 +1,5 @@
-//! A stolen disk, or whoever keeps the off-site copy, reads nothing about a patient; and whoever holds the paper passphrase
-//! reads everything back from that copy alone.
+//! Neither a thief of a disk nor the host of the off-site copy can read anything about a patient. The holder of the recovery key
+//! can read everything from that copy alone.
 
 use crate::support::world::{DAY, NOON, PEOPLE, World, booking, id};
 use plantao_client::Id;
@@ -14,10 +14,10 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::time::Duration;
 
-/// What went in, as it must come out: path below the extracted directory → bytes.
+/// The stored documents that an extract must reproduce, by path below the extracted directory.
 type Documents = BTreeMap<String, Vec<u8>>;
 
-/// The sample clinic beside the repository where it is there, else a small one of ours.
+/// Reads the sample clinic beside the repository if it exists, and otherwise uses a small built-in one.
 fn sample(file: &str, at_most: usize) -> Vec<String> {
     let path = root().join("../shared/data/clinic").join(file);
     match std::fs::read_to_string(path) {
@@ -40,7 +40,7 @@ fn strings<'a>(value: &'a Value, found: &mut Vec<&'a str>) {
     }
 }
 
-/// What tells of a person in a document: free text, no code, no address of a code list, no id and no date.
+/// Returns the strings of a document that could identify a person: free text, but no code, code system URL, id or date.
 fn telling(document: &Value) -> Vec<&str> {
     let mut found = Vec::new();
     strings(document, &mut found);
@@ -48,7 +48,7 @@ fn telling(document: &Value) -> Vec<&str> {
     found.into_iter().filter(free).collect()
 }
 
-/// What a node's metrics port says.
+/// Fetches a node's metrics.
 pub(crate) fn metrics(address: &str) -> Vec<u8> {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
@@ -58,7 +58,7 @@ pub(crate) fn metrics(address: &str) -> Vec<u8> {
     answer
 }
 
-/// Brings people and records in, and gives the strings that must not be found and the documents that must.
+/// Stores people and records. Returns a scanner for strings that must not leak, and the documents that an extract must give.
 async fn fill(world: &World) -> (Scanner, Documents) {
     let software = world.through("centro");
     let (mut scanner, mut documents) = (Scanner::default(), Documents::new());
@@ -109,7 +109,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
                 documents.insert(format!("patients/{patient}"), line.into_bytes());
                 patients.push(patient);
             }
-            // A CPF of the made-up people.
+            // The only expected refusal is a CPF that one of the test's invented people already has.
             Err(error) => assert_eq!(error.code(), Some(1211), "{error}"),
         }
     }
@@ -129,7 +129,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
         software.add_record(request).await.unwrap();
         documents.insert(format!("records/{record}"), line.into_bytes());
     }
-    // Bytes that are no text, and an amendment, whose last version counts.
+    // Also store binary content, and an amendment whose last version must be extracted.
     let record = id();
     let request = wire::AddRecordRequest {
         header: None,
@@ -181,7 +181,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
     (scanner, documents)
 }
 
-/// First of all: would it be found?
+/// Checks that the scanner finds plaintext at all, so that finding nothing means something.
 fn prove_the_scanner(scanner: &Scanner, directory: &Path) {
     let (name, ..) = PEOPLE[1];
     let little: Vec<u8> = name.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -232,7 +232,7 @@ pub(crate) async fn no_file_log_or_metric_tells_of_a_patient(world: &mut World) 
     }
 }
 
-/// Its data directory and its storage key, carried elsewhere, and the paper passphrase; nothing else.
+/// Extracts with only a copy of the off-site node's data directory, its storage key, and the recovery key.
 fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
     let elsewhere = tempfile::tempdir().unwrap();
     let cofre = world.network.node("cofre");
@@ -256,7 +256,7 @@ fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
         ];
         world.network.run("extract", cofre, &arguments)
     };
-    // Another network's paper.
+    // Try the recovery key of another cluster.
     let other = elsewhere.path().join("other.txt");
     let phrase = plantao_node_store::crypto::RecoveryPhrase::generate(&plantao_node_base::entropy::SystemEntropy);
     std::fs::write(&other, phrase.to_text().as_bytes()).unwrap();

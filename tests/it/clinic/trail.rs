@@ -1,4 +1,4 @@
-//! What happened is told: to another screen at once and exactly, and to the auditor whatever it was.
+//! Every change reaches watchers promptly and exactly once, and every action reaches the audit trail.
 
 use crate::support::raw;
 use crate::support::world::{DAY, NOON, World, booking, id};
@@ -33,7 +33,7 @@ pub(crate) async fn another_screen_sees_each_booking_once_and_in_order(world: &W
         |n: i64| booking(world.patients[0], world.jardins.slot(0, start + n * 60 * crate::support::world::MINUTE, 30));
     let first = centro.book(book(0)).await.unwrap();
 
-    // The watch stands on one node, the bookings come through the other.
+    // The watch is on one node, and the bookings go through the other.
     let watching = tokio::spawn({
         let jardins = jardins.clone();
         async move { changes(&jardins, first.index, unit, 5).await }
@@ -46,7 +46,7 @@ pub(crate) async fn another_screen_sees_each_booking_once_and_in_order(world: &W
     assert_eq!(seen.iter().map(|change| change.index).collect::<Vec<_>>(), wanted);
     assert!(seen.iter().all(|change| change.unit_id == unit.to_wire() && change.module() == wire::Module::Agenda));
 
-    // Whoever comes back at an index, to another node, is told the same from there on.
+    // A watcher that resumes at an index on another node gets the same changes from there on.
     let again = changes(&centro, wanted[2], unit, 3).await;
     assert_eq!(again, seen[2..]);
     a_watch_begins_at_the_next_index_and_not_beyond(&[&centro, &jardins], wanted[4]).await;
@@ -54,13 +54,13 @@ pub(crate) async fn another_screen_sees_each_booking_once_and_in_order(world: &W
     one_caller_has_at_most_64_watches_at_a_node(world).await;
 }
 
-/// What a watch from `from_index` on says first.
+/// Returns the first event of a watch from `from_index`.
 async fn first_of(cluster: &Cluster, from_index: u64) -> Result<WatchEvent, WatchError> {
     let mut stream = Box::pin(cluster.watch(wire::WatchRequest { from_index, ..Default::default() }));
     timeout(PATIENCE, stream.next()).await.expect("a word in time").expect("no end")
 }
 
-/// After a quorum recovery the log may end before what a program has seen: it must hear so instead of waiting for ever.
+/// After a quorum recovery the log may end before an index that a program has seen. The watch must fail, not wait for ever.
 async fn a_watch_begins_at_the_next_index_and_not_beyond(nodes: &[&Cluster], last: u64) {
     for cluster in nodes {
         let next = first_of(cluster, last + 1).await;
@@ -137,7 +137,7 @@ pub(crate) async fn whoever_reads_a_record_is_in_the_trail(world: &World) {
         let identity = format!("spiffe://{}/unit/{who}", plantao_tests::network::CLUSTER);
         identity.parse::<plantao_client::identity::Identity>().unwrap().actor_id()
     };
-    // Of the version that was shown: a node that had an older one when it was asked has noted that as well.
+    // Match on the version that was read, because a node that still had an older version has recorded that read too.
     let entry_of = |who: [u8; 16], version: u32| {
         let auditor = auditor.clone();
         async move {
@@ -148,7 +148,7 @@ pub(crate) async fn whoever_reads_a_record_is_in_the_trail(world: &World) {
             entries.iter().find(is_it).cloned().ok_or_else(|| format!("{} other entries", entries.len()))
         }
     };
-    // From the node's journal into the log, and so to the other unit.
+    // The read's note travels from the node's journal into the log, and so reaches the other unit.
     let entry = until("the read in the trail", || entry_of(actor("centro/clinician/consultorio-7"), 2)).await;
     assert_eq!((entry.refusal, entry.module()), (0, wire::Module::Records));
     assert_eq!(entry.patient_id, world.patients[1].to_wire());
@@ -162,7 +162,7 @@ pub(crate) async fn whoever_reads_a_record_is_in_the_trail(world: &World) {
     }
 }
 
-/// More than one page of them, written in another order.
+/// Uses more than one page of records, written in a different order than they were authored.
 pub(crate) async fn all_records_of_a_patient_come_by_authored_time_and_each_is_in_the_trail(world: &World) {
     const COUNT: i64 = 130;
     let (software, patient) = (world.through("centro"), world.patients[1]);
@@ -201,7 +201,7 @@ pub(crate) async fn health_and_metrics_tell_what_they_should(world: &World) {
     let (certificate, key) = world.network.credentials(crate::support::world::SOFTWARE);
     for node in world.network.nodes() {
         let channel = crate::support::raw::with_files(&world.network, &certificate, &key, &node.public());
-        // A sealed node refuses every write and every record: programs are to go elsewhere.
+        // A node without the root key refuses every write and every record, so its health check must send programs elsewhere.
         let serves = if node.spec().keyed { 1 } else { 2 };
         let health = |service: &str| {
             let request = [&[10, service.len() as u8], service.as_bytes()].concat();
@@ -214,7 +214,7 @@ pub(crate) async fn health_and_metrics_tell_what_they_should(world: &World) {
             assert_eq!(&answer[..], [8, expected], "{}: {service}", node.name());
         }
         assert!(health("plantao.admin.v1.ClusterService").await.is_err(), "a service of another port");
-        // The gauges of copies appear with a node's first look at what it should hold.
+        // The gauges of copies appear only after a node's first check of what it should hold.
         until("every described metric is served", || async {
             let text = String::from_utf8(crate::clinic::secrecy::metrics(&node.metrics())).unwrap();
             let names = plantao_node_data::metrics::ALL.iter().map(|(name, ..)| *name);
@@ -225,7 +225,7 @@ pub(crate) async fn health_and_metrics_tell_what_they_should(world: &World) {
     }
 }
 
-/// `error` means that a person must act; in a healthy network nobody must.
+/// The log level `error` means that a person must act, so a healthy cluster logs no error.
 pub(crate) fn nobody_had_to_be_woken(world: &World) {
     for node in world.network.nodes() {
         let log = world.network.log(node.name());

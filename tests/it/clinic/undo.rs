@@ -1,5 +1,5 @@
-//! Somebody changed what should have stayed, with a good certificate. It comes back: once, as it was, with what was made since
-//! still there. `first_day/undo.rs` follows the runbook.
+//! A client with a valid certificate makes unwanted changes. An undo restores the earlier data exactly once, and keeps what
+//! others wrote since. `first_day/undo.rs` follows the runbook.
 
 use crate::support::world::{DAY, MINUTE, NOON, TOOL, World, appointments, booking, id};
 use plantao_client::services::LINEARIZABLE;
@@ -12,11 +12,11 @@ use std::process::{Command, Output};
 use std::time::{Duration, SystemTime};
 
 const START: i64 = NOON + 300 * DAY;
-/// Who does the damage, and who repairs it.
+/// The identities that do the damage and that repair it.
 const CULPRIT: &str = "rede/integration/descuidado";
 const REPAIR: &str = "rede/integration/reparo";
 
-/// The tool with these words, as somebody who works there.
+/// Runs the CLI with these arguments, as the identity `who`.
 fn tool(world: &World, who: &str, words: &[&str]) -> Output {
     command(world, who, words).output().unwrap()
 }
@@ -37,7 +37,7 @@ fn json(world: &World, who: &str, code: i32, words: &[&str]) -> Value {
     told(&output)
 }
 
-/// A time of the network that everything until now belongs to, and nothing after.
+/// Returns a cluster time that is after all writes so far and before all later ones.
 pub(crate) async fn now(world: &World) -> String {
     let software = world.through("centro");
     let page = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
@@ -152,7 +152,7 @@ pub(crate) async fn what_one_certificate_did_is_undone_and_nothing_else(world: &
     assert!(plan.to_string().contains("Iracema Tupinambá Furtado") && plan.to_string().contains("XXXX"), "{plan}");
     assert_ne!(record(world, records[0]).await, b"{}", "a plan writes nothing");
 
-    // Reception sees what it may not repair, and who may.
+    // Reception's plan shows what it may not repair, and who may.
     let seen = json(world, "centro/reception/balcao", 0, &[&["undo", "plan"], &scope[..]].concat());
     assert_eq!((&seen["denied"][0]["module"], &seen["denied"][0]["count"]), (&"records".into(), &3.into()), "{seen}");
     assert!(seen["denied"][0]["roles"].to_string().contains("clinician"), "{seen}");
@@ -202,7 +202,7 @@ pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
         assert_eq!(output.status.code(), Some(exit), "{words:?}: {}", text(&output));
         assert!(text(&output).contains(said), "{words:?}: {}", text(&output));
     }
-    // Nothing changed since: no fault.
+    // An undo with nothing to undo succeeds.
     let at = now(world).await;
     let nothing = json(world, REPAIR, 0, &["undo", "plan", "--unit", "jardins", "--at", &at]);
     assert_eq!(nothing["items"], Value::Array(Vec::new()));
@@ -210,7 +210,7 @@ pub(crate) async fn a_restore_that_makes_no_sense_is_refused(world: &World) {
     assert_eq!(operator.status.code(), Some(8), "{}", text(&operator));
 }
 
-/// The old slot was given to somebody else meanwhile: that booking stays, and the other is listed.
+/// The old slot was given to another patient in the meantime. That booking stays, and the undo lists the conflict.
 pub(crate) async fn a_slot_that_was_given_away_is_a_conflict(world: &World) {
     let day = START + 10 * DAY;
     let ids = book_day(world, day, 3).await;
@@ -229,7 +229,7 @@ pub(crate) async fn a_slot_that_was_given_away_is_a_conflict(world: &World) {
     assert_eq!((&conflict["id"], &conflict["holder_appointment_id"]), (&ids[0].to_string().into(), &holder.into()));
 }
 
-/// Two people press the button at the same moment.
+/// Two people run the same undo at the same moment.
 pub(crate) async fn two_restores_at_once_do_everything_once(world: &World) {
     let day = START + 20 * DAY;
     let ids = book_day(world, day, 16).await;

@@ -1,5 +1,5 @@
-//! What a node does not know in a request is refused, never dropped: on every service of the public and admin plane, at
-//! every depth. Between nodes it is read over, or a network could not be upgraded node by node.
+//! A node refuses a request with unknown content and never drops that content, on every service of the public and admin planes
+//! and at every depth. Between nodes, unknown content is skipped, or a rolling upgrade would be impossible.
 
 use crate::clinic::bad_input::quiet_digest;
 use crate::support::raw;
@@ -13,7 +13,7 @@ use prost::Message;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
-/// Field 1007, with a word that no answer may repeat.
+/// An unknown field 1007, whose content no response may echo.
 const LATER: &[u8] = b"\xfa\x3e\x07segredo";
 
 fn with(message: &impl Message, more: &[u8]) -> Bytes {
@@ -53,7 +53,7 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
         ..booking(world.patients[0], world.centro.slot(0, NOON + 90 * crate::support::world::DAY, 30))
     };
 
-    // A whole request, and one field more: at the top, and inside of what it holds.
+    // Each case is a valid request with one extra field, at the top level or in a nested message.
     for (path, body, words) in [
         ("/plantao.public.v1.AgendaService/Book", with(&good, LATER), "field 1007 of BookRequest is not known"),
         ("/plantao.public.v1.AgendaService/Book", with(&good, &inside(4, LATER)), "field 1007 of Slot"),
@@ -112,7 +112,7 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
         refused(&channel, path, body, words).await;
     }
 
-    // A value of an enumeration that could only be guessed; alone, in a list, and deeper.
+    // Each case has an unknown enum value: in a single field, in a list, or in a nested message.
     let consent = wire::GrantConsentRequest { purposes: vec![1, 77], ..Default::default() };
     let local = wire::ReadOptions { consistency: 9, ..Default::default() };
     for (path, body, words) in [
@@ -144,7 +144,7 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
     ] {
         refused(&channel, path, body, words).await;
     }
-    // A value that is known and means nothing here is refused by the service.
+    // A known enum value that is meaningless here is refused by the service itself.
     let unspecified = wire::ChangeAppointmentStateRequest {
         header: Some(header),
         appointment_id: id().to_wire(),
@@ -184,7 +184,7 @@ pub(crate) async fn what_a_node_does_not_know_is_refused(world: &World) {
     .await;
 
     assert_eq!(quiet_digest(world).await, before, "something changed");
-    // What was refused for its one field more is taken without it, under the same request id.
+    // The request that was refused for its extra field succeeds without it, under the same request id.
     raw::call(channel, "/plantao.public.v1.AgendaService/Book", good.encode_to_vec().into()).await.unwrap();
 }
 

@@ -1,5 +1,5 @@
-//! Addresses change, and people mistype them. A node that starts with another address is found again by itself, also when two
-//! swapped theirs and one of them led; a new node is told of a wrong one before its token is spent.
+//! Addresses change, and people mistype them. The cluster finds a node that starts with a new address, even when two nodes swap
+//! addresses and one of them was the leader. A new node learns that its address is wrong before its token is spent.
 
 use crate::support::world::{PROGRAM, World, id};
 use plantao_node_local::local_network::NodeSpec;
@@ -16,7 +16,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// For addresses that no node of the network was given by the harness: it counts upwards from 1.
+/// The first address number that is safe to use, because the harness assigns numbers upwards from 1.
 const FREE: u8 = 251;
 
 /// The value of a key in a node's configuration.
@@ -32,7 +32,7 @@ fn set(network: &Network, node: &str, key: &str, new: &str) {
     fs::write(path, config.replace(&format!("{key} = \"{old}\""), &format!("{key} = \"{new}\""))).unwrap();
 }
 
-/// Waits until every running node says that the members are to be called there, and all have the same content.
+/// Waits until every running node reports these member addresses, and all nodes have the same content.
 async fn members_are_at(network: &Network, expected: &BTreeMap<&str, String>) {
     for node in network.nodes().iter().filter(|node| node.pid().is_some()) {
         until("the new addresses", || async {
@@ -86,7 +86,7 @@ pub(crate) async fn nodes_that_swap_addresses_find_each_other_also_the_leader(wo
     write(world, "centro").await;
 }
 
-/// Each moves on to the next one's, so nobody is there to tell anybody.
+/// Each node takes the next node's address, so no node is left at its known address.
 pub(crate) async fn nodes_that_all_move_on_find_each_other(world: &mut World) {
     let network = &mut world.network;
     let names = ["centro", "jardins", "cofre"];
@@ -131,7 +131,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
     let identity = ["--certificate", certificate.to_str().unwrap(), "--key", key.to_str().unwrap()];
     let refused = network.run("join", network.node("moema"), &[arguments, identity].concat());
     assert!(!refused.status.success() && text(&refused).contains("PLT-2625"), "{}", text(&refused));
-    // Outside a trial, a unit with its keys on the disk gets only as far with --no-lock.
+    // Outside a trial, a unit with its keys on the disk reaches the address check only with `--no-lock`.
     let real = ["--call-later", "--set", "listen.peer=0.0.0.0:7402"];
     for (flag, words) in [(&[][..], "where a thief finds them"), (&["--no-lock"], "PLT-2625")] {
         let refused = network.run("join", network.node("moema"), &[&arguments[..], &identity, &real, flag].concat());
@@ -139,7 +139,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
     }
     set(network, "moema", "name", "moema");
     network.join(at, &token).await.unwrap();
-    // It was called where it was when it joined, and starts elsewhere.
+    // The node joined at one address, and starts at another.
     let new = address(FREE + 2, 7402).to_string();
     set(network, "moema", "peer_address", &new);
     set(network, "moema", "peer", &new);
@@ -149,7 +149,7 @@ pub(crate) async fn a_new_node_is_refused_with_its_token_unspent(world: &mut Wor
     members_are_at(network, &expected).await;
 }
 
-/// Starts a node and reads what it says until a line has these words.
+/// Starts a node and reads its output until a line contains `words`.
 fn says(config: &Path, setting: &str, words: &str) -> std::process::Child {
     let mut child = Command::new(PROGRAM)
         .args(["run", "--config", config.to_str().unwrap(), "--set", setting])
@@ -172,7 +172,7 @@ pub(crate) async fn a_node_waits_for_what_comes_late(world: &mut World) {
     let (config, keys) =
         (network.node("jardins").config().to_owned(), network.node("jardins").directory().join("keys"));
     let away = keys.with_file_name("not-mounted");
-    // Of a block for documentation, which no computer has.
+    // This address is reserved for documentation, so no computer has it.
     let mut waiting = says(&config, "listen.public=192.0.2.1:7400", "plantaod waits: listen.public");
     let probe = network.run("probe", network.node("jardins"), &[]);
     assert_eq!(probe.status.code(), Some(1), "{}", text(&probe));
@@ -212,14 +212,14 @@ pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open
     let said = text(&refused);
     assert!(!refused.status.success() && said.contains("setpriv --reuid=65534"), "{said}");
     assert!(said.contains("chown -R root: "), "{said}");
-    // A command on the stopped node is done, and leaves nothing of root's.
+    // A command run as root on the stopped node succeeds, and leaves no files owned by root.
     let shown = network.run("inspect", network.node("cofre"), &[]);
     assert!(shown.status.success(), "{}", text(&shown));
     let data = network.node("cofre").data_dir().to_owned();
     let of_root = Command::new("find").arg(&data).args(["-uid", "0"]).output().unwrap();
     assert_eq!(text(&of_root), "");
 
-    // What an older version left behind.
+    // Simulate a root-owned directory that an older version left behind.
     chown(data.join("log"), Some(0), Some(0)).unwrap();
     let parent = network.directory().to_owned();
     for path in parent

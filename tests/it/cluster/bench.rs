@@ -1,4 +1,4 @@
-//! `plantao bench` writes patients that nobody can delete, so it runs only where every node says that the network is a trial.
+//! `plantao bench` writes patients that nobody can delete, so it runs only if every node reports that the cluster is a trial.
 
 use crate::support::world::{SOFTWARE, TOOL, World};
 use plantao_client::config::{Context, Contexts};
@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::process::Command;
 use tokio::time::timeout;
 
-/// A measurement of one second by the tool, as a person with both identities runs it; `nodes` are those that are asked.
+/// Runs `plantao bench` for one second against `nodes`, with both identities that it needs.
 async fn bench(world: &World, nodes: &[&str], language: &str) -> Output {
     let network = &world.network;
     let ((cert, key), (admin_cert, admin_key)) =

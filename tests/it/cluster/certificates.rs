@@ -1,5 +1,5 @@
-//! Certificates change while the network works: renewed by its own nodes, taken back within a minute, put under another
-//! root without a lost or failed write; and when all of them have expired, the way back is the one in the manual.
+//! Certificates change while the cluster works: nodes renew them, a revocation takes effect within a minute, and the root changes
+//! without a lost or failed write. When all certificates have expired, the manual's procedure recovers the cluster.
 
 use crate::support::world::{SOFTWARE, TOOL, World, id};
 use futures_util::future::join_all;
@@ -22,7 +22,7 @@ use tokio::time::timeout;
 
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 const OPERATOR: &str = "rede/operator/plantao";
-/// A run of the tool asks and waits for several nodes, one after the other.
+/// The timeout is long, because one run of the CLI waits for several nodes in turn.
 const TOOL_PATIENCE: Duration = Duration::from_secs(120);
 
 fn authority_dir(world: &World) -> PathBuf {
@@ -33,8 +33,8 @@ fn authority(world: &World) -> Authority {
     Authority::open(&authority_dir(world)).unwrap()
 }
 
-/// Runs `plantao pki …` as the operator, with every node's admin plane; gives the exit code, the document and what was
-/// said.
+/// Runs `plantao pki …` as the operator, against every node's admin plane. Returns the exit code, the JSON document and the
+/// printed text.
 async fn pki(world: &World, arguments: &[&str]) -> (Option<i32>, Value, String) {
     let (certificate, key) = world.network.credentials(OPERATOR);
     let mut tool = Command::new(TOOL);
@@ -49,7 +49,7 @@ async fn pki(world: &World, arguments: &[&str]) -> (Option<i32>, Value, String) 
     (output.status.code(), document, plantao_tests::network::text(&output))
 }
 
-/// The same until it ends well: a node may be slow to answer, and what is done stays.
+/// Retries `pki` until it succeeds. A node may be slow to respond, and finished steps are not undone.
 async fn pki_done(world: &World, arguments: &[&str]) -> Value {
     until(&format!("{arguments:?}"), || async {
         match pki(world, arguments).await {
@@ -86,7 +86,7 @@ fn patient(world: &World, patient: Id) -> RegisterPatientRequest {
     }
 }
 
-/// Ids of all patients, as one node has them.
+/// Returns the ids of all patients on one node.
 async fn patients(world: &World, node: &str) -> BTreeSet<Vec<u8>> {
     let software = world.through(node);
     let (mut found, mut token) = (BTreeSet::new(), Default::default());
@@ -101,7 +101,7 @@ async fn patients(world: &World, node: &str) -> BTreeSet<Vec<u8>> {
     }
 }
 
-/// The words of `plantao-renew.service` behind `plantao pki`, without those that a test has of its own.
+/// Returns the arguments after `plantao pki` in `plantao-renew.service`, without those that the test supplies itself.
 fn nightly() -> Vec<&'static str> {
     let unit = include_str!("../../../deploy/systemd/plantao-renew.service");
     let line = unit.lines().find_map(|line| line.strip_prefix("ExecStart=/usr/bin/plantao pki ")).unwrap();
@@ -109,19 +109,19 @@ fn nightly() -> Vec<&'static str> {
     line.split(' ').filter(|word| !own(word)).collect()
 }
 
-/// Each node has another certificate afterwards, for a key that it made itself, and nobody noticed.
+/// Afterwards each node has a new certificate for a key that it generated itself, and no client was disturbed.
 pub(crate) async fn nodes_renew_where_the_authority_is_kept(world: &World) {
     let mut before = Vec::new();
     for node in ALL {
         before.push((shown(world, node).await, fs::read(world.network.node(node).tls_dir().join("node.key")).unwrap()));
     }
-    // Nothing is due, so nothing is touched; nor by what the timer runs each night, in its window or not.
+    // No certificate is due, so neither this command nor the nightly timer's command changes any, inside or outside its window.
     pki_done(world, &["renew", "--nodes", "--yes"]).await;
     let nightly = nightly();
     assert!(nightly.contains(&"--window") && nightly.contains(&"--nodes"), "{nightly:?}");
     pki_done(world, &nightly).await;
     assert_eq!(shown(world, "centro").await.serial, before[0].0.serial);
-    // Without a terminal it does not ask.
+    // Without a terminal, the command cannot ask for confirmation and fails.
     let (code, _, said) = pki(world, &["renew", "--nodes", "--now"]).await;
     assert_eq!(code, Some(2), "{said}");
     assert!(said.contains("--yes"), "{said}");
@@ -142,7 +142,7 @@ pub(crate) async fn nodes_renew_where_the_authority_is_kept(world: &World) {
     until("a write", || async { software.register_patient(patient(world, id())).await }).await;
 }
 
-/// Every node refuses it, and the other operator's eyes see which nodes know.
+/// Every node refuses the revoked certificate, and another operator can see which nodes know of the revocation.
 pub(crate) async fn a_lost_key_is_worth_nothing_on_any_node(world: &World) {
     let lost = "rede/integration/perdida";
     for node in ALL {
@@ -165,7 +165,7 @@ pub(crate) async fn a_lost_key_is_worth_nothing_on_any_node(world: &World) {
                 .await
             {
                 Ok(Ok(_)) => Err("it is let in"),
-                // Refused, or still trying to get in.
+                // The client is either refused or still trying to connect.
                 Ok(Err(_)) | Err(_) => Ok(()),
             }
         })
@@ -176,7 +176,7 @@ pub(crate) async fn a_lost_key_is_worth_nothing_on_any_node(world: &World) {
     until("the others to go on", || async { software.register_patient(patient(world, id())).await }).await;
 }
 
-/// Writes without a pause, each with its own retries; what was acknowledged is kept, and so is what failed for good.
+/// A continuous write load with retries. It records the acknowledged writes and the permanent failures.
 struct Load {
     client: Arc<Mutex<plantao_client::Cluster>>,
     acknowledged: Arc<Mutex<Vec<Vec<u8>>>>,
@@ -220,12 +220,12 @@ impl Load {
         Self { client, acknowledged, failed, task }
     }
 
-    /// What a program does with a new certificate or new roots: it opens its connections anew.
+    /// Reconnects, as a program does after it gets a new certificate or new roots.
     fn reopen(&self, world: &World) {
         *self.client.lock().unwrap() = world.network.client(SOFTWARE, &["centro", "jardins"]);
     }
 
-    /// Waits for writes that began after now.
+    /// Waits until writes that began after this call are acknowledged.
     async fn goes_on(&self) {
         let before = self.acknowledged.lock().unwrap().len();
         until("the load to go on", || async {
@@ -243,7 +243,7 @@ impl Load {
     }
 }
 
-/// What somebody carries to people and programs: the bundle, and certificates under the root that signs.
+/// Gives people and programs the new root bundle, and certificates signed by the current root, as an operator would.
 fn renew_people(world: &World) {
     let authority = authority(world);
     let network = world.network.directory().join("network");
@@ -258,7 +258,7 @@ fn renew_people(world: &World) {
     }
 }
 
-/// Another root for everything, under load: every acknowledged write is there, and none failed.
+/// Changes the root under load. No write may fail, and every acknowledged write must be present.
 pub(crate) async fn the_root_is_changed_under_load(world: &World) {
     let load = Load::start(world);
     load.goes_on().await;
@@ -287,7 +287,7 @@ pub(crate) async fn the_root_is_changed_under_load(world: &World) {
     load.reopen(world);
     load.goes_on().await;
 
-    // The certificate that was revoked before is under the old root, and so are those of nodes that joined.
+    // `--leave-behind` is needed: the certificate revoked earlier and the join certificates are under the old root.
     pki_done(world, &["rotate-ca", "finish", "--yes", "--leave-behind"]).await;
     fs::write(world.network.roots(), authority(world).roots_pem()).unwrap();
     for node in ALL {
@@ -305,7 +305,7 @@ pub(crate) async fn the_root_is_changed_under_load(world: &World) {
     }
 }
 
-/// Gives a node a certificate of 40 seconds, and tells when it ends.
+/// Gives a node a certificate that is valid for 40 seconds, and returns its expiry time.
 fn give_short_certificate(world: &World, node: &str) -> i64 {
     let lifetime = Some(Duration::from_secs(40));
     let identity: Identity = format!("spiffe://{CLUSTER}/node/{}", world.network.node(node).id()).parse().unwrap();
@@ -316,7 +316,7 @@ fn give_short_certificate(world: &World, node: &str) -> i64 {
     issued.record.not_after
 }
 
-/// As the manual says: first the key, then the certificate.
+/// Installs the files in the manual's order: first the key, then the certificate.
 fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
     let tls = world.network.node(node).tls_dir();
     for (from, to) in [(key, "node.key"), (certificate, "node.crt")] {
@@ -326,10 +326,10 @@ fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
     }
 }
 
-/// Nobody renewed anything: the network refuses itself, loses nothing, and comes back by files alone.
+/// Nobody renewed the certificates. The nodes refuse each other, lose no data, and recover when only the files are replaced.
 pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_nothing(world: &mut World) {
     let before = patients(world, "centro").await;
-    // Certificates that are short enough to see their end, and long enough to be taken on a slow machine.
+    // The certificates expire during the test, but last long enough to be loaded on a slow machine.
     for node in ALL {
         let world = &*world;
         until(&format!("{node} to take a short certificate"), || async {
@@ -347,7 +347,7 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
         })
         .await;
     }
-    // Together: `status` asks a node for a minute before it says that it does not answer.
+    // Check the nodes concurrently, because `status` retries for a minute before it reports that a node does not respond.
     let network = &world.network;
     join_all(ALL.map(async |node| {
         until(&format!("the certificate of {node} to be refused"), || async {
@@ -361,7 +361,7 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_network_and_lose_
     .await;
     let (exit, _, said) = pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
     assert!(exit == Some(12) && said.contains("PLT-9043"), "{exit:?}: {said}");
-    // One is stopped meanwhile, as somebody in despair does. It starts with good files only.
+    // One node is stopped meanwhile, as a desperate operator might do. It restarts only with valid files.
     world.network.kill("jardins").await;
     let refused = world.network.run("run", world.network.node("jardins"), &[]);
     assert!(!refused.status.success());

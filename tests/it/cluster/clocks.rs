@@ -1,5 +1,5 @@
-//! All clocks of a network are wrong at once: after a power cut, by one time server, or because machines of one template read their
-//! hardware clock in the wrong zone.
+//! All clocks of a cluster are wrong at once: after a power cut, through one time server, or because servers from one template
+//! read their hardware clock in the wrong zone.
 
 use crate::cluster::lead::tool;
 use crate::cluster::machine::{FAKETIME, has_faketime};
@@ -12,7 +12,7 @@ use std::time::SystemTime;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
-/// Stops all nodes and starts them again, through `words`.
+/// Stops all nodes and restarts them under the wrapper command `words`.
 async fn restart(world: &mut World, words: &[&str]) {
     for node in NODES {
         world.network.stop(node).await;
@@ -23,7 +23,7 @@ async fn restart(world: &mut World, words: &[&str]) {
     }
 }
 
-/// As programs make it that know nothing of the network's clock.
+/// Builds a request header as a program does that does not know the cluster's clock.
 fn header() -> Option<RequestHeader> {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
     let not_after_ms = i64::try_from(since.as_millis()).unwrap() + 20_000;
@@ -36,7 +36,7 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
     }
     let preload = format!("LD_PRELOAD={FAKETIME}");
     restart(world, &["env", &preload, "FAKETIME=+8h", "FAKETIME_DONT_FAKE_MONOTONIC=1"]).await;
-    // Beside these nodes the clock of every program is eight hours slow: the client library learns the network's.
+    // Compared with these nodes, every program's clock is eight hours slow. The client library learns the cluster's time.
     let (slow, record) = (world.through("centro"), id());
     until("a record by a slow clock", || async {
         let added = slow.add_record(world.record(record, world.patients[0])).await;

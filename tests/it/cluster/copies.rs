@@ -1,5 +1,5 @@
-//! A node comes back as an old copy of its directory, or runs on two machines: the others notice, nothing that was acknowledged
-//! disappears without a word, and no good node ends.
+//! A node is rolled back to an old copy of its directory, or runs on two servers. The other nodes detect it, no acknowledged
+//! write is lost silently, and no healthy node exits.
 
 use crate::clinic::secrecy::copy;
 use crate::cluster::members::{leader, tool, voters};
@@ -31,7 +31,7 @@ async fn records(world: &World, node: &str, count: usize) -> Vec<Id> {
     written
 }
 
-/// Each of them is read through `node`, as the newest that a majority has.
+/// Reads each written record through `node` with a linearizable read.
 async fn all_there(world: &World, node: &str, written: &[Id]) {
     for record in written {
         let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
@@ -39,7 +39,7 @@ async fn all_there(world: &World, node: &str, written: &[Id]) {
     }
 }
 
-/// The warning of this number that `node` gives, once it does.
+/// Waits until `node` reports the warning with this code, and returns it.
 pub(crate) async fn warning(world: &World, node: &str, code: u32) -> (String, String) {
     until(&format!("{node} to warn with PLT-{code}"), || async {
         let status = world.network.status(node).await.map_err(|error| error.to_string())?;
@@ -50,21 +50,21 @@ pub(crate) async fn warning(world: &World, node: &str, code: u32) -> (String, St
     .await
 }
 
-/// The directory of a node as it is now, aside.
+/// Copies a node's current directory aside.
 fn photograph(world: &World, name: &str, to: &str) -> PathBuf {
     let aside = world.network.directory().join(to);
     copy(world.network.node(name).data_dir(), &aside);
     aside
 }
 
-/// Puts a node, which does not run, back to what it was.
+/// Rolls a stopped node back to a saved copy of its directory.
 fn put_back(world: &World, name: &str, photograph: &Path) {
     let data = world.network.node(name).data_dir();
     fs::remove_dir_all(data).unwrap();
     copy(photograph, data);
 }
 
-/// What the refused node says to do, done: it comes back under its name with a fresh number.
+/// Follows the refused node's advice: it rejoins under its old name with a new id.
 async fn come_back(world: &mut World, name: &str) {
     let network = &mut world.network;
     let rest: Vec<&str> = THREE.into_iter().filter(|other| *other != name).collect();
@@ -92,7 +92,7 @@ fn nobody_fell(world: &mut World) {
     }
 }
 
-/// A restart, however quick, is neither an old copy nor a second machine, and holds nobody up.
+/// A restart, however quick, is not mistaken for a rollback or a second server, and delays no other node.
 pub(crate) async fn quick_restarts_are_not_refused(world: &mut World) {
     for _ in 0..4 {
         for name in THREE {
@@ -123,7 +123,7 @@ pub(crate) async fn an_old_copy_beside_a_healthy_network_is_refused_and_returns(
     assert!(what.contains("rolled back"), "{what}");
     assert!(help.contains("plantao member reinit jardins") && help.contains("--confirm jardins"), "{help}");
     let more = records(world, "centro", 5).await;
-    // It knows it without being told again.
+    // The node remembers the refusal across a restart.
     world.network.kill("jardins").await;
     world.network.run_node("jardins").await;
     warning(world, "jardins", OLD_COPY).await;
@@ -132,8 +132,8 @@ pub(crate) async fn an_old_copy_beside_a_healthy_network_is_refused_and_returns(
     all_there(world, "jardins", &[written, more].concat()).await;
 }
 
-/// `cofre` is gone. The units acknowledge writes and lose their power, and `jardins` returns as `old`. Only `cofre` can
-/// keep it from a majority that lacks those writes.
+/// `cofre` is down. The units acknowledge writes and lose power, and `jardins` returns rolled back to `old`. Only `cofre` can
+/// prevent `jardins` from forming a majority that lacks those writes.
 async fn cofre_alone_refuses(world: &mut World, old: &Path) {
     let written = records(world, "centro", 20).await;
     world.network.kill("centro").await;
@@ -152,7 +152,7 @@ async fn cofre_alone_refuses(world: &mut World, old: &Path) {
     all_there(world, "jardins", &written).await;
 }
 
-/// A snapshot shows one moment. A copy file by file would get a log that is behind its own watermark.
+/// Takes an atomic snapshot of the directory. A copy file by file could get a log that is behind its own watermark.
 fn snapshot_of_running_jardins(world: &World, label: &str) -> PathBuf {
     let pid = world.network.node("jardins").pid().unwrap().to_string();
     let signal = |name: &str| assert!(Command::new("kill").arg(name).arg(&pid).status().unwrap().success());
@@ -162,7 +162,7 @@ fn snapshot_of_running_jardins(world: &World, label: &str) -> PathBuf {
     old
 }
 
-/// As a snapshot of a virtual machine is taken: its starts then count on by right, and only what it lacks shows what it is.
+/// Simulates a snapshot of a running VM. Its start counter stays valid, so only its missing entries reveal the rollback.
 pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(world: &mut World) {
     let old = snapshot_of_running_jardins(world, "running");
     records(world, "centro", 5).await;
@@ -171,8 +171,8 @@ pub(crate) async fn a_copy_that_was_taken_while_the_node_ran_is_noticed_too(worl
     cofre_alone_refuses(world, &old).await;
 }
 
-/// `cofre` is killed at the moment when `jardins` is ready again. It has itself just started, so it has no connection from
-/// `jardins` whose end would show that the new start is no second machine.
+/// `cofre` is killed as soon as `jardins` is ready again. `cofre` has just restarted, so it has no old connection from `jardins`
+/// whose closing would show that the new start is not a second server.
 pub(crate) async fn an_old_copy_makes_no_majority(world: &mut World) {
     world.network.kill("cofre").await;
     world.network.run_node("cofre").await;
@@ -183,7 +183,8 @@ pub(crate) async fn an_old_copy_makes_no_majority(world: &mut World) {
     cofre_alone_refuses(world, &old).await;
 }
 
-/// Nobody who remembers more is there: `cofre` was away for all of it. Then the two go on without what `centro` has.
+/// No running node can detect the rollback, because `cofre` was down the whole time. `jardins` and `cofre` then continue without
+/// the entries that `centro` has.
 pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: &mut World) {
     let mut attempt = 0;
     let (old, lost) = loop {
@@ -191,13 +192,13 @@ pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: 
         crate::cluster::machine::lead_to(&world.network, "centro").await;
         world.network.stop("cofre").await;
         let term = world.network.status("centro").await.unwrap().term;
-        // A restart would leave centro alone for longer than it keeps the lead.
+        // Snapshot the running node, because a restart would leave centro alone long enough to lose leadership.
         let old = snapshot_of_running_jardins(world, &format!("forgotten-{attempt}"));
         let lost = records(world, "centro", 20).await;
         if world.network.status("centro").await.unwrap().term == term {
             break (old, lost);
         }
-        // On a busy machine jardins may be elected. This test is about entries with other ids.
+        // On a busy machine jardins may be elected, so retry. This test needs the lost entries to get different entry ids.
         assert!(attempt < 10, "centro never kept the lead");
         world.network.run_node("cofre").await;
         world.network.digests_agree().await;
@@ -216,14 +217,14 @@ pub(crate) async fn a_node_with_what_the_others_lost_runs_on_and_says_so(world: 
         world.network.kill("centro").await;
     }
     all_there(world, "jardins", &written).await;
-    // Its rows still have them; the last ones may be in its log alone.
+    // The rows of centro still have the lost records. The last ones may be only in its log.
     world.network.run_node("centro").await;
     let stale = wire::ReadOptions { consistency: wire::Consistency::Local.into(), ..Default::default() };
     let request = wire::GetRecordRequest { read: Some(stale), record_id: lost[15].to_wire(), version: 0 };
     world.through("centro").get_record(request).await.unwrap();
 }
 
-/// A second machine with the identity of `jardins`, on ports of its own.
+/// A second server with the identity of `jardins`, on its own ports.
 struct Machine(Child);
 
 impl Drop for Machine {
@@ -261,7 +262,7 @@ pub(crate) async fn of_two_machines_with_one_identity_the_connected_one_stays(wo
     let written = records(world, "jardins", 10).await;
     world.network.kill("centro").await;
     let more = records(world, "jardins", 10).await;
-    // It may hear the clone before the original.
+    // After its restart, centro may hear from the clone before the original.
     world.network.run_node("centro").await;
     all_there(world, "jardins", &[written, more].concat()).await;
     warning(world, "centro", TWICE).await;

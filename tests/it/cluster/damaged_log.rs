@@ -1,6 +1,6 @@
-//! Entries of the log rot on one node: the others go on by themselves, and it says which. They rot on two: nobody votes with what
-//! is left, nothing is cut or invented, and each entry is named with the nodes that have it whole. With the bytes put right
-//! everything is there.
+//! If log entries are damaged on one node, the others continue and that node reports which entries. If they are damaged on two,
+//! neither votes, nothing is truncated or invented, and a report names the nodes that have each entry intact. After the bytes are
+//! repaired, all data is there.
 
 use crate::cluster::members::leader;
 use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, booking};
@@ -11,7 +11,7 @@ use plantao_tests::wait::until;
 use std::fs;
 use std::path::PathBuf;
 
-/// A file of the log, as it was before a bit of it flipped.
+/// A log file's content from before one of its bits was flipped.
 struct Rot {
     path: PathBuf,
     good: Vec<u8>,
@@ -19,8 +19,8 @@ struct Rot {
 }
 
 impl Rot {
-    /// Flips a bit of an entry, about the middle of what the last file of a stopped node's log holds. Between entries lie records
-    /// that say how far the log is committed: a bit of those loses no entry, so `verify` is asked which it was.
+    /// Flips a bit in an entry near the middle of a stopped node's last log file. Records with the commit index lie between
+    /// entries, and damage to those loses no entry, so `verify` is used to check what was hit.
     fn of(network: &Network, name: &str) -> Self {
         let log = network.node(name).data_dir().join("log");
         let files = fs::read_dir(&log).unwrap().map(|entry| entry.unwrap().path());
@@ -41,7 +41,7 @@ impl Rot {
         panic!("no flipped bit of {used} bytes loses an entry");
     }
 
-    /// Nobody touched it since.
+    /// Whether the file is unchanged since the bit was flipped.
     fn is_as_left(&self) -> bool {
         fs::read(&self.path).unwrap() == self.bad
     }
@@ -51,7 +51,7 @@ impl Rot {
     }
 }
 
-/// The node does not start, says which entries it lacks, and leaves its log alone.
+/// Asserts that the node does not start, reports which entries it lacks, and leaves its log unchanged.
 fn refuses(network: &Network, name: &str, rot: &Rot) {
     let output = network.run("run", network.node(name), &[]);
     let said = text(&output);
@@ -61,7 +61,7 @@ fn refuses(network: &Network, name: &str, rot: &Rot) {
     assert!(rot.is_as_left(), "the log of {name} was changed");
 }
 
-/// What `verify` says, in a file.
+/// Runs `verify`, and returns its exit code and the file with its report.
 fn report(network: &Network, name: &str) -> (Option<i32>, PathBuf) {
     let output = network.run("verify", network.node(name), &["-o", "json"]);
     plantao_tests::json_tables::told(&output);
@@ -129,7 +129,7 @@ pub(crate) async fn a_network_goes_on_without_one_log_and_stops_without_two(worl
     }
     assert!(units.is_as_left() && jardins.is_as_left());
 
-    // A good copy of the disk's bytes is all that it takes.
+    // Restoring the original bytes is enough to recover.
     units.mend();
     jardins.mend();
     for name in ["centro", "jardins", "cofre"] {

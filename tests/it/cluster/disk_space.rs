@@ -1,5 +1,5 @@
-//! Disks that are nearly full: the lead goes where there is room, writes stop before anything breaks, reads go on, and all of
-//! it comes back by itself. The disks are those of this machine; what changes is how much of them a node keeps in reserve.
+//! Nearly full disks: leadership moves to a node with space, writes stop before anything breaks, reads continue, and the cluster
+//! recovers by itself. The tests use this machine's disk, and vary how much space a node reserves.
 
 use crate::support::world::{SOFTWARE, World, code, id};
 use plantao_client::Error;
@@ -8,7 +8,7 @@ use plantao_proto::public::v1::GetRecordRequest;
 use plantao_tests::wait::until;
 use std::fs;
 
-/// A node's room, by how much more than what is free it wants to keep.
+/// A node's disk space, simulated by setting its reserve relative to the real free space.
 #[derive(Clone, Copy)]
 enum DiskSpace {
     Enough,
@@ -16,7 +16,7 @@ enum DiskSpace {
     Full,
 }
 
-/// Restarts a node with so much room.
+/// Restarts a node with this simulated disk space.
 async fn restart(world: &mut World, name: &str, space: DiskSpace) {
     const SECTION: &str = "[storage]\n";
     world.network.stop(name).await;
@@ -38,7 +38,7 @@ async fn restart(world: &mut World, name: &str, space: DiskSpace) {
     world.network.run_node(name).await;
 }
 
-/// Waits until a node tells of exactly these warnings about room.
+/// Waits until a node reports exactly these warnings about disk space.
 async fn tells(world: &World, name: &str, expected: &[(u32, &str)]) {
     until("the warnings about room", || async {
         let status = world.network.status(name).await.map_err(|error| error.to_string())?;
@@ -81,7 +81,7 @@ pub(crate) async fn the_lead_goes_where_there_is_room(world: &mut World) {
         }
     })
     .await;
-    // One of three is low: work goes on, through it too.
+    // One of three nodes is low on space. Writes continue, also through that node.
     let patient = world.patients[0];
     world.through("centro").add_record(world.record(id(), patient)).await.unwrap();
 }
@@ -100,7 +100,7 @@ pub(crate) async fn without_room_nothing_is_written_and_everything_is_read(world
     let both = world.network.client(SOFTWARE, &["centro", "jardins"]);
     let refused = both.add_record(world.record(id(), patient)).await;
     assert!(matches!(refused, Err(Error::Unavailable(_))), "{refused:?}");
-    // A linearizable read with its note for the trail.
+    // A linearizable read still works, although it writes a note for the audit trail.
     for node in ["centro", "jardins"] {
         let read = GetRecordRequest { read: None, record_id: kept.to_wire(), version: 0 };
         assert!(!world.through(node).get_record(read).await.unwrap().document.is_empty());
@@ -117,7 +117,7 @@ pub(crate) async fn a_full_copy_stands_still_and_catches_up(world: &mut World) {
     restart(world, "cofre", DiskSpace::Full).await;
     tells(world, "jardins", &[(2306, "cofre")]).await;
     let patient = world.patients[0];
-    // From the start of its process on it takes nothing.
+    // The full node accepts no entries from the moment its process starts.
     let before = world.network.status("cofre").await.unwrap().applied_index;
     for node in ["centro", "jardins", "centro", "jardins"] {
         world.through(node).add_record(world.record(id(), patient)).await.unwrap();

@@ -1,4 +1,4 @@
-//! What an operator sees of a network: health, doctor, events, the status by the tool itself, on real nodes.
+//! An operator's view of a real cluster through the CLI: health, doctor, events and status.
 
 use crate::support::world::{TOOL, World};
 use plantao_client::services::{EventFollower, Followed};
@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
-/// The tool as an operator runs it, against every node.
+/// Runs the CLI as an operator, against every node.
 async fn tool(network: &Network, arguments: &[&str]) -> Output {
     let (cert, key) = network.credentials("rede/operator/plantao");
     let list =
@@ -53,8 +53,8 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
             let reached = found.checks.iter().any(|check| (check.id.as_str(), check.case.as_str()) == ("D11", "ok"));
             let bad: Vec<_> =
                 found.checks.iter().filter(|check| check.verdict() == CheckVerdict::Bad).map(named).collect();
-            // The disk that tests run on may be full, or in memory; the network has no say in it. Without root, the nodes of a
-            // test stay dumpable for the relays.
+            // The test machine's disk may be full or in memory, which is not the cluster's fault. Without root, a test's nodes
+            // stay dumpable for the test's relays.
             let is_excused = |one: &str| {
                 ["D02", "D03", "D05"].iter().any(|id| one.starts_with(id))
                     || one.starts_with("D23 dumps") && !rustix::process::geteuid().is_root()
@@ -73,7 +73,7 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_network(world: &Wo
         assert!(matches!(code(&told), 0 | 4), "{told:?}");
         let checks = json(&told)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| checks.iter().any(|check| check["id"] == id && check["case"] == case);
-        // On one machine: the keys lie on the disk of the data.
+        // On a single machine, the keys are on the same disk as the data.
         if is("D15", "with-data") && is("D36", "ok") { Ok(()) } else { Err(format!("{checks:?}")) }
     })
     .await;
@@ -106,7 +106,7 @@ pub(crate) async fn health_and_endpoint_tell_who_works_and_who_leads(world: &Wor
 pub(crate) async fn the_status_tells_ages_and_whose_view_it_is(world: &World) {
     until("a status with the age of each node's lag", || async {
         let told = tool(&world.network, &["status", "--stale", "-o", "json"]).await;
-        // Without an answer there is no document; that passes.
+        // If no node responds there is no document, and the check is retried.
         let status: serde_json::Value = serde_json::from_slice(&told.stdout).unwrap_or_default();
         let nodes = status["nodes"].as_array().cloned().unwrap_or_default();
         let ages = nodes.len() == 3 && nodes.iter().all(|node| node["observed_rpo_ms"].is_u64());
@@ -117,7 +117,7 @@ pub(crate) async fn the_status_tells_ages_and_whose_view_it_is(world: &World) {
     .await;
 }
 
-/// The next time that a followed node says that it started.
+/// Waits for the next start event of the followed node.
 async fn started(follower: &mut EventFollower) -> Event {
     let coming = async {
         loop {
@@ -163,13 +163,13 @@ pub(crate) async fn a_node_that_is_down_is_found_and_told(world: &mut World) {
         let lines = String::from_utf8_lossy(&told.stdout).into_owned();
         let events: Vec<serde_json::Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let back = |event: &serde_json::Value| event["event"] == "node_back" && event["node"] == "cofre";
-        // As a script would: the text of times sorts as they do.
+        // Compare the times as text, as a script would: they must sort chronologically.
         let sorted = events.is_sorted_by_key(|event| event["at"].as_str().unwrap_or_default().to_owned());
         assert!(sorted, "{lines}");
         if code(&told) == 0 && events.iter().any(back) { Ok(()) } else { Err(lines) }
     })
     .await;
-    // Followed across the death of its node: the same command tells of its new life from the first event on.
+    // The same follower survives the node's death, and reports the restarted node's events from the first one on.
     let again = started(&mut followed).await;
     assert!(again.sequence == 1 && again.at_ms > first.at_ms, "{first:?} {again:?}");
     world.network.digests_agree().await;

@@ -1,4 +1,4 @@
-//! Work goes on without a link, without a node, without a key; and what must not start does not.
+//! Work continues without a link, a node or a key, and a node that must not start refuses to.
 
 use crate::clinic::secrecy::copy;
 use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking, code, id};
@@ -18,11 +18,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
-/// What a node that stops logs about its lead.
+/// The message that a stopping node logs if it is not the leader.
 const LEADS_NO_MORE: &str = "this node does not lead";
 const NO_SUCCESSOR: &str = "no other node can become leader";
 
-/// Books in a day of its own and looks whether the leader's side has it.
+/// Books through `node` on a separate day, and checks that `seen_by` has the booking.
 async fn a_booking_goes_through(world: &World, node: &str, seen_by: &str, start: i64) {
     let request = booking(world.patients[0], world.centro.slot(0, start, 30));
     let appointment = request.appointment_id.clone();
@@ -43,7 +43,7 @@ pub(crate) async fn with_the_link_between_the_units_cut_both_go_on_through_the_t
         let other = if node == "centro" { "jardins" } else { "centro" };
         a_booking_goes_through(world, node, other, start + n * 60 * MINUTE).await;
     }
-    // A conflict is seen across the cut as well.
+    // A conflict is also detected across the cut link.
     assert_eq!(
         code(world.through("jardins").book(booking(world.patients[1], world.centro.slot(0, start, 30))).await),
         1204
@@ -71,7 +71,7 @@ pub(crate) async fn a_node_that_is_told_to_stop_hands_over_and_says_so(world: &m
         if said.contains(LEADS_NO_MORE) {
             return;
         }
-        // A node that stops waits only briefly for a successor. Only a successor that was too slow excuses it.
+        // A stopping leader waits only briefly for a successor, so only a slow successor excuses a missed handover.
         let was_too_slow = [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| said.contains(words));
         assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {said}");
     }
@@ -93,7 +93,7 @@ pub(crate) async fn the_last_node_of_a_network_waits_for_nobody(world: &mut Worl
         if said.contains(NO_SUCCESSOR) {
             return;
         }
-        // A leader that is alone for some seconds gives up the lead by itself. Then the preparation has failed.
+        // A leader that is alone for some seconds steps down by itself. The test's setup has then failed, and is repeated.
         assert!(
             said.contains(LEADS_NO_MORE) && Instant::now() < deadline,
             "it waited for a node that was gone: {said}"
@@ -123,7 +123,7 @@ pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut 
     assert!(status.snapshot_index >= kept, "no snapshot came: {} < {kept}", status.snapshot_index);
 }
 
-/// Gives the configuration as it was.
+/// Removes the root slot from the configuration file, and returns the file's former content.
 pub(crate) fn remove_root_slot(config: &std::path::Path) -> String {
     let whole = fs::read_to_string(config).unwrap();
     let (before, slot) = whole.split_once("[slots.root]\n").unwrap();
@@ -148,13 +148,13 @@ pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(wor
     assert_eq!(code(sealed.get_record(request).await), 2001);
     let request = wire::GetPatientRequest { read: None, patient_id: world.patients[0].to_wire(), version: 0 };
     assert_eq!(code(sealed.get_patient(request).await), 2001);
-    // The same of the off-site node, which never has a key.
+    // The off-site node, which never has the root key, refuses in the same way.
     let off_site = world.through("cofre").with_policy(crate::support::world::unhurried());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
     assert_eq!(code(off_site.get_record(request).await), 2001);
     appointments(&sealed, world.centro.unit).await;
 
-    // Its vote counts: with the off-site node gone, it is half of the majority.
+    // The node without a key still votes: with the off-site node down, the majority needs it.
     let network = &mut world.network;
     network.stop("cofre").await;
     a_booking_goes_through(world, "centro", "centro", NOON + 72 * DAY).await;
@@ -167,15 +167,15 @@ pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(wor
     assert!(network.status("jardins").await.unwrap().unsealed);
 }
 
-/// Until `stop`, with a count of what is done.
+/// A write load that runs until `stop`, and counts its completed writes.
 struct Load {
     stop: Arc<AtomicBool>,
     done: Arc<AtomicUsize>,
     writers: Vec<tokio::task::JoinHandle<Vec<Id>>>,
 }
 
-/// Writers that go on whatever happens, through both units; gives what was acknowledged. A write of unknown outcome is
-/// repeated under its own id by the client, until it is decided.
+/// Starts writers that keep writing through both units during any fault, and record what was acknowledged. The client retries a
+/// write of unknown outcome under the same request id until it is decided.
 fn start_load(world: &World, day: i64) -> Load {
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
     let writer = |n: usize| {
@@ -223,7 +223,7 @@ pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of
     };
     let before = until("the load to run", || under_way(20)).await;
     world.network.kill(&leader).await;
-    // Somebody else leads and the load goes on, or the writers panic when their minute is over.
+    // Another node must become leader and the load must continue, or the writers panic after their one-minute deadline.
     let next = world.network.leader().await;
     assert_ne!(next, leader);
     until("the load to go on", || under_way(before + 20)).await;
@@ -244,7 +244,7 @@ pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of
     for unit in ["centro", "jardins"] {
         all_are_there(world, unit, &acknowledged).await;
     }
-    // What was read while nobody else was there is told as soon as somebody is.
+    // A read made while the node was alone reaches the audit trail as soon as a majority is back.
     let auditor = world.network.client("rede/auditor/auditoria", &["jardins"]);
     until("the lonely read in the trail", || async {
         let request = wire::ListEntriesRequest {
@@ -262,7 +262,7 @@ pub(crate) async fn what_was_acknowledged_survives_the_leader_and_a_power_cut_of
     world.network.digests_agree().await;
 }
 
-/// One node of three: the local agenda and records are read, nothing is written, and nothing is claimed to be.
+/// With one node of three, local reads of the agenda and records work, and no write succeeds or is reported as done.
 async fn alone_it_reads_and_writes_nothing(world: &mut World) -> Id {
     for name in ["centro", "jardins"] {
         world.network.run_node(name).await;
@@ -292,16 +292,16 @@ async fn alone_it_reads_and_writes_nothing(world: &mut World) -> Id {
         read_deadline: Duration::from_secs(2),
         ..RetryPolicy::default()
     });
-    // Of nobody's record: a read of `record` may be noted while the leader is asked in vain, and its notes are counted later.
+    // Read a nonexistent record: a failed read of `record` could leave an audit note, and those notes are counted later.
     let read = wire::GetRecordRequest { read: None, record_id: id().to_wire(), version: 0 };
     let refused = hasty.get_record(read).await.unwrap_err();
     assert!(matches!(refused, Error::Unavailable(_)), "{refused:?}");
     let refused = hasty.book(booking(world.patients[0], world.centro.slot(0, NOON + 78 * DAY, 30))).await.unwrap_err();
     assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused:?}");
-    // Those two waited for seconds in vain, so this copy is older than one second.
+    // The two failed calls took seconds, so the local data is more than one second old.
     let bounded = wire::ReadOptions { staleness_ms_max: 1000, ..LOCAL };
     let read = wire::GetRecordRequest { read: Some(bounded), record_id: record.to_wire(), version: 0 };
-    // It is asked again until its time is over, and the last try may be cut short by that.
+    // The client retries until its deadline, which may cut the last attempt short, so repeat until the real refusal arrives.
     until("the refusal of what is too old", || async {
         match hasty.get_record(read.clone()).await {
             Err(error) if error.code() == Some(2102) => Ok(()),
@@ -312,8 +312,8 @@ async fn alone_it_reads_and_writes_nothing(world: &mut World) -> Id {
     record
 }
 
-/// The file that a journal of reads begins with its next note (`node/store/src/journal/segment.rs`: a segment is named by its first
-/// sequence, and each entry is its length, a checksum and a frame; room follows).
+/// Returns the segment file that the journal of reads will create for its next note (`node/store/src/journal/segment.rs`: a
+/// segment is named by its first sequence number, and each entry is a length, a checksum and a frame; unused space follows).
 fn next_segment(journal: &Path) -> PathBuf {
     let names = fs::read_dir(journal).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let firsts = names.filter_map(|name| u64::from_str_radix(name.strip_suffix(".seg")?, 16).ok());
@@ -327,7 +327,7 @@ fn next_segment(journal: &Path) -> PathBuf {
     journal.join(format!("{next:016x}.seg"))
 }
 
-/// The write's life ends with its first try, so only a try beside that one can succeed.
+/// The write expires when its first attempt times out, so only a parallel attempt can succeed.
 pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
     let (record, life) = (id(), Duration::from_secs(15));
     let policy = RetryPolicy { attempt_timeout: life, write_lifetime: life, ..RetryPolicy::default() };
@@ -337,7 +337,7 @@ pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
     let written = client.add_record(world.record(record, world.patients[0])).await;
     super::lead::signal(&world.network, "jardins", rustix::process::Signal::CONT);
     assert_eq!(client.after_writes().map(|read| read.index_min), Some(written.unwrap().index));
-    // Jardins has missed the write, and waits for it.
+    // Jardins has missed the write, so this read waits until it has applied it.
     let read = wire::GetRecordRequest { read: client.after_writes(), record_id: record.to_wire(), version: 0 };
     world.through("jardins").get_record(read.clone()).await.unwrap();
     let hasty = client.with_policy(RetryPolicy { read_deadline: Duration::from_secs(1), ..RetryPolicy::default() });
@@ -348,11 +348,11 @@ pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
 pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut World) {
     let record = id();
     world.through("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
-    // Until its first read, a node that was started has no file of its journal open.
+    // Restart the node, because it opens no journal file until its first read.
     world.network.stop("jardins").await;
     world.network.run_node("jardins").await;
     world.network.digests_agree().await;
-    // A pipe for a file: it takes nothing as long as nobody reads at its other end, and can never be synced.
+    // Replace the segment with a FIFO, which blocks while nobody reads from it and can never be synced.
     let segment = next_segment(&world.network.node("jardins").data_dir().join("journal"));
     let (kind, mode) = (rustix::fs::FileType::Fifo, rustix::fs::Mode::from_raw_mode(0o600));
     rustix::fs::mknodat(rustix::fs::CWD, &segment, kind, mode, 0).unwrap();
@@ -361,7 +361,7 @@ pub(crate) async fn a_read_is_answered_only_when_it_is_written_down(world: &mut 
     let read = wire::GetRecordRequest { read: Some(LOCAL), record_id: record.to_wire(), version: 0 };
     let refused = jardins.get_record(read.clone()).await;
     assert!(refused.is_err(), "shown before it is written down: {refused:?}");
-    // On a busy machine the node has not even heard of it yet: somebody goes on asking.
+    // On a busy machine the node may not have received the read yet, so keep retrying it.
     let asking = tokio::spawn(async move { while jardins.get_record(read.clone()).await.is_err() {} });
 
     let opened = tokio::task::spawn_blocking({
@@ -444,7 +444,7 @@ fn refused(what: &str, output: &Output, words: &[&str]) {
 
 pub(crate) async fn what_would_endanger_the_others_does_not_start(world: &mut World) {
     let network = &mut world.network;
-    // A second process on the same directory, with ports of its own.
+    // Start a second process on the same directory, with its own ports.
     let node = network.node("jardins");
     let ip = node.public().rsplit_once(':').unwrap().0.to_owned();
     let ports: Vec<String> = ["public", "admin", "peer", "metrics"]
@@ -461,7 +461,7 @@ pub(crate) async fn what_would_endanger_the_others_does_not_start(world: &mut Wo
     let verified = network.run("verify", node, &[]);
     assert!(verified.status.success(), "verify: {}", text(&verified));
 
-    // Its disk was lost and only the identity is back: under its old id it would forget what it acknowledged.
+    // The disk was lost and only the identity is restored. Under its old id, the node would forget what it acknowledged.
     let (data, aside) = (node.data_dir(), node.directory().join("aside"));
     for lost in ["log", "watermark"] {
         fs::rename(data.join(lost), &aside).unwrap();
@@ -476,20 +476,20 @@ pub(crate) async fn what_would_endanger_the_others_does_not_start(world: &mut Wo
     let _ = fs::remove_dir_all(data);
     fs::rename(&aside, data).unwrap();
 
-    // A copy of this directory under another node's certificate, and the other way round.
+    // Start this directory with another node's certificate.
     let cofre = network.node("cofre").tls_dir();
     let (certificate, key) = (cofre.join("node.crt"), cofre.join("node.key"));
     let settings = [format!("tls.certificate={}", certificate.display()), format!("tls.key={}", key.display())];
     let output = network.run("run", node, &["--set", &settings[0], "--set", &settings[1]]);
     refused("another node's certificate", &output, &["the certificate says", "node 2"]);
-    // Another node's directory with our keys.
+    // Start another node's directory with this node's keys.
     let stolen = node.directory().join("stolen");
     copy(network.node("cofre").data_dir(), &stolen);
     let output = network.run("run", node, &["--set", &format!("node.data_dir={}", stolen.display())]);
     refused("another node's directory", &output, &["the certificate says", "node 3"]);
     fs::remove_dir_all(stolen).unwrap();
 
-    // Damage: `verify` finds it and says so by its exit code; the state is a cache, and the start rebuilds it.
+    // `verify` reports a damaged state through its exit code. The state is only a cache, so the start rebuilds it.
     let state = node.data_dir().join("state");
     let damaged = largest(&state);
     let mut bytes = fs::read(&damaged).unwrap();
@@ -529,9 +529,9 @@ pub(crate) async fn a_join_token_lets_one_node_in_once(world: &mut World) {
     let third = network.prepare(NodeSpec::off_site("intruso-2"));
     let refused = network.join(third, "nao-e-um-token").await.unwrap_err().to_string();
     assert!(refused.contains("plt-") && !refused.contains("panicked"), "a made-up token: {refused}");
-    // The network is as well as before, and the guest is no voter.
+    // The cluster still works, and the guest is not a voter.
     a_booking_goes_through(world, "centro", "centro", NOON + 73 * DAY).await;
-    // The leader makes a learner of it by itself, a moment later.
+    // The leader adds the guest as a learner a moment later.
     let network = &world.network;
     let guest = until("the guest to be a member", || async {
         let status = network.status(&network.leader().await).await.map_err(|error| format!("{error:?}"))?;

@@ -86,7 +86,7 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
         assert!(disk.join(below).exists(), "cofre lacks a chunk");
     }
 
-    // A receipt of a directory that is away is no copy.
+    // A receipt does not count as a copy while its chunk directory is missing.
     fs::rename(&disk, &unmounted).unwrap();
     warning(&world, "cofre", NO_DIRECTORY).await;
     let now = [&remove("centro")[..], &["--now"]].concat();
@@ -182,7 +182,7 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
         .await;
     tool(&world.network, &THREE, 0, "", &attach).await;
 
-    // The warning outlasts a restart, and a deletion while the node is off causes it too.
+    // The warning survives a restart, and also appears after a deletion while the node is off.
     for name in ["centro", "jardins"] {
         world.network.stop(name).await;
         if name == "jardins" {

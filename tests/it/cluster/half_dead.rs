@@ -1,4 +1,4 @@
-//! Nodes that run, and whose storage engine or memory somebody holds up. `chaos half-dead` has the disks, names and clocks.
+//! Nodes that run while their storage engine stalls or clients tie up memory. `chaos half-dead` covers disks, DNS and clocks.
 
 use crate::support::raw;
 use crate::support::world::{SOFTWARE, World, id};
@@ -83,7 +83,7 @@ async fn unfinished_requests_take_bounded_memory_while_others_are_served() {
         let (certificate, key) = world.network.credentials(who);
         for _ in 0..CALLS {
             let channel = raw::with_files(&world.network, &certificate, &key, &address);
-            // Connects first, because handshakes at once have a limit of their own.
+            // Connect first, because concurrent handshakes have a separate limit.
             let _ = raw::call(channel.clone(), path, Bytes::new()).await;
             calls.spawn(never_finish(channel, path, message.clone()));
         }

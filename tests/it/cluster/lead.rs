@@ -1,4 +1,4 @@
-//! The lead moves without loss, says afterwards how, and stays where a move would not be safe.
+//! Leadership moves without losing writes, each change is recorded, and an unsafe move is refused.
 
 use crate::support::world::{Place, TOOL, World, booking};
 use plantao_client::{Cluster, Error};
@@ -21,7 +21,7 @@ fn operator(network: &Network) -> Cluster {
     network.client("rede/operator/plantao", &NODES)
 }
 
-/// The history as a node has it, the latest term first.
+/// Returns a node's history of leadership changes, latest term first.
 async fn history(network: &Network, node: &str) -> Result<Vec<LeadershipChange>, Error> {
     let found = network.admin(node).get_history(GetHistoryRequest::default()).await?;
     Ok(found.changes)
@@ -40,7 +40,7 @@ async fn number(network: &Network, node: &str) -> u64 {
     network.status(node).await.unwrap().node_id
 }
 
-/// Moves the lead; repeated while a node is not ready for it.
+/// Transfers leadership to `to`, and retries while a node is not ready.
 async fn switch(network: &Network, to: &str, reason: &str) -> TransferLeadershipResponse {
     let operator = operator(network);
     let to_node_id = number(network, to).await;
@@ -51,7 +51,7 @@ async fn switch(network: &Network, to: &str, reason: &str) -> TransferLeadership
     .await
 }
 
-/// Bookings one after the other, each acknowledged or not, until it is told to stop.
+/// Makes bookings one after another until it is stopped, and counts acknowledgements and failures.
 struct Writer {
     stop: Arc<AtomicBool>,
     acknowledged: Arc<AtomicU64>,
@@ -76,7 +76,7 @@ impl Writer {
         Self { stop, acknowledged, task }
     }
 
-    /// Waits until so many more are acknowledged than now.
+    /// Waits until `count` more bookings are acknowledged.
     async fn more(&self, count: u64) {
         let from = self.acknowledged.load(Ordering::SeqCst);
         until("acknowledged writes", || async {
@@ -86,7 +86,7 @@ impl Writer {
         .await;
     }
 
-    /// How many were acknowledged; not one may have failed.
+    /// Stops the writer, asserts that no booking failed, and returns the number acknowledged.
     async fn finish(self) -> u64 {
         self.stop.store(true, Ordering::SeqCst);
         self.task.await.unwrap().unwrap_or_else(|error| panic!("a write failed: {error}"))
@@ -99,7 +99,7 @@ pub(crate) async fn the_lead_moves_under_load_and_no_write_fails(world: &World) 
     let writer = Writer::start(world, world.jardins, crate::support::world::NOON + 90 * crate::support::world::DAY);
     let mut terms = BTreeSet::new();
     for to in ["jardins", "centro", "jardins"] {
-        // Whoever leads already hands over to nobody.
+        // If the target already leads, move leadership away first, because there would be no handover.
         let other = other_unit(to);
         if network.leader().await == to {
             switch(network, other, "antes do teste").await;
@@ -118,7 +118,7 @@ pub(crate) async fn the_lead_moves_under_load_and_no_write_fails(world: &World) 
     let written = writer.finish().await;
     let after = crate::support::world::appointments(&world.through("jardins"), world.jardins.unit).await.len();
     assert_eq!(after - before, usize::try_from(written).unwrap(), "each acknowledged write once");
-    // One row for each term, on each node the same.
+    // The history has one row for each term, and is the same on every node.
     for node in NODES {
         let found = history(network, node).await.unwrap();
         let told: BTreeSet<u64> = found.iter().map(|change| change.term).collect();
@@ -127,7 +127,7 @@ pub(crate) async fn the_lead_moves_under_load_and_no_write_fails(world: &World) 
     }
 }
 
-/// The leader's name and number, the number of the other unit, and the term.
+/// Returns the leader's name and id, the other unit's id, and the term.
 async fn roles(network: &Network) -> (String, u64, u64, u64) {
     let leader = network.leader().await;
     let status = network.status(&leader).await.unwrap();
@@ -155,7 +155,7 @@ pub(crate) async fn a_plan_for_another_leader_is_refused(world: &World) {
     let network = &world.network;
     until("three plans without an election in between", || async {
         let (leader, leads, follows, term) = roles(network).await;
-        // The operator saw another leader; only a leader hands over; there is no node 9.
+        // The three cases: the expected leader is wrong, the request goes to a follower, and node 9 does not exist.
         let plans =
             [(&*leader, plan(leads, follows)), (other_unit(&leader), plan(follows, 0)), (&*leader, plan(9, leads))];
         let mut codes = Vec::new();
@@ -221,8 +221,8 @@ pub(crate) async fn a_leader_that_dies_is_in_the_history_and_no_leader_is_told(w
     let (detected, gap) = (change.detected_ms.unwrap(), change.gap_ms.unwrap());
     assert!(detected <= gap, "{change:?}");
 
-    // One voter alone: nobody leads, whatever that one believes of itself. It led, and learns that nobody follows. Its rows
-    // are there to read; without being asked for old ones, the tool says so.
+    // A lone voter is no leader, whatever it believes: the former leader learns that nobody follows it. Its rows are still
+    // readable, but the CLI reports an error unless stale data is requested.
     let last = world.network.leader().await;
     let second = NODES.into_iter().find(|node| *node != died && *node != last).unwrap();
     world.network.kill(second).await;
@@ -247,7 +247,7 @@ pub(crate) async fn a_leader_that_dies_is_in_the_history_and_no_leader_is_told(w
     world.network.digests_agree().await;
 }
 
-/// What an operator types, with its exit code.
+/// Runs the CLI as an operator, and returns its exit code and output.
 pub(crate) async fn tool(network: &Network, arguments: &[&str]) -> (i32, String) {
     let (certificate, key) = network.credentials("rede/operator/plantao");
     let admins: Vec<String> = NODES.iter().map(|node| network.node(node).admin()).collect();
@@ -283,7 +283,7 @@ pub(crate) async fn the_tool_moves_the_lead_and_shows_it(world: &World) {
     .await;
 }
 
-/// What a node says of what operators want of the lead.
+/// Returns the operators' leadership policy as one node reports it.
 async fn policy(network: &Network, node: &str) -> Result<LeadPolicy, String> {
     let status = network.status(node).await.map_err(|error| error.to_string())?;
     status.lead.ok_or_else(|| "no policy".to_owned())
@@ -296,7 +296,7 @@ pub(crate) async fn set(network: &Network, change: Change) -> Result<bool, Error
 }
 
 async fn leads(network: &Network, node: &str) {
-    // It must have answered without a break for ten seconds before the lead goes there by itself.
+    // Leadership moves to a node automatically only after it has responded for ten seconds without a break.
     until_within(PATIENCE * 4, "the lead of that node", || async {
         let now = network.leader().await;
         if now == node { Ok(()) } else { Err(now) }
@@ -345,7 +345,7 @@ pub(crate) async fn the_lead_goes_where_operators_want_it(world: &World) {
     assert!(set(network, Change::UndrainNodeId(id)).await.unwrap());
     serves(network, &drained, [8, 1]).await;
 
-    // Where the lead belongs, it goes by itself; and by an operator's failback at once.
+    // Leadership moves to the preferred node automatically, and at once on an operator's failback.
     assert!(set(network, Change::PreferNodeId(id)).await.unwrap());
     leads(network, &drained).await;
     let cofre = number(network, "cofre").await;
@@ -353,7 +353,7 @@ pub(crate) async fn the_lead_goes_where_operators_want_it(world: &World) {
     assert!(set(network, Change::PreferNodeId(0)).await.unwrap());
     assert!(!set(network, Change::PreferNodeId(0)).await.unwrap(), "so already");
 
-    // A time that has come is acted on; one too far ahead is refused, and so is a second one.
+    // A scheduled switchover runs when its time comes. One too far ahead is refused, and so is a second one.
     let now_ms = network.status("centro").await.unwrap().now_ms;
     let day = crate::support::world::DAY;
     let to_node_id = number(network, other).await;
@@ -401,7 +401,7 @@ pub(crate) async fn in_a_pause_nobody_leads_before_an_operator_says_so(world: &m
         })
         .await;
     }
-    // A leader that is heard is not voted out.
+    // A forced election is refused while the leader is reachable.
     let id = number(network, next).await;
     let stand = |node_id| StandForElectionRequest { node_id, reason: "sem resposta".to_owned() };
     assert_eq!(network.admin(next).stand_for_election(stand(id)).await.unwrap_err().code(), Some(2610));
@@ -410,7 +410,7 @@ pub(crate) async fn in_a_pause_nobody_leads_before_an_operator_says_so(world: &m
 
     world.network.kill(&died).await;
     let network = &world.network;
-    // Much longer than any election.
+    // Wait for much longer than any election takes.
     until("a long silence", || async {
         for node in NODES.into_iter().filter(|node| *node != died) {
             let status = network.status(node).await.map_err(|error| error.to_string())?;
@@ -441,16 +441,16 @@ pub(crate) async fn in_a_pause_nobody_leads_before_an_operator_says_so(world: &m
     world.network.digests_agree().await;
 }
 
-/// What happens to a network whose leader is to hand over.
+/// A fault that strikes during a handover of leadership.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Mishap {
-    /// The node that is to take over stands still for so many milliseconds.
+    /// The successor stalls for this many milliseconds.
     Stalls(u64),
-    /// It does, and the old leader is told to stop meanwhile.
+    /// The successor stalls, and the old leader is stopped meanwhile.
     StallsForOneThatStops,
-    /// It does, and the old leader dies.
+    /// The successor stalls, and the old leader dies.
     StallsAndLeaderDies,
-    /// It dies.
+    /// The successor dies.
     Dies,
 }
 
@@ -459,7 +459,7 @@ pub(super) fn signal(network: &Network, node: &str, signal: Signal) {
     kill_process(pid, signal).unwrap();
 }
 
-/// A pause keeps the lead where it is. It never keeps a network without one because a handover came to nothing.
+/// A pause keeps leadership where it is, but must never leave the cluster without a leader after a failed handover.
 pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &mut World) {
     let now_ms = world.network.status("cofre").await.unwrap().now_ms;
     assert!(set(&world.network, Change::PauseUntilMs(now_ms + 3_600_000)).await.unwrap());
@@ -499,7 +499,7 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
             Mishap::Stalls(ms) => tokio::time::sleep(Duration::from_millis(ms)).await,
             Mishap::StallsForOneThatStops => world.network.stop("centro").await,
             Mishap::StallsAndLeaderDies => {
-                // After the others were asked.
+                // Wait until the leader has sent its handover request to the other nodes.
                 tokio::time::sleep(Duration::from_millis(300)).await;
                 world.network.kill("centro").await;
             }

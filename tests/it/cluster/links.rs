@@ -1,4 +1,4 @@
-//! A link between two nodes that is cut is named as one, by every node, in both directions, and only for as long.
+//! Every node reports a cut link between two nodes, in both directions, and only while it is cut.
 
 use crate::support::world::World;
 use plantao_proto::admin::v1::{GetStatusResponse, Link};
@@ -7,7 +7,7 @@ use plantao_tests::wait::until;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
-/// The link as a node's answer has it.
+/// Finds the link from `from` to `to` in a node's status.
 fn link(network: &Network, status: &GetStatusResponse, from: &str, to: &str) -> Option<Link> {
     let (from, to) = (network.node(from).id(), network.node(to).id());
     status.links.iter().copied().find(|link| (link.from_node_id, link.to_node_id) == (from, to))
@@ -45,7 +45,7 @@ pub(crate) async fn a_cut_link_is_named_by_every_node_and_a_mended_one_by_none(w
             && works("centro", "cofre")
             && works("cofre", "jardins")
             && warned(status, 2305, &["centro", "jardins"])
-            // It is the link and not the node.
+            // The warning blames the link, not the node.
             && !warned(status, 2303, &[])
     })
     .await;
@@ -62,7 +62,7 @@ pub(crate) async fn a_node_that_is_down_is_no_cut_link(world: &mut World) {
             let status = network.status(node).await.map_err(|error| error.to_string())?;
             assert!(!status.links.iter().any(|link| link.cut), "{node}: {:?}", status.links);
             assert!(!warned(&status, 2305, &[]), "{node}: {:?}", status.warnings);
-            // Long after a cut would have been named.
+            // Wait until long after a cut link would have been reported.
             let silent = link(network, &status, node, "cofre")
                 .is_some_and(|link| !link.reachable && status.now_ms - link.since_ms > 7_000);
             seen.push((silent, warned(&status, 2303, &["cofre"])));

@@ -1,5 +1,5 @@
-//! A unit's computer misbehaves: its disk is full, its disk cannot be written, its clock is an hour off. The others go on,
-//! the node says what it is, and when that is mended it is a member as before.
+//! A unit's server misbehaves: its disk is full or read-only, or its clock is an hour off. The other nodes continue, the node
+//! reports the problem, and it is a normal member again after the repair.
 
 use crate::cluster::lead::{set, tool};
 use crate::support::world::{World, id};
@@ -14,16 +14,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 
-/// For a node's data and half as much again.
+/// The disk holds about one and a half times a node's data.
 const SIZE: &str = "size=512m";
 /// Debian's package `faketime`.
 pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 
-/// A file system of its own over a directory, in memory. It goes with the value.
+/// An in-memory file system mounted over a directory. Dropping the value unmounts it.
 pub(crate) struct Disk(PathBuf);
 
 impl Disk {
-    /// `Err`: it may not be mounted here, and why.
+    /// Mounts the file system, or returns why this machine does not allow that.
     pub(crate) fn over(directory: &Path) -> Result<Self, String> {
         let done = Command::new("mount").args(["-t", "tmpfs", "-o", SIZE, "plantao-test"]).arg(directory).output();
         succeeded(done).map(|()| Self(directory.to_owned()))
@@ -34,7 +34,7 @@ impl Disk {
         succeeded(Command::new("mount").args(["-o", how]).arg(&self.0).output()).unwrap();
     }
 
-    /// Leaves no byte free; the file that takes all of them.
+    /// Fills all free space with one file, and returns its path.
     pub(crate) fn fill(&self) -> PathBuf {
         let path = self.0.join("cheio");
         let mut file = fs::File::create(&path).unwrap();
@@ -71,12 +71,12 @@ pub(crate) fn has_faketime() -> bool {
     has("faketime", Path::new(FAKETIME).exists())
 }
 
-/// Copies what is in a directory, with directories and modes, into another that is empty.
+/// Copies a directory's content, with subdirectories and modes, into an empty directory.
 fn copy(from: &Path, to: &Path) {
     succeeded(Command::new("cp").arg("-a").arg(from.join(".")).arg(to).output()).unwrap();
 }
 
-/// Waits until the lead is where the test wants it.
+/// Moves leadership to `node`, and waits until it leads.
 pub(crate) async fn lead_to(network: &Network, node: &str) {
     until("the lead", || async {
         if network.leader().await == node {
@@ -88,7 +88,7 @@ pub(crate) async fn lead_to(network: &Network, node: &str) {
     .await;
 }
 
-/// A record through a unit, for as long as it takes.
+/// Adds a record through a unit, and retries until it succeeds.
 async fn record_through(world: &World, node: &str) {
     let (record, through) = (id(), world.through(node));
     until("a record", || async {
@@ -97,7 +97,7 @@ async fn record_through(world: &World, node: &str) {
     .await;
 }
 
-/// Waits until a leader without room has ended, or has given up the lead; whether it ended.
+/// Waits until a leader with a full disk has exited or stepped down. Returns whether it exited.
 async fn ended(world: &mut World, node: &str) -> bool {
     let deadline = Instant::now() + PATIENCE;
     while !world.network.fell(node) {
@@ -131,8 +131,8 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
     world.network.digests_agree().await;
     lead_to(&world.network, "jardins").await;
 
-    // The leader cannot write one entry more. Either that is what it finds, and it ends rather than promise what it cannot keep, or
-    // it looks at its disk first, hands over and lives. The others go on.
+    // The leader cannot write another entry. Either a write fails first, and it exits so as not to acknowledge what it cannot
+    // store, or its disk check runs first, and it hands over and stays up. The other nodes continue.
     let filler = disk.fill();
     record_through(world, "centro").await;
     let fell = ended(world, "jardins").await;
@@ -147,7 +147,7 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
     }
     record_through(world, "centro").await;
 
-    // With room again it is a member as before.
+    // With free space again, the node is a normal member.
     fs::remove_file(filler).unwrap();
     if fell || world.network.fell("jardins") {
         world.network.run_node("jardins").await;
@@ -155,7 +155,7 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
     record_through(world, "jardins").await;
     world.network.digests_agree().await;
 
-    // A disk that the system made read-only, as it does after errors: the node does not start, says so, and changes nothing.
+    // The system makes a disk read-only after errors. The node then refuses to start, says why, and changes nothing.
     world.network.stop("jardins").await;
     disk.writable(false);
     let said = world.network.run("run", world.network.node("jardins"), &[]);
@@ -196,7 +196,7 @@ pub(crate) async fn a_clock_that_is_an_hour_off_loses_the_lead_and_is_told(world
     })
     .await;
 
-    // It is no leader for anybody who may choose.
+    // A switchover to the node with the wrong clock is refused.
     lead_to(network, "centro").await;
     until("the refusal of a clock that is off", || async {
         let (code, said) = tool(network, &["switchover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
@@ -204,7 +204,7 @@ pub(crate) async fn a_clock_that_is_an_hour_off_loses_the_lead_and_is_told(world
     })
     .await;
 
-    // But where it must be, nothing is stamped with its time: or every request of an hour would have come too late.
+    // If that node must lead anyway, it stamps nothing with its own time, or all requests would expire for an hour.
     let until_ms = network.status("centro").await.unwrap().now_ms + 3_600_000;
     until("the pause", || set(network, Change::PauseUntilMs(until_ms))).await;
     until("the pause on each node", || async {
@@ -228,7 +228,7 @@ pub(crate) async fn a_clock_that_is_an_hour_off_loses_the_lead_and_is_told(world
     world.network.run_node("centro").await;
     record_through(world, "centro").await;
 
-    // As soon as it may, it hands over: a majority agrees on another time.
+    // The node hands over as soon as it may, because a majority agrees on a different time.
     let network = &world.network;
     until("the end of the pause", || async {
         let (code, said) = tool(network, &["resume", "--yes"]).await;
@@ -248,7 +248,7 @@ pub(crate) async fn a_clock_that_is_an_hour_off_loses_the_lead_and_is_told(world
         if lost_by(&told, off).is_some() { Ok((now_ms, told)) } else { Err(format!("{told:?}")) }
     })
     .await;
-    // A machine that stands still loses the lead by silence.
+    // On a stalled machine, the node may instead lose leadership through a timeout.
     let left = lost_by(&told, off).unwrap();
     assert!(left.kind() == LeadKind::Automatic || left.cause() == LeadCause::Clock, "{left:?}");
     assert!(told.iter().all(|change| change.at_ms < now_ms + 60_000), "{told:?}");
@@ -259,7 +259,7 @@ pub(crate) async fn a_clock_that_is_an_hour_off_loses_the_lead_and_is_told(world
     world.network.digests_agree().await;
 }
 
-/// How a node lost the lead that it took last. Changes are told with the latest first.
+/// Returns the change that ended the node's last leadership. `told` has the latest change first.
 fn lost_by(told: &[LeadershipChange], node: u64) -> Option<&LeadershipChange> {
     told.iter().take_while(|change| change.to_node_id != node).find(|change| change.from_node_id == node)
 }

@@ -1,6 +1,6 @@
-//! The membership changes while the network works: it grows from three to five and shrinks back under load, with a kill in the
-//! middle of each; a change is applied to the version that was seen or not at all; a unit that burned is replaced by its runbook, and
-//! nobody who was removed gets anywhere.
+//! Membership changes while the cluster works. It grows from three to five nodes and shrinks back under load, with a kill during
+//! each change. A change applies only to the version that the operator saw. A destroyed unit is replaced by its runbook, and
+//! every removed node is refused.
 
 use crate::cluster::quorum::{Desk, commands};
 use crate::support::gallery::{consent, dicom, image, put, reads_back, shown};
@@ -30,17 +30,17 @@ const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 const FIVE: [&str; 5] = ["centro", "jardins", "cofre", "jardim-sul", "moema"];
 const RUNBOOK: &str = include_str!("../scripts/replace-unit.md");
 
-/// What a script sees that comes at a bad moment: no leader, an answer that was lost, steps still under way.
+/// Exit codes after which a script should retry: no leader, a lost response, or steps still in progress.
 const LATER: [i32; 3] = [5, 12, 124];
-/// Refusals of the moment on a slow machine: nodes look silent or behind.
+/// Transient refusals on a slow machine, where nodes look silent or behind.
 const NOT_NOW: [&str; 6] = ["PLT-2621", "PLT-2622", "PLT-2623", "PLT-2624", "PLT-2631", "PLT-2641"];
 
-/// The operator's tool, until it ends with this code and says this; gives its document.
+/// Retries a CLI command until it exits with `code` and prints `said`. Returns its JSON document.
 pub(crate) async fn tool(network: &Network, nodes: &[&str], code: i32, said: &str, arguments: &[&str]) -> Value {
     told_by_tool(command_line(network, nodes, arguments), code, said.to_owned()).await
 }
 
-/// What is typed, so that the network may be hurt while the tool is at work.
+/// Builds the command line separately, so that the test can inject faults into the cluster while the CLI runs.
 fn command_line(network: &Network, nodes: &[&str], arguments: &[&str]) -> Vec<OsString> {
     let (certificate, key) = network.credentials("rede/operator/plantonista");
     let mut line: Vec<OsString> = arguments.iter().map(OsString::from).collect();
@@ -78,7 +78,7 @@ async fn told_by_tool(arguments: Vec<OsString>, code: i32, said: String) -> Valu
     plantao_tests::json_tables::told(&output)
 }
 
-/// The node of these that leads, and the members as it has them.
+/// Returns the leader among `nodes`, and its view of the members.
 async fn leading(network: &Network, nodes: &[&str]) -> Result<(AdminNode, GetMembersResponse), String> {
     let mut newest: Option<(AdminNode, GetMembersResponse)> = None;
     for name in nodes {
@@ -101,9 +101,9 @@ pub(crate) fn named<'a>(members: &'a GetMembersResponse, name: &str) -> &'a Node
     members.nodes.iter().find(|node| node.name == name).unwrap()
 }
 
-/// Waits until exactly these vote, and nothing is left to be done.
+/// Waits until exactly the `wanted` nodes are voters, and no step of a change is left.
 pub(crate) async fn voters(network: &Network, nodes: &[&str], wanted: &[&str]) -> GetMembersResponse {
-    // A change of leader makes its steps begin anew, and how long somebody was silent.
+    // Allow extra time, because a new leader restarts both the steps and the measurement of a node's silence.
     until_within(PATIENCE * 4, &format!("{wanted:?} to vote"), || async {
         let (_, members) = leading(network, nodes).await?;
         let voting = members.nodes.iter().filter(|node| node.voter);
@@ -116,7 +116,7 @@ pub(crate) async fn voters(network: &Network, nodes: &[&str], wanted: &[&str]) -
     .await
 }
 
-/// What these nodes are to be; by their numbers, which are those of their places.
+/// Builds a request that gives these nodes these roles. A node's id is its position in `FIVE`, plus one.
 fn changes(all: &[(&str, Standing)]) -> ChangeMembersRequest {
     let number = |name: &str| 1 + u64::try_from(FIVE.iter().position(|node| *node == name).unwrap()).unwrap();
     let change = |(name, to): &(&str, Standing)| MemberChange { node_id: number(name), to: (*to).into() };
@@ -124,8 +124,8 @@ fn changes(all: &[(&str, Standing)]) -> ChangeMembersRequest {
     ChangeMembersRequest { changes: all.iter().map(change).collect(), reason, ..ChangeMembersRequest::default() }
 }
 
-/// Decides by the operators' plane, whoever leads, and waits for none of its steps. A lost answer of a change is found
-/// again as a version that is not the one any more.
+/// Commits a membership change through the leader's admin plane, without waiting for its steps. A version conflict means that an
+/// earlier attempt succeeded and its response was lost.
 async fn decide(network: &Network, nodes: &[&str], request: &ChangeMembersRequest) {
     until("a leader that takes the change", || async {
         let (admin, _) = leading(network, nodes).await?;
@@ -137,7 +137,7 @@ async fn decide(network: &Network, nodes: &[&str], request: &ChangeMembersReques
     .await;
 }
 
-/// What whoever leads refuses with this number.
+/// Asserts that the current leader refuses the request with this code.
 async fn refused(network: &Network, nodes: &[&str], code: u32, request: &ChangeMembersRequest) {
     until(&format!("PLT-{code}"), || async {
         let (admin, _) = leading(network, nodes).await?;
@@ -150,7 +150,7 @@ async fn refused(network: &Network, nodes: &[&str], code: u32, request: &ChangeM
     .await;
 }
 
-/// Grows by a change whose leader falls as soon as it is decided: nobody says it again, the next leader finishes it.
+/// The leader is killed as soon as the change is committed. The next leader finishes it without a new request.
 pub(crate) async fn it_grows_to_five_and_the_leader_falls_on_the_way(world: &mut World) -> (Load, Vec<(Id, Bytes)>) {
     let programs = world.network.client(SOFTWARE, &["centro", "jardins"]);
     let options = LoadOptions { work: Work::Contended, every: Duration::from_millis(100), in_flight_max: 256 };
@@ -179,7 +179,7 @@ pub(crate) async fn it_grows_to_five_and_the_leader_falls_on_the_way(world: &mut
     (load, images)
 }
 
-/// The token is spent and the node has its number; whoever leads then makes it a member.
+/// The token is spent and the node has its id, so the next leader makes it a member.
 async fn joins_while_the_leader_falls(network: &mut Network, name: &str) {
     let there: Vec<String> = network.nodes().iter().map(|node| node.name().to_owned()).collect();
     let there: Vec<&str> = there.iter().map(String::as_str).collect();
@@ -202,7 +202,7 @@ async fn joins_while_the_leader_falls(network: &mut Network, name: &str) {
 
 pub(crate) async fn what_is_not_safe_or_not_what_was_seen_is_refused(world: &World) {
     let network = &world.network;
-    // Nobody to ask, another name than the one that was asked for, and more than one node that begins so.
+    // These fail: no terminal for the confirmation, a confirmation with the wrong name, and an ambiguous name prefix.
     tool(network, &FIVE, 2, "--yes", &["member", "demote", "moema", "--reason", "x"]).await;
     let remove = ["member", "remove", "moema", "--reason", "x", "--confirm", "outro"];
     tool(network, &FIVE, 6, "PLT-9051", &remove).await;
@@ -216,14 +216,14 @@ pub(crate) async fn what_is_not_safe_or_not_what_was_seen_is_refused(world: &Wor
     refused(network, &FIVE, 1201, &ChangeMembersRequest { changes: vec![nobody], ..changes(&[]) }).await;
     let silent = changes(&[("moema", Standing::Learner)]);
     refused(network, &FIVE, 1208, &ChangeMembersRequest { reason: " ".to_owned(), ..silent.clone() }).await;
-    // Whoever is no operator decides nothing, on whatever node.
+    // A caller who is not an operator cannot change members through any node.
     let auditor = network.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
     let denied: Error = auditor.change_members(silent).await.unwrap_err();
     assert_eq!(denied.code(), Some(1001), "{denied:?}");
 }
 
-/// The leader itself loses its vote, and gives the lead away first. Then it gets its vote back, in one change with a node that
-/// goes for good, and a follower falls meanwhile.
+/// The leader is demoted, and hands over leadership first. One change then promotes it again and removes another node, while a
+/// follower is killed.
 pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &mut World) {
     let network = &mut world.network;
     let leaving = leading_unit(network, &FIVE).await;
@@ -261,7 +261,7 @@ pub(crate) async fn it_shrinks_to_three_and_a_follower_falls_on_the_way(world: &
     }
 }
 
-/// The leader, once it is a unit. The off-site node hands the lead on by itself, perhaps to the node that the tool is not to call.
+/// Waits until a unit leads. The off-site node hands leadership on by itself, perhaps to the node that the CLI must not call.
 async fn leading_unit(network: &Network, nodes: &[&str]) -> String {
     until("a unit to lead", || async {
         let leads = leader(network, nodes).await;
@@ -270,7 +270,7 @@ async fn leading_unit(network: &Network, nodes: &[&str]) -> String {
     .await
 }
 
-/// The tool is at work on a change of members; as soon as it is decided, a node falls. It comes back when the tool is done.
+/// Changes members with the CLI, kills a node as soon as the change is committed, and restarts it when the CLI is done.
 async fn falls_meanwhile(network: &mut Network, nodes: &[&str], fallen: &str, arguments: &[&str]) {
     let (_, before) = until("a leader", || leading(network, nodes)).await;
     let up: Vec<&str> = nodes.iter().copied().filter(|name| *name != fallen).collect();
@@ -287,7 +287,7 @@ async fn falls_meanwhile(network: &mut Network, nodes: &[&str], fallen: &str, ar
     network.run_node(fallen).await;
 }
 
-/// Whoever led in a term wrote it down once an entry of that term was committed: never two of them, however often somebody fell.
+/// Each leader logs its term once an entry of that term is committed. Asserts that no term has two leaders, despite all kills.
 pub(crate) fn never_two_leaders_in_a_term(world: &World) {
     let mut led: BTreeMap<u64, BTreeSet<&str>> = BTreeMap::new();
     for node in world.network.nodes() {
@@ -302,7 +302,7 @@ pub(crate) fn never_two_leaders_in_a_term(world: &World) {
     assert!(led.values().all(|nodes| nodes.len() == 1), "{led:?}");
 }
 
-/// Asks a node of the network as the node with this number and certificate.
+/// Sends `Hello` to a member, posing as the node with this id and certificate.
 pub(crate) async fn hello_as(
     network: &Network,
     from_node_id: u64,
@@ -323,7 +323,7 @@ pub(crate) async fn hello_as(
     raw::call(channel, "/plantao.peer.v1.ForwardService/Hello", hello.encode_to_vec().into()).await.map(drop)
 }
 
-/// By every node that is left, also one that started since and so never saw it as a member.
+/// Asserts that every remaining node refuses the removed one, even a node that started later and never saw it as a member.
 async fn is_refused(network: &Network, from: &str, by: &[&str]) {
     let (node, directory) = (network.node(from), network.node(from).tls_dir());
     let (certificate, key) = (directory.join("node.crt"), directory.join("node.key"));
@@ -348,7 +348,7 @@ pub(crate) async fn who_was_removed_gets_nowhere(world: &mut World) {
     refused(network, &THREE, 1722, &changes(&[("moema", Standing::Voter)])).await;
 }
 
-/// The page's own commands, while the load goes on, until what they end with is so. Gives when the new machine was started.
+/// Runs the manual's commands under load, each until it has its expected result. Returns when the new server was started.
 pub(crate) async fn a_script_with_tokens_replaces_a_unit_that_burned(world: &mut World, load: &Load) -> Instant {
     world.network.kill("jardins").await;
     fs::remove_dir_all(world.network.node("jardins").data_dir()).unwrap();
@@ -393,13 +393,13 @@ pub(crate) async fn a_script_with_tokens_replaces_a_unit_that_burned(world: &mut
     started
 }
 
-/// A figure for whoever reads the output (`--nocapture`); machines differ, so nothing is asserted of it.
+/// Prints a duration for `--nocapture`. Machines differ, so nothing is asserted about it.
 #[allow(clippy::print_stderr, reason = "a figure, not a promise")]
 fn told(what: &str, since: Instant) {
     eprintln!("burned unit: {what}: {:.1} s after it was started", since.elapsed().as_secs_f64());
 }
 
-/// Every acknowledged write is there, once; every image has three copies on nodes that are left.
+/// Asserts that every acknowledged write exists exactly once, and every image has three copies on the remaining nodes.
 pub(crate) async fn nothing_was_lost(world: &World, load: Load, images: &[(Id, Bytes)], started: Instant) {
     let since = Instant::now();
     load.acknowledged_after(since, 10).await.unwrap();

@@ -1,4 +1,4 @@
-//! Nodes, links, disks and clocks fail, members change, and the network goes on.
+//! Nodes, links, disks and clocks fail, members change, and the cluster keeps working.
 
 pub(crate) mod addresses;
 pub(crate) mod bench;

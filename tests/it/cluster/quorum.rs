@@ -1,4 +1,4 @@
-//! A majority is gone for good: the runbook's own commands, on real processes, and what becomes of the old members.
+//! A majority is permanently lost. Runs the runbook's commands on real processes, and checks what happens to the old members.
 
 use crate::support::world::{DAY, MINUTE, NOON, PROGRAM, SOFTWARE, TOOL, World, appointments, booking};
 use plantao_node_local::local_network::NodeSpec;
@@ -14,17 +14,17 @@ use std::time::SystemTime;
 
 const RUNBOOK: &str = include_str!("../scripts/recover-quorum.md");
 const START: i64 = NOON + 200 * DAY;
-/// What only the lost units had acknowledged, and what everybody had.
+/// The writes that only the lost units had acknowledged, and those that every node had.
 pub(crate) struct Lost {
     kept: Vec<Vec<u8>>,
     lost: Vec<Vec<u8>>,
     /// The last index that the survivor has.
     last: u64,
-    /// Before the first lost booking was sent.
+    /// A time just before the first lost booking was sent.
     since: SystemTime,
 }
 
-/// Commands of a page, in order, with their continuation lines.
+/// Returns the commands of a manual page, in order, with their continuation lines.
 pub(crate) fn commands(page: &str) -> Vec<String> {
     let mut found = Vec::new();
     let mut inside = false;
@@ -57,7 +57,7 @@ fn commands_are_read_from_a_page() {
     assert_eq!(commands(page), ["one --two", "three"]);
 }
 
-/// A directory that looks as the page assumes, and the two programs by their names.
+/// An operator's working directory as the manual assumes it, with both programs under their installed names.
 pub(crate) struct Desk {
     pub(crate) directory: PathBuf,
     endpoints: String,
@@ -75,7 +75,7 @@ impl Desk {
         Self { directory, endpoints: String::new() }
     }
 
-    /// The node's files under the name that the page gives it.
+    /// Puts the node's files where the manual expects them.
     pub(crate) fn place(&mut self, world: &World, name: &str) {
         let node = world.network.node(name);
         symlink(node.config(), node.directory().join("plantaod.toml")).unwrap();
@@ -97,7 +97,7 @@ impl Desk {
         shell.env_clear().env("PATH", path).args(["-c", command]).current_dir(&self.directory);
         // The tests at this desk read the daemon in English, and the CLI in Portuguese.
         shell.env("PLANTAO_LANG", if command.contains("plantaod ") { "en" } else { "pt-br" });
-        // The daemon takes such variables for its configuration.
+        // Set these only for the CLI, because the daemon would read them as configuration.
         if command.starts_with("plantao ") {
             shell.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ADMIN_ENDPOINTS", &self.endpoints);
             shell.env("PLANTAO_ENDPOINTS", &self.endpoints);
@@ -106,8 +106,8 @@ impl Desk {
         shell
     }
 
-    /// Leaders change while a page is worked through, so what asks the network may come at a bad moment and is asked again;
-    /// what else a page says is done once, whatever it ends with.
+    /// Runs a command from the manual. One that queries the cluster is retried, because the leader may be changing. Any other
+    /// command runs once, whatever its result.
     pub(crate) async fn asks_until_done(&self, world: &World, command: &str) -> Output {
         let asks = command.starts_with("plantao ") && !command.contains(" pki ");
         let done = || async {
@@ -136,7 +136,7 @@ pub(crate) async fn two_units_burn_with_what_only_they_had(world: &mut World) ->
         kept.push(book(world, if nth % 2 == 0 { "centro" } else { "jardins" }, nth).await);
     }
     let everybody = world.network.digests_agree().await.applied_index;
-    // The off-site line is down; the units go on, and acknowledge.
+    // The off-site node's internet link is down. The units continue, and acknowledge writes.
     world.network.links().cut("cofre", "centro");
     world.network.links().cut("cofre", "jardins");
     until("a unit to lead", || async {
@@ -203,7 +203,7 @@ pub(crate) async fn a_script_with_tokens_brings_the_network_back(world: &mut Wor
     everything_up_to_the_bound_is_there(world, lost).await;
 }
 
-/// Starts a node; a new one is waited for until it votes and opens content.
+/// Starts a node. For a new node, waits until it is a voter and can decrypt content.
 async fn start(world: &mut World, name: &str) {
     world.network.run_node(name).await;
     let voters = match name {
@@ -261,11 +261,11 @@ async fn everything_up_to_the_bound_is_there(world: &World, lost: &Lost) {
         let there = booked(world, node).await;
         assert!(lost.kept.iter().all(|id| there.contains(id)), "{node} lacks what the survivor had");
         assert!(!lost.lost.iter().any(|id| there.contains(id)), "{node} has what nobody could give it");
-        // Names are sealed: the new units opened them with keys from the paper.
+        // Names are encrypted, so this shows that the new units got their keys from the recovery key.
         let patients = world.through(node).list_patients(wire::ListPatientsRequest { read: None, page: None }).await;
         assert_eq!(patients.unwrap().patients.len(), 3, "{node}");
     }
-    // The rows of the old nodes are still there, and nobody makes members of them again.
+    // The old nodes' rows still exist, but those nodes do not become members again.
     let members = world.network.status("cofre").await.unwrap().members;
     assert_eq!(members.iter().map(|member| member.node_id).collect::<Vec<_>>(), [3, 4, 5]);
     // The slots of the lost bookings are free again, through any unit.
@@ -289,7 +289,7 @@ async fn everything_up_to_the_bound_is_there(world: &World, lost: &Lost) {
     assert!(trail.whole, "{trail:?}");
 }
 
-/// They come back where they reach only each other, lead and follow; then the line is mended.
+/// The old members restart where they reach only each other, and elect a leader. Then their link to the new cluster is restored.
 pub(crate) async fn members_of_the_past_are_refused_and_stop(world: &mut World) {
     let old = ["centro", "jardins"];
     let network = &mut world.network;
@@ -329,7 +329,7 @@ pub(crate) async fn members_of_the_past_are_refused_and_stop(world: &mut World) 
         let output = network.daemon(&["quorum", "recover", "--config", config, "--keep", name]);
         assert!(!output.status.success() && text(&output).contains("PLT-3201"), "{}", text(&output));
     }
-    // One whose directory does not know it yet is told before it votes: as when it was restored from a copy.
+    // A node whose directory lacks the `superseded` mark, as after a restore from a copy, learns of the recovery before it votes.
     fs::remove_file(network.node("jardins").data_dir().join("superseded")).unwrap();
     // After a crash the rows may lack a member that the log has.
     for rows in ["state", "snapshots"] {

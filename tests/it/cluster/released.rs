@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 /// A handover that falls back on an election takes longer than this: the lease and the shortest election timeout.
 const ELECTION_TIME_MIN: Duration = Duration::from_secs(2);
 
-/// The `plantaod` that a node runs from its next start on: a link that leads to the old or the new program.
+/// A symlink to the old or the new `plantaod`, which a node runs from its next start on.
 struct Installed(PathBuf);
 
 impl Installed {
@@ -39,7 +39,7 @@ fn running(network: &Network, name: &str) -> PathBuf {
     std::fs::read_link(format!("/proc/{}/exe", network.node(name).pid().unwrap())).unwrap()
 }
 
-/// Gives the lead to a node, and waits for writes that it acknowledges as the leader.
+/// Moves leadership to a node, and waits for writes that it acknowledges as the leader.
 async fn write_under(leader: &str, network: &Network, load: &Load) {
     until(&format!("{leader} to lead"), || async {
         let now = network.leader().await;
@@ -56,7 +56,7 @@ async fn write_under(leader: &str, network: &Network, load: &Load) {
     load.acknowledged_after(Instant::now(), 10).await.unwrap();
 }
 
-/// Each unit leads in turn. It is frozen, and then killed and kept away until only a snapshot from the other unit brings it back.
+/// Each unit leads in turn. It is frozen, then killed and kept down until it needs a snapshot from the other unit.
 async fn each_unit_fails(world: &mut World, installed: &Installed, load: &Load) {
     for (unit, other) in [("centro", "jardins"), ("jardins", "centro")] {
         let network = &mut world.network;

@@ -1,5 +1,5 @@
-//! A node with many rows takes seconds to verify them after a start. Meanwhile it votes, passes requests of programs on to another
-//! node, and applies nothing. Here the rows are few, and the engine under them reads them only when it is told to.
+//! A node with many rows takes seconds to verify them after a start. Meanwhile it votes, forwards clients' requests to another
+//! node, and applies nothing. These tests have few rows, and a storage engine that blocks until the test releases it.
 
 use super::machine::lead_to;
 use crate::support::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
@@ -23,15 +23,15 @@ use tokio::process::Command;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-/// What the engines of one node do.
+/// Controls the storage engines of one node.
 #[derive(Default)]
 struct Slow {
-    /// Ranges wait for it.
+    /// Range reads block until this is true.
     released: Mutex<bool>,
     changed: Condvar,
-    /// An engine loses the next row that a range finds, for good.
+    /// If set, an engine permanently loses the next row that a range read finds.
     loses_one: AtomicBool,
-    /// Each read of a patient's row takes a while.
+    /// If set, each read of a patient's row is slow.
     dawdles: AtomicBool,
     written: AtomicUsize,
     opened: AtomicUsize,
@@ -53,7 +53,7 @@ impl Slow {
     }
 }
 
-/// Held by the test: if it fails, nobody waits for ever.
+/// Releases the engines when dropped, so that a failed test leaves no thread blocked.
 struct Held(Arc<Slow>);
 
 impl Deref for Held {
@@ -73,7 +73,7 @@ impl Drop for Held {
 struct SlowEngine {
     engine: Box<dyn Engine>,
     slow: Arc<Slow>,
-    /// The key of the row that no range of this engine gives any more.
+    /// The key of the row that this engine's range reads omit.
     lost: OnceLock<Vec<u8>>,
 }
 
@@ -113,14 +113,14 @@ impl Engine for SlowEngine {
     }
 }
 
-/// One process has one set of metrics, and several nodes are in this one.
+/// Loads a configuration without metrics, because several nodes share this process and a process has one set of metrics.
 fn config(file: &Path) -> Config {
     let mut config = load(&Sources { file, environment: &BTreeMap::new(), flags: &[] }).unwrap();
     config.listen.metrics = None;
     config
 }
 
-/// Starts a stopped node in this process, on engines that wait.
+/// Starts a stopped node in this process, on blocked engines.
 fn start(world: &World, node: &str) -> (Held, JoinHandle<App>) {
     let slow = Arc::new(Slow::default());
     let platform = Platform { storage: Storage::Engines(slow.engines()), ..Platform::default() };
@@ -137,7 +137,7 @@ async fn started(starting: JoinHandle<App>) -> App {
     timeout(PATIENCE, starting).await.expect("it starts once its rows are verified").unwrap()
 }
 
-/// What `grpc.health.v1.Health/Check` answers with.
+/// The encoded responses of `grpc.health.v1.Health/Check`.
 const SERVING: [u8; 2] = [8, 1];
 const NOT_SERVING: [u8; 2] = [8, 2];
 
@@ -148,7 +148,7 @@ async fn health(world: &World, node: &str) -> Vec<u8> {
     crate::support::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await.unwrap().to_vec()
 }
 
-/// A booking through this node alone, which must be in the agenda that it shows then.
+/// Books through this node only, and asserts that its agenda then shows the booking.
 async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
     let request = booking(world.patients[0], world.centro.slot(0, NOON + 90 * DAY + minute * MINUTE, 10));
     let appointment = request.appointment_id.clone();
@@ -158,28 +158,28 @@ async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
     assert!(there.iter().any(|one| one.id == appointment), "{node} does not show it");
 }
 
-/// Commits that openraft must not queue for a node that applies none: behind 1,024 of them it answers nobody.
+/// More commits than openraft can queue for a node that applies nothing: after 1,024 of them it stops responding.
 const STEPS: usize = 1_100;
 
 pub(crate) async fn a_program_that_knows_a_starting_node_alone_goes_on_working(world: &mut World) {
-    // In order, so that its rows say what they are at.
+    // Stop gracefully, so that the rows record their applied index.
     world.network.stop("centro").await;
     a_booking_goes_through(world, "jardins", 0).await;
     let (slow, starting) = start(world, "centro");
     a_booking_goes_through(world, "centro", 20).await;
-    // Content too, which needs the rights of the program itself.
+    // Records work too, which needs the calling program's own rights to be forwarded.
     let record = world.record(id(), world.patients[1]);
     world.through("centro").add_record(record.clone()).await.unwrap();
     let request = wire::GetRecordRequest { read: None, record_id: record.record_id.clone(), version: 0 };
     let read = world.through("centro").get_record(request).await.unwrap();
     assert_eq!(read.document, record.document);
-    // It says that it is no whole node yet.
+    // The node reports that it is not ready yet.
     assert_eq!(health(world, "centro").await, NOT_SERVING);
     let refusal = world.network.admin("centro").get_status().await.unwrap_err();
     assert_eq!(refusal.code(), Some(2106));
     assert!(refusal.to_string().contains(" % done"), "{refusal}");
 
-    // It votes: without the third node, nothing is written but with its word.
+    // The starting node takes part in Raft: with the third node down, every write needs its acknowledgement.
     world.network.kill("cofre").await;
     let jardins = world.through("jardins");
     for _ in 0..STEPS {
@@ -215,7 +215,7 @@ pub(crate) async fn rows_that_are_found_damaged_late_are_rebuilt(world: &mut Wor
     world.network.digests_agree().await;
 }
 
-/// Slow rows stand for a large number of patients.
+/// Slow reads of rows simulate a large number of patients.
 pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut World) {
     let jardins = world.through("jardins");
     for number in 0..200 {
@@ -265,7 +265,7 @@ pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut 
             .spawn()
             .unwrap();
         world.network.links().is("centro", process.id().unwrap());
-        // Both others are needed for it, so entries are in the log that the state does not have.
+        // With cofre down, the write needs the starting node, so its log gets entries that its state lacks.
         world.network.kill("cofre").await;
         a_booking_goes_through(world, "centro", minute).await;
         process.kill().await.unwrap();
@@ -275,10 +275,10 @@ pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut 
     world.network.digests_agree().await;
 }
 
-/// Names the configuration of the node that [`a_node_to_kill`] is.
+/// The environment variable with the configuration file for [`a_node_to_kill`].
 const TO_KILL: &str = "PLANTAO_TESTS_NODE_TO_KILL";
 
-/// A process of the test above: a node that never gets through its rows.
+/// A child process of the test above: a node that never finishes verifying its rows.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_to_kill() {
     let Some(file) = std::env::var_os(TO_KILL) else { return };
@@ -288,7 +288,7 @@ async fn a_node_to_kill() {
     panic!("its rows were never read: {ended:?}");
 }
 
-/// The rows on disk are older than the log, and no leader is there to say how far that is committed.
+/// The rows on disk are older than the log, and no leader is reachable to supply the commit index.
 pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world: &mut World) {
     a_booking_goes_through(world, "jardins", 180).await;
     let before = world.network.status("jardins").await.unwrap().applied_index;
@@ -320,7 +320,7 @@ pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world:
     world.network.digests_agree().await;
 }
 
-/// Nobody can lead or answer before the first is verified, and then that one does.
+/// No node can lead or respond until one has verified its rows, and then that node does.
 pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(world: &mut World) {
     // Nobody votes for a node whose log is shorter, and the leader's is the longest.
     lead_to(&world.network, "jardins").await;

@@ -1,4 +1,4 @@
-//! A majority is gone for good, and the survivor that runs is told to go on alone, by one command.
+//! A majority is permanently lost, and one command orders the running survivor to continue alone.
 
 use crate::cluster::members::tool;
 use crate::support::world::{DAY, MINUTE, NOON, World, appointments, booking};
@@ -43,7 +43,7 @@ pub(crate) async fn a_survivor_that_runs_goes_on_with_all_it_has(world: &mut Wor
     world.network.kill("cofre").await;
     let network = &world.network;
     let alone = ["centro"];
-    // Refused with the reason that nobody leads long enough to look; then shown, and not done.
+    // The command is refused without a confirmation or with the wrong name. A dry run then shows the plan and changes nothing.
     tool(network, &alone, 2, "--confirm", &RECOVER).await;
     tool(network, &alone, 6, "PLT-9052", &[&RECOVER[..], &["--confirm", "outra-rede"]].concat()).await;
     let would = tool(network, &alone, 0, "", &[&RECOVER[..], &["--dry-run"]].concat()).await;
@@ -77,7 +77,7 @@ pub(crate) async fn a_survivor_that_runs_goes_on_with_all_it_has(world: &mut Wor
     assert_eq!((after.incarnation, after.role()), (2, NodeRole::Leader));
     assert_eq!(after.members.len(), 1, "{after:?}");
 
-    // Its keys are where they were: what was booked is there, and books on.
+    // The survivor keeps its keys: earlier bookings are readable, and new ones succeed.
     kept.push(book(world, 9).await);
     let there = appointments(&world.through("centro"), world.centro.unit).await;
     let there: Vec<Id> = there.iter().map(|one| Id::from_wire(&one.id).unwrap()).collect();
@@ -94,7 +94,7 @@ pub(crate) async fn it_is_in_the_trail_and_the_others_are_refused(world: &mut Wo
             entry.module() == wire::Module::Cluster && entry.action == "create" && entry.version == 2
         };
         if let Some(entry) = page.entries.iter().find(|entry| begun(entry)) {
-            // Who asked is the operator whose certificate the tool has, and no node.
+            // The audit entry names the operator whose certificate the CLI used, not a node.
             let asked: Identity = format!("spiffe://{CLUSTER}/unit/rede/operator/plantonista").parse().unwrap();
             assert_eq!(entry.actor_id, asked.actor_id().to_vec(), "{entry:?}");
             break;
@@ -105,7 +105,7 @@ pub(crate) async fn it_is_in_the_trail_and_the_others_are_refused(world: &mut Wo
     let output = world.network.run("run", world.network.node("jardins"), &[]);
     let said = text(&output);
     assert!(!output.status.success() && said.contains("PLT-3201"), "{said}");
-    // Once more would be a majority: of one.
+    // A second recovery is refused, because the single node is already a majority.
     until("the recovered network to be refused another recovery", || async {
         let again = tool(&world.network, &["centro"], 6, "PLT-2641", &confirmed()).await;
         if again.is_null() { Ok(()) } else { Err(again.to_string()) }

@@ -1,6 +1,6 @@
-//! A rolling upgrade under load, back and forth, and its end: the level rises only when every node reads the new one, and from
-//! then on older programs are refused, at a start and at a join. There is one program in a build, so `upgrade.level_max` makes
-//! the older one of it: it says, refuses and stops at what that would.
+//! A rolling upgrade and downgrade under load, and its finalisation. The format level rises only when every node supports the new
+//! one, and older programs are then refused at start and at join. A build has only one program, so `upgrade.level_max` makes it
+//! report, refuse and stop as the older one would.
 
 use crate::cluster::members::tool;
 use crate::support::world::{SOFTWARE, World};
@@ -19,7 +19,7 @@ pub(crate) const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 const OLD: &str = "\n[upgrade]\nlevel_max = 7\n";
 const WHY: &str = "todos na versão nova";
 
-/// It begins at the level of the old program. Each node's configuration says from its next start on which one it runs.
+/// Starts a cluster at the old program's format level. Each node's configuration selects the program for its next start.
 pub(crate) async fn a_network_of_the_old_program() -> World {
     let often = "raft.snapshot_entries=100";
     let mut world = World::start(&[often, "upgrade.level_max=7"]).await;
@@ -27,7 +27,7 @@ pub(crate) async fn a_network_of_the_old_program() -> World {
     world
 }
 
-/// Without an operator, and older programs refuse each directory from the start.
+/// A new cluster needs no operator to raise its level, and older programs refuse its directories from the start.
 pub(crate) async fn a_new_network_begins_at_the_newest_level(world: &World) {
     for name in THREE {
         let status = world.network.status(name).await.unwrap();
@@ -37,14 +37,14 @@ pub(crate) async fn a_new_network_begins_at_the_newest_level(world: &World) {
     }
 }
 
-/// The node's program, from its next start on, is the old one or the new one.
+/// Selects the old or the new program for the node's next start.
 fn install(network: &Network, name: &str, old: bool) {
     let path = network.node(name).config();
     let config = fs::read_to_string(path).unwrap().replace(OLD, "");
     fs::write(path, if old { config + OLD } else { config }).unwrap();
 }
 
-/// Another program on one node.
+/// Restarts one node with the old or the new program.
 async fn replace(network: &mut Network, name: &str, old: bool) {
     install(network, name, old);
     restart(network, name).await;
@@ -83,7 +83,7 @@ pub(crate) async fn a_load(world: &World) -> Load {
     Load::start(&programs, &options).await.unwrap()
 }
 
-/// What the new program wrote, the old one goes on with, as long as nobody ended the upgrade.
+/// Until the upgrade is finalised, the old program can continue with data that the new one wrote.
 pub(crate) async fn before_the_end_every_node_goes_back_and_forth(world: &mut World) {
     let network = &mut world.network;
     for name in THREE {
@@ -102,7 +102,7 @@ pub(crate) async fn before_the_end_every_node_goes_back_and_forth(world: &mut Wo
         })
         .await;
     }
-    // One node is left; its program would stop at the first entry of the new level.
+    // Finalising is refused, because one node still runs the old program, which would stop at the first entry of the new level.
     tool(network, &THREE, 6, "PLT-2632", &finalize).await;
     levels(network, &THREE, 7).await;
 }
@@ -159,7 +159,7 @@ pub(crate) async fn afterwards_the_old_program_is_refused_and_changes_nothing(wo
     network.run_node("jardins").await;
 }
 
-/// It is refused before its token is spent, and gets in with the same one.
+/// A node with the old program is refused before its token is spent, and joins with the same token after an upgrade.
 pub(crate) async fn who_joins_reads_what_the_network_writes(world: &mut World) {
     let network = &mut world.network;
     let at = network.prepare(NodeSpec { voter: false, ..NodeSpec::unit("moema") });
@@ -182,7 +182,7 @@ pub(crate) async fn who_joins_reads_what_the_network_writes(world: &mut World) {
     .await;
 }
 
-/// Every acknowledged write is there, once, on each node.
+/// Asserts that every acknowledged write exists exactly once on each node.
 pub(crate) async fn nothing_was_lost(world: &World, load: Load) {
     load.acknowledged_after(Instant::now(), 10).await.unwrap();
     let (stage, ledger) = load.stop().await.unwrap();

@@ -1,5 +1,5 @@
-//! A member whose disk is lost comes back by one command, under load, whether it led or not; and a voter that stays silent is
-//! replaced by a learner, where the operator allowed that.
+//! One command brings back a member whose disk is lost, under load, whether or not it was the leader. If the operator allows it,
+//! a learner replaces a voter that stays silent.
 
 use crate::cluster::members::{hello_as, leader, named, tool, voters};
 use crate::cluster::upgrade::{a_load, nothing_was_lost};
@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 
-/// Kills the node and loses its disk; gives where its old certificate is, and its old number.
+/// Kills the node and deletes its disk. Returns the path of its old certificate, and its old id.
 async fn wipe(world: &mut World, name: &str) -> (PathBuf, u64) {
     let network = &mut world.network;
     network.kill(name).await;
@@ -30,11 +30,11 @@ async fn wipe(world: &mut World, name: &str) -> (PathBuf, u64) {
     (old, node.id())
 }
 
-/// One command of an operator, and the token that it prints on the machine with the empty disk.
+/// Runs the operator's command, and uses the token that it prints on the server with the empty disk.
 async fn brought_back(world: &mut World, name: &str) {
     let rest: Vec<&str> = THREE.into_iter().filter(|other| *other != name).collect();
     let (old, number) = wipe(world, name).await;
-    // A certificate alone makes no node: it does not start as what it was.
+    // The old certificate alone is not enough: the node does not start under its old identity.
     let tls = world.network.node(name).tls_dir().to_owned();
     for file in ["node.crt", "node.key"] {
         fs::copy(old.join(file), tls.join(file)).unwrap();
@@ -83,7 +83,7 @@ pub(crate) async fn a_leader_and_then_a_follower_lose_their_disks(world: &mut Wo
     }
 }
 
-/// Nobody decides anything: the one that is silent gives its vote to the learner, stays, and catches up when it is back.
+/// Without an operator, a learner replaces the silent voter. The former voter stays a member, and catches up when it returns.
 pub(crate) async fn a_voter_that_stays_silent_is_replaced_by_itself(world: &mut World) {
     let network = &mut world.network;
     network.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;

@@ -36,7 +36,7 @@ pub(super) async fn who_resolves_a_booking_does_not_read_its_diagnosis(world: &W
     assert_nothing_pending(world).await;
 }
 
-/// A professional's own check-in would not open the chart to them.
+/// A check-in made by the professional would not give that professional access to the chart.
 pub(super) async fn a_check_in_stays_receptions_when_the_professional_resolves_the_visit(world: &World) {
     let patient = new_patient(world).await;
     cut(world).await;
@@ -113,7 +113,7 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
     assert_nothing_pending(world).await;
 }
 
-/// Both moves make a version 2, and the cancellation must not take one for the other.
+/// Both moves create a version 2, and the cancellation must not confuse the two.
 pub(super) async fn a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(world: &World) {
     let booked = new_booking(world, new_patient(world).await, slot(world, 20, 0)).await;
     let (desk, centro) = (desk(world), world.through("centro"));
@@ -137,7 +137,7 @@ pub(super) async fn a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_u
     assert_nothing_pending(world).await;
 }
 
-/// Each side draws a key of its own for the same id, and only the network's key stays.
+/// Each side generates its own key for the same patient id, and only the cluster's key is kept.
 pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(world: &World) {
     let (desk, centro) = (desk(world), world.through("centro"));
     let with_cpf = |patient, number| {
@@ -233,7 +233,7 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     assert_nothing_pending(world).await;
 }
 
-/// What a person applies is what the item showed: its day, its text in the chart, and the patient who is in the way.
+/// Applying a pending item gives what the item showed: its day, its text in the chart, and the conflicting patient.
 pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
     let (desk, centro) = (desk(world), world.through("centro"));
     let (patient, namesake) = (new_patient(world).await, id());

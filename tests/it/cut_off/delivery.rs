@@ -28,11 +28,11 @@ pub(super) async fn a_provisional_version_is_valid_after_its_delivery(world: &Wo
     assert_eq!(code(stale), 1203);
 }
 
-/// The links fall while the leader's answer travels to the island. The client's own retry then enters the outbox.
+/// The links are cut while the leader's response travels to the cut-off node. The client's retry then enters the outbox.
 pub(super) async fn a_write_whose_answer_the_cut_swallows_takes_effect_once(world: &World) {
     let (patient, centro) = (new_patient(world).await, world.through("centro"));
     let (booked, request) = until("a cut between a commit and its answer", || swallow_an_answer(world, patient)).await;
-    // With a further move, the rows no longer show that the first one was done.
+    // After a further move, the rows no longer show that the first move happened.
     centro.move_appointment(moving(&booked, 2, slot(world, 3, 0))).await.unwrap();
     assert_results(world, &[request], ResultState::Waiting).await;
     reconnect(world).await;
@@ -45,8 +45,8 @@ pub(super) async fn a_write_whose_answer_the_cut_swallows_takes_effect_once(worl
     assert_nothing_pending(world).await;
 }
 
-/// Gives a booking, and the request of a move that the network has committed and the island holds as provisional.
-/// On a busy machine the cut can come too early or too late. The links are then whole again.
+/// Returns a booking, and the id of a move that the cluster has committed while the cut-off node holds it as provisional. On a
+/// busy machine the cut can come too early or too late; the function then restores the links and fails.
 async fn swallow_an_answer(world: &World, patient: Id) -> Result<(wire::BookRequest, Id), &'static str> {
     let (desk, centro) = (desk(world), world.through("centro"));
     let booked = new_booking(world, patient, slot(world, 3, 1)).await;
@@ -75,7 +75,7 @@ async fn swallow_an_answer(world: &World, patient: Id) -> Result<(wire::BookRequ
     Err("the cut missed the answer")
 }
 
-/// The first try goes through the other unit, and the network has forgotten its answer when the island delivers.
+/// The first attempt goes through the other unit, and the cluster drops its stored outcome before the outbox is delivered.
 pub(super) async fn a_write_whose_answer_was_forgotten_is_not_repeated(world: &World) {
     const WRITES: usize = 50;
     let (patient, desk, centro) = (new_patient(world).await, desk(world), world.through("centro"));
@@ -91,10 +91,10 @@ pub(super) async fn a_write_whose_answer_was_forgotten_is_not_repeated(world: &W
         last = wire::MoveAppointmentRequest { header, ..moving(booked, 1, slot(world, 5, nth)) };
         centro.move_appointment(last.clone()).await.unwrap();
         requests.push(provisional(desk.move_appointment(last.clone()).await).request_id);
-        // With a further move, the rows no longer show that the first one was done.
+        // After a further move, the rows no longer show that the first move happened.
         centro.move_appointment(moving(booked, 2, slot(world, 6, nth))).await.unwrap();
     }
-    // Only entries of the log make the network forget its answers.
+    // The cluster drops stored outcomes only when it applies new log entries.
     until("the network to forget the last answer", || async {
         for _ in 0..8 {
             centro.add_record(world.record(id(), world.patients[0])).await.unwrap();
@@ -144,7 +144,7 @@ pub(super) async fn mixed_requests_cross_a_slow_link(world: &World) {
         assert_results(world, requests, ResultState::Confirmed).await;
         let sent: BTreeSet<_> = requests.iter().map(|request| request.to_wire()).collect();
         let mut entries = trail(world, *patient).await;
-        // A try may arrive just after its time limit. That is no decision, and the node tries again.
+        // An attempt may arrive just after it expires. That refusal is not final, and the node retries.
         entries.retain(|entry| sent.contains(&entry.request_id) && entry.refusal != 1101);
         let order: Vec<_> = entries.iter().map(|entry| entry.request_id.clone()).collect();
         assert_eq!(order, requests.map(|request| request.to_wire()), "{entries:?}");

@@ -1,4 +1,4 @@
-//! The island's node is killed, and its outbox is lost, damaged or taken to another unit.
+//! The cut-off node is killed, and its outbox is lost, damaged or taken to another unit.
 
 use super::files::keep;
 use super::{
@@ -17,7 +17,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The requests are moves of one booking, each on the version before it. One that is lost or repeated breaks the chain.
+/// The requests move one booking, each based on the previous version, so a lost or repeated request breaks the chain.
 pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut World) {
     const MOVES_PER_KILL: usize = 12;
     let kills = size(3, 50);
@@ -47,7 +47,7 @@ pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut
     assert_results(world, &requests, ResultState::Waiting).await;
     let copy = copy_outbox(world, "before-delivery");
 
-    // The delay leaves time to kill the node between a proposal and its answer.
+    // The delay leaves time to kill the node between a proposal and its response.
     delay(world, Duration::from_millis(50));
     world.network.links().mend();
     let mut interrupted = 0;
@@ -92,7 +92,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
     until("the photograph", || crate::support::gallery::get(&centro, read_request(image))).await;
     reads_back(world, image, &bytes, &["centro"]).await;
 
-    // The computer is repaired after all, and offers the same requests.
+    // The server is repaired after all, and delivers the same requests again.
     world.network.run_node(ISLAND).await;
     reconnect(world).await;
     let now = appointment(&centro, &booked).await.unwrap();
@@ -166,13 +166,13 @@ fn copy_outbox(world: &World, name: &str) -> PathBuf {
     let copy = world.network.directory().join(name);
     fs::create_dir(&copy).unwrap();
     for file in fs::read_dir(outbox_directory(world)).unwrap().map(Result::unwrap) {
-        // The node may just be replacing the file with its running time.
+        // The copy may fail, because the node may be replacing the file that holds its running time.
         let _ = fs::copy(file.path(), copy.join(file.file_name()));
     }
     copy
 }
 
-/// In the order of their delivery.
+/// Lists the outbox's request files in delivery order.
 fn request_files(directory: &Path) -> Vec<PathBuf> {
     let files = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
     let mut files: Vec<_> = files.filter(|path| path.extension().is_some_and(|ending| ending == "request")).collect();

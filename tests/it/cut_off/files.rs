@@ -99,7 +99,7 @@ pub(super) async fn a_photograph_whose_consent_was_revoked_waits_for_a_person(wo
     assert_nothing_pending(world).await;
 }
 
-/// Puts a photograph that tells of its patient into the island's outbox.
+/// Puts a photograph with identifying text about its patient into the cut-off node's outbox.
 pub(super) async fn keep(world: &World, node: &Cluster, (patient, agreed): (Id, Id), bytes: Bytes) -> (Id, Bytes) {
     let bytes = Bytes::from([&bytes[..], SECRET.as_bytes()].concat());
     let new = NewImage {

@@ -1,4 +1,4 @@
-//! Where provisional work ends, and what it costs until then.
+//! The limits of provisional work, and its latency as the outbox grows.
 
 use super::{
     ISLAND, accepting, assert_nothing_pending, assert_results, cut, cut_links, desk, impatient, new_patient, reconnect,
@@ -12,7 +12,7 @@ use plantao_tests::benchmark::size;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-/// Bookings from which one figure is taken.
+/// The number of bookings in each latency measurement.
 const SAMPLE: usize = 100;
 
 pub(super) async fn a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_next_request(world: &mut World) {
@@ -50,7 +50,7 @@ pub(super) async fn a_full_outbox_is_as_fast_as_an_empty_one_and_refuses_the_nex
     assert_nothing_pending(world).await;
 }
 
-/// Books one slot after the other. Gives the requests, and their latency in words.
+/// Books one slot after another. Returns the request ids, and a text that summarises their latency.
 async fn book(world: &World, desk: &Cluster, patient: Id, slots: Range<usize>) -> (Vec<Id>, String) {
     let (mut requests, mut times) = (Vec::new(), Vec::<Duration>::new());
     for nth in slots {

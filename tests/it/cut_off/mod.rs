@@ -1,5 +1,5 @@
-//! A unit without internet keeps working. Each test is one network of real processes, in which `jardins` is cut off and
-//! connected again many times. Each promise leaves the next one whole links, an empty outbox and no open pending item.
+//! A unit without internet keeps working. Each test is one cluster of real processes, in which `jardins` is cut off and
+//! reconnected many times. Each scenario leaves working links, an empty outbox and no open pending item for the next.
 //!
 //! `.ci/run cut-off` sets `PLANTAO_FULL_SIZE`, which makes the trials as large as a long day without internet.
 
@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 /// The node that is cut off, and its unit.
 const ISLAND: &str = "jardins";
 const OTHERS: [&str; 2] = ["centro", "cofre"];
-/// The default of 10 s is tested once. With less than this, a busy machine cuts nodes off by itself.
+/// The default delay of 10 s is tested once. With a shorter delay than this, a busy machine makes nodes seem cut off.
 const SOON: &str = "outbox.after=2s";
 const CLINICIAN: &str = "jardins/clinician/helena";
 const MANAGER: &str = "rede/manager/renata";
@@ -105,7 +105,7 @@ pub(crate) fn report(figure: &str) {
     println!("{figure}");
 }
 
-/// Cuts the links of the island, which has every earlier write by then.
+/// Waits until the island has every earlier write, and then cuts its links.
 async fn cut_links(world: &World) {
     let request = wire::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
     world.through(ISLAND).list_units(request).await.unwrap();
@@ -122,7 +122,7 @@ async fn accepting(world: &World) {
     wait_for_outbox(world, "provisional work to be taken", PATIENCE, |outbox| outbox.accepting).await;
 }
 
-/// Mends the links, and gives the time until everything was delivered.
+/// Restores the links, and returns how long the delivery of the outbox took.
 async fn reconnect(world: &World) -> Duration {
     let began = Instant::now();
     world.network.links().mend();
@@ -163,17 +163,17 @@ async fn restart(world: &mut World, settings: &[&str]) {
     world.network.run_node(ISLAND).await;
 }
 
-/// The clinic's software on the island, opted in.
+/// Returns a client of the clinic's software on the island, opted in to provisional work.
 fn desk(world: &World) -> Cluster {
     world.through(ISLAND).accepting_provisional()
 }
 
-/// The certificate `unit/role/name` on the island, opted in.
+/// Returns a client with the certificate `unit/role/name` on the island, opted in to provisional work.
 fn inside(world: &World, who: &str) -> Cluster {
     world.network.client(who, &[ISLAND]).accepting_provisional()
 }
 
-/// The same on the side that has the majority.
+/// Returns a client with the certificate `who` on the side that has the majority.
 fn outside(world: &World, who: &str) -> Cluster {
     world.network.client(who, &["centro"])
 }
@@ -249,14 +249,14 @@ fn registration(world: &World, patient: Id, name: &str) -> wire::RegisterPatient
     }
 }
 
-/// A patient of the island's unit whom the whole network knows.
+/// Registers a patient of the island's unit, committed by the whole cluster.
 async fn new_patient(world: &World) -> Id {
     let patient = id();
     world.through("centro").register_patient(registration(world, patient, "Olívia Sarmento")).await.unwrap();
     patient
 }
 
-/// A booking that the whole network knows.
+/// Makes a booking that is committed by the whole cluster.
 async fn new_booking(world: &World, patient: Id, slot: wire::Slot) -> wire::BookRequest {
     let request = booking(patient, slot);
     world.through("centro").book(request.clone()).await.unwrap();
@@ -291,14 +291,13 @@ async fn record(node: &Cluster, added: &wire::AddRecordRequest) -> Result<wire::
     node.get_record(wire::GetRecordRequest { record_id: added.record_id.clone(), ..Default::default() }).await
 }
 
-/// The entries of the trail about one patient.
 async fn trail(world: &World, patient: Id) -> Vec<wire::AuditEntry> {
     let request = wire::ListAccessesRequest { patient_id: patient.to_wire(), ..Default::default() };
     let accesses = outside(world, "rede/dpo/encarregada").accesses(request).await.unwrap();
     accesses.into_iter().filter_map(|access| access.entry).collect()
 }
 
-/// The same node for a caller who gives up after a second.
+/// Returns a client of the same node that gives up after a second.
 fn impatient(node: &Cluster) -> Cluster {
     let second = Duration::from_secs(1);
     let policy = node.policy().clone();

@@ -78,7 +78,7 @@ pub(super) async fn callers_who_do_not_opt_in_see_no_provisional_work(world: &Wo
     assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused}");
     assert!(!matches!(refused.code(), Some(2110..=2112)), "{refused}");
 
-    // The forecast applies the real rules, and takes only what can be provisional.
+    // The forecast applies the real rules, and accepts only commands that may be provisional.
     let taken = desk.book(booking(world.patients[0], slot(world, 1, 0))).await;
     assert!(matches!(&taken, Err(Error::Refused(it)) if it.code == 1204 && it.is_provisional), "{taken:?}");
     assert_eq!(code(desk.book(booking(patient, world.centro.slot(0, NOON, 15))).await), 2110);
@@ -122,7 +122,7 @@ pub(super) async fn charts_warn_of_a_unit_that_answers_and_cannot_deliver(world:
     charts_show(world, &[]).await;
 }
 
-/// A namesake would be one more gap.
+/// Registers a patient with a unique name, because a namesake would add one more gap warning to the chart.
 async fn patient_without_namesake(world: &World) -> plantao_client::Id {
     let patient = id();
     world.through("centro").register_patient(super::registration(world, patient, "Perpétua Valadares")).await.unwrap();

@@ -1,4 +1,4 @@
-//! What operators and scripts see of a unit that is cut off: the tool, status, metrics and e-mail.
+//! How operators and scripts see a unit that is cut off: the CLI, status, metrics and e-mail.
 
 use super::{
     ISLAND, MANAGER, SOON, appointment, cut, desk, inside, moving, new_booking, new_patient, note, outbox_directory,
@@ -145,7 +145,7 @@ async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, reques
     operator.until(0, "notice show", "Resolvido: jardins tem pendências").await;
 }
 
-/// The restore names a time after the work was done and before it was delivered.
+/// The undo's target time is after the work was done and before it was delivered.
 async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &World) {
     const CARELESS: &str = "jardins/clinician/apressada";
     let (patient, centro) = (new_patient(world).await, world.through("centro"));
@@ -195,7 +195,7 @@ async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World)
     self::operator(world).until(0, "status --check", "").await;
 }
 
-/// The last step of the test finds no item about this node.
+/// The test's last step checks that this node left no pending item.
 async fn a_node_that_answers_leaves_without_an_item(world: &mut World) {
     Place::register(&world.through("centro"), "moema").await;
     world.network.add(NodeSpec::unit("moema")).await;
@@ -250,7 +250,7 @@ async fn a_silent_node_leaves_an_item_about_its_silence(world: &World) {
     assert_eq!(operator.json(0, "pending").await["items"], serde_json::json!([]));
 }
 
-/// The tool with one certificate, at the public port of one node and the admin ports of the first three.
+/// The CLI with one certificate, using one node's public port and the admin ports of the first three nodes.
 #[derive(Clone, Copy)]
 struct Tool<'a> {
     world: &'a World,
@@ -283,14 +283,14 @@ impl Tool<'_> {
         command.kill_on_drop(true).output().await.unwrap()
     }
 
-    /// All that the command prints. It must end with `exit`.
+    /// Runs the command, asserts the exit code `exit`, and returns all its output.
     async fn says(&self, exit: i32, line: &str) -> String {
         let output = self.run(line).await;
         assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
         text(&output)
     }
 
-    /// The command's document, which must be as the manual describes it.
+    /// Returns the command's JSON document, after checking it against the manual's schema.
     async fn json(&self, exit: i32, line: &str) -> Value {
         let output = self.run(&format!("{line} -o json")).await;
         assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
@@ -299,7 +299,7 @@ impl Tool<'_> {
         document
     }
 
-    /// Repeats the command until it ends with `exit` and says `words`, and gives all that it said then.
+    /// Repeats the command until it exits with `exit` and prints `words`, and returns that run's output.
     async fn until(&self, exit: i32, line: &str, words: &str) -> String {
         until(&format!("{line} to end with {exit} and say “{words}”"), || async {
             let output = self.run(line).await;

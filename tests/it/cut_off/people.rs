@@ -1,4 +1,4 @@
-//! Who may sign in on the island, for how long, and what becomes of the work of those who lost their access meanwhile.
+//! Who may sign in at a cut-off unit and for how long, and what happens to the work of people who lost their access meanwhile.
 
 use super::files::keep;
 use super::{
@@ -132,7 +132,7 @@ pub(super) async fn ten_failures_lock_across_restarts(world: &mut World) {
     assert_nothing_pending(world).await;
 }
 
-/// It leaves the island cut off.
+/// This scenario leaves the island cut off.
 pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut World) {
     if !has_faketime() {
         return;
@@ -155,7 +155,7 @@ pub(super) async fn thirty_days_with_the_computer_off_do_not_count(world: &mut W
     assert_eq!(code(reception.get_patient(some_patient(world)).await), 2112);
 }
 
-/// It leaves the island cut off.
+/// This scenario leaves the island cut off.
 pub(super) async fn a_clock_that_is_set_back_does_not_extend_the_time(world: &mut World) {
     const SHORT: [&str; 1] = ["outbox.accept_for=8s"];
     if !has_faketime() {
@@ -193,7 +193,7 @@ async fn restart_with_clock(world: &mut World, offset: &str, settings: &[&str]) 
     restart(world, settings).await;
 }
 
-/// A receptionist of the island; gives the person's id.
+/// Creates a receptionist of the island's unit, and returns the person's id.
 async fn hire(world: &World, login: &str) -> Bytes {
     hire_as(world, login, "reception").await
 }
@@ -220,7 +220,7 @@ async fn sign_in(world: &World, login: &str, password: &str) -> Result<String, E
     inside(world, PAGE).sign_in(credentials(login, password)).await
 }
 
-/// From a page whose clock is as many hours ahead as its node's.
+/// Signs in from a web app whose clock is `hours` ahead, like its node's.
 async fn sign_in_later(world: &World, login: &str, hours: i64) -> Result<String, Status> {
     let (certificate, key) = world.network.credentials(PAGE);
     let channel = raw::with_files(&world.network, &certificate, &key, &world.network.node(ISLAND).public());

@@ -1,4 +1,4 @@
-//! The whole network burns while items are open, and comes back from its archive.
+//! All nodes are lost while pending items are open, and the cluster is restored from its archive.
 
 use super::{
     CLINICIAN, ISLAND, OTHERS, apply, appointment, cut, desk, new_booking, new_patient, note, outside, pending,

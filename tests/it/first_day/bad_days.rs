@@ -1,4 +1,4 @@
-//! Days that must end completely: an installation that fails, a change of the root, and machines that leave.
+//! Procedures that must leave nothing half done: a failed installation, a change of the root certificate, and servers that leave.
 
 use super::site::{Site, eventually};
 use super::{OFFICE, program};
@@ -10,7 +10,7 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::time::SystemTime;
 
-/// The states of the certificates whose identity ends like this.
+/// Returns the states of the certificates whose identity ends with `name`.
 fn states(site: &Site, name: &str) -> Vec<String> {
     let list = site.json(OFFICE, "plantao pki list");
     let all = list["certificates"].as_array().unwrap().iter();
@@ -115,7 +115,7 @@ fn the_pages_follow_the_root(site: &mut Site) {
     site.run(OFFICE, &format!("plantao pki rotate-ca finish --yes && {software} unit list"));
     for machine in ["centro", "jardins"] {
         let paths = CredentialsPaths::in_directory(&site.path(machine).join("web"), "web");
-        // The page learns from its node that one root is left, so it reaches that node under the new root.
+        // The web app learns from its node that only one root is left, which shows that it reaches the node under the new root.
         eventually(|| match Credentials::load(&paths, SystemTime::now()).unwrap().root_certificates().len() {
             1 => Ok(()),
             roots => Err(format!("{machine} trusts {roots} roots")),
@@ -127,7 +127,7 @@ fn the_pages_follow_the_root(site: &mut Site) {
 
 fn machines_leave_with_their_keys(site: &mut Site) {
     site.until(OFFICE, "plantao pki revoke centro --machine --yes", 2, "plantao member remove centro");
-    // The operator works with a copy of the first machine's key.
+    // The operator works with a copy of the first server's key.
     site.run("copia", "cp -r ../centro/contexts.toml ../centro/clinica .");
     site.until("copia", "plantao status --check", 0, "");
     site.stop("centro", Signal::KILL);

@@ -1,4 +1,4 @@
-//! A locked chain behind NAT moves a unit, sells it, loses a computer that was off, and changes its operator.
+//! A clinic chain with locked servers behind NAT moves a unit, sells it, loses a server that was off, and changes its operator.
 
 use super::OFFICE;
 use super::internet::{Internet, PRIVATE};
@@ -51,7 +51,7 @@ fn a_unit_moves_is_sold_and_closes_and_the_list_knows_what_remains() {
     site.until("jardins", &page, 0, "PODE TRABALHAR");
     assert!(lists(&site, "has moved from 192.168.0.10:7443 to 192.168.0.77:7443").contains("runbooks"));
 
-    // A member without a majority asks too, and must stay.
+    // A member without a majority also asks whether it was removed, and must keep running.
     site.signal("centro", Signal::STOP);
     site.signal("jardins", Signal::STOP);
     let moema = format!("curl -s --noproxy '*' --cacert web/raiz.crt https://{PRIVATE}:7443/");

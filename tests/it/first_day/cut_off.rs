@@ -1,4 +1,4 @@
-//! The internet of one unit fails while people work on its page. The scene is `tests/browser/cut_off.js`.
+//! One unit's internet link fails while people work in its web app. The scenario is `tests/browser/cut_off.js`.
 
 use super::OFFICE;
 use super::internet::Internet;

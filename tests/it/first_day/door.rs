@@ -1,4 +1,4 @@
-//! The door, with both units behind NAT, a name server and an ACME authority. The office is a desk inside Centro.
+//! The gateway, with both units behind NAT, a name server and an ACME CA. The office is a computer inside Centro.
 //!
 //! ```text
 //! escritorio, centro ── router ──┐            ┌── cofre 203.0.113.3 = acesso.clinica.example
@@ -28,12 +28,12 @@ pub(super) struct Clinic {
 }
 
 impl Clinic {
-    /// Installs the cluster. The authority's certificates live for so many seconds.
+    /// Installs the cluster. The ACME CA's certificates are valid for `life_seconds`.
     fn new(life_seconds: u32) -> Option<Self> {
         Self::with_locks(life_seconds, &[])
     }
 
-    /// The machines and the ACME authority, with nothing installed.
+    /// Creates the machines and the ACME CA, with nothing installed.
     fn empty(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
             return None;
@@ -59,7 +59,7 @@ impl Clinic {
 
     pub(super) fn with_locks(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         let mut clinic = Self::empty(life_seconds, locked)?;
-        // A tunnel brings the scenes' browsers to the second unit, under that server's own address.
+        // The scenarios' browsers reach the second unit through a tunnel, so they have that server's own address.
         clinic.site.environment.push(("PLANTAO_WEB_INSIDE", "local,router".into()));
         clinic.site.follow(super::nat::BEHIND_NAT);
         clinic.site.run(
@@ -71,7 +71,7 @@ impl Clinic {
         Some(clinic)
     }
 
-    /// Starts the name server anew, with these flags.
+    /// Restarts the name server with these flags.
     fn publish(&mut self, records: &str) {
         self.name_server = None;
         let flags =
@@ -82,7 +82,7 @@ impl Clinic {
         self.site.until(OFFICE, "getent hosts ok.example", 0, "");
     }
 
-    /// Follows the manual: the first try prints the record, and the second opens the door.
+    /// Follows the manual: the first attempt prints the DNS record, and the second opens the gateway.
     fn open(&mut self) -> String {
         assert!(MANUAL.contains(OPEN));
         self.publish(&format!("--host-record={NAME},203.0.113.3"));
@@ -121,7 +121,7 @@ impl Clinic {
         }
     }
 
-    /// Whichever node leads sends, and only its own computer may have a server without TLS.
+    /// Starts a mail server on every node, because the leader sends e-mail, and only a local mail server may lack TLS.
     fn start_mail_servers(&self) -> [Running; 3] {
         fs::write(self.site.path("acme/mail.py"), SERVER).unwrap();
         ["centro", "jardins", "cofre"].map(|node| self.site.spawn(node, "cd ../acme && exec python3 mail.py 127.0.0.1"))
@@ -214,7 +214,7 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     clinic.site.run(OFFICE, &format!("! {listens}"));
     clinic.site.until(OFFICE, "plantao status --check", 0, "plantao gateway open NOME");
     clinic.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2683");
-    // The name leads to another computer.
+    // The gateway's name resolves to another computer.
     clinic.publish(&format!("--host-record={NAME},203.0.113.4"));
     clinic.run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said && grep NET_BIND said"));
     clinic.site.until(OFFICE, &format!("! {listens}"), 0, "");
@@ -224,7 +224,7 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
     let stranger = format!("curl --silent --noproxy '*' --cacert ../acme/root.crt https://{NAME}/entrar");
     assert!(!clinic.site.until(OFFICE, &stranger, 0, "acesso de contingência do Plantão").contains("<form"));
 
-    // A mistyped authority and a mistyped name change nothing, and a bare command keeps every setting.
+    // A mistyped ACME URL and a mistyped name change nothing, and the command without arguments keeps every setting.
     clinic.site.until(OFFICE, &format!("{OPEN} {}", PEBBLE.replace("/dir", "/dir?x")), 6, "PLT-2684");
     clinic.run_long("! plantao gateway open ok.example --without-caa && plantao gateway open");
     let shown = clinic.site.run(OFFICE, "plantao gateway show");
@@ -240,7 +240,7 @@ fn the_door_opens_only_when_all_is_in_place_and_renews_its_certificate_with_eith
         clinic.site.until(OFFICE, "plantao digest", 0, "");
     }
 
-    // Each renewal makes the units visit the door.
+    // After each renewal, the units check that they can reach the gateway.
     let warns = |clinic: &Clinic, code| {
         clinic.run_long(&format!("timeout 120 bash -c 'until plantao status | grep {code}; do sleep 1; done'"))
     };
@@ -263,7 +263,7 @@ fn the_door_opens_and_renews_when_the_authority_asks_for_renewal_at_once() {
     let _advice = clinic.site.spawn("acme", "exec python3 renew_now.py");
     clinic.site.until("acme", "curl --noproxy '*' --cacert server-root.crt https://203.0.113.5:14001/dir", 0, "");
     clinic.publish(&format!("--host-record={NAME},203.0.113.3"));
-    // The last visit of `open` gets through only after the renewal.
+    // Block the final check of `open`, so that it succeeds only after the renewal.
     let late = "nft add table ip late && nft add chain ip late in '{ type filter hook input priority 0; }' &&
                 nft add rule ip late in tcp dport 443 meta length gt 200 reject with tcp reset";
     clinic.site.run("cofre", late);
@@ -296,7 +296,7 @@ fn a_stock_client_that_knows_only_the_door_loses_and_doubles_no_write_and_a_new_
     assert_eq!(patients["patients"].as_array().unwrap().len(), 1_000);
     clinic.site.internet().mend(&stand_in);
 
-    // The manual's way for a lost hub.
+    // Follow the manual's procedure for a lost relay.
     let site = &mut clinic.site;
     site.until(OFFICE, "plantao digest", 0, "");
     site.stop("cofre", Signal::KILL);

@@ -20,7 +20,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
     let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
     (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, machine)| internet.only_ipv6(machine, host));
     let mut site = Site::on(internet);
-    // Longer than the way around takes to find: until then, the other unit does look silent.
+    // Delay notices for longer than it takes to find the indirect route. Until then, the other unit does look silent.
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "12s".into())];
     site.follow(include_str!("../scripts/install-direct.md"));
     let _servers = UNITS.map(|unit| {

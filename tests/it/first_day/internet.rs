@@ -15,10 +15,10 @@ use std::time::Duration;
 /// Most routers hand out the same few addresses, so all units have this one.
 pub(crate) const PRIVATE: &str = "192.168.0.10";
 
-/// What stands before the number of a machine that has only IPv6.
+/// The address prefix of a machine that has only IPv6.
 pub(crate) const IPV6: &str = "2001:db8::";
 
-/// The same for a machine in the clinic's VPN, as the manual numbers them.
+/// The address prefix of a machine in the clinic's VPN, as in the manual.
 pub(crate) const VPN: &str = "10.0.0.";
 
 /// Where `ip netns exec` looks for the files of a namespace.
@@ -53,22 +53,22 @@ impl Internet {
         &self.addresses[machine]
     }
 
-    /// A machine with the address 203.0.113.`host`.
+    /// Adds a machine with the address 203.0.113.`host`.
     pub(crate) fn public(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("203.0.113.{host}"), "/24 dev wan");
     }
 
-    /// A machine with the address 2001:db8::`host`, and no other.
+    /// Adds a machine whose only address is 2001:db8::`host`.
     pub(crate) fn only_ipv6(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("{IPV6}{host}"), "/64 dev wan nodad");
     }
 
-    /// A machine with the address 10.0.0.`host`, which pages count as inside the clinic.
+    /// Adds a machine with the address 10.0.0.`host`, which web apps count as inside the clinic.
     pub(crate) fn private(&mut self, machine: &str, host: u8) {
         self.connect(machine, host, format!("{VPN}{host}"), "/24 dev wan");
     }
 
-    /// For a scene: the command that drops all IPv4 packets between `machine` and `others`, and the one that ends this.
+    /// Returns two commands for a scenario: one drops all IPv4 packets between `machine` and `others`, and one undoes that.
     pub(crate) fn commands_that_cut(&self, machine: &str, others: &[&str]) -> [String; 2] {
         let addresses = others.iter().map(|other| self.address(other)).collect::<Vec<_>>().join(", ");
         let table = format!(
@@ -81,13 +81,13 @@ impl Internet {
             .map(|rules| format!("ip netns exec {} nft '{rules}'", self.namespace(machine)))
     }
 
-    /// Nothing from `sender` arrives at `receiver` any more.
+    /// Drops all packets from `sender` to `receiver`.
     pub(crate) fn drop_packets(&self, sender: &str, receiver: &str) {
         let chain = format!("type filter hook input priority 0; ip6 saddr {} drop;", self.address(sender));
         self.shell(receiver, &format!("nft 'table inet cut {{ chain arriving {{ {chain} }}; }}'"));
     }
 
-    /// The machine hears and says nothing any more, and closes no connection.
+    /// Disconnects the machine silently: it sends and receives nothing, and closes no connection.
     pub(crate) fn unplug(&self, machine: &str) {
         let chains = "chain arriving { type filter hook input priority 0; iifname != lo drop; };
                       chain leaving { type filter hook output priority 0; oifname != lo drop; };";
@@ -111,8 +111,8 @@ impl Internet {
         self.addresses.insert(machine.to_owned(), address);
     }
 
-    /// A machine behind a router with the address 203.0.113.`host`, which forgets a connection after 30 s of silence, has no
-    /// NAT loopback, and drops large packets without a word. The machine uses Debian's congestion control, whatever the host's is.
+    /// Adds a machine behind a router at 203.0.113.`host`, which forgets a connection after 30 s of silence, has no NAT loopback,
+    /// and silently drops large packets. The machine uses Debian's congestion control, whatever the host's is.
     pub(crate) fn behind_nat(&mut self, machine: &str, host: u8, address: &str) {
         let (router, inside) = (format!("{machine}-router"), self.namespace(machine));
         self.public(&router, host);
@@ -136,7 +136,7 @@ impl Internet {
         self.addresses.insert(machine.to_owned(), address.to_owned());
     }
 
-    /// A second computer behind the router of `unit`. It stays on the internet when the unit's machine is unplugged.
+    /// Adds a second computer behind the router of `unit`. It stays online when the unit's server is unplugged.
     pub(crate) fn beside(&mut self, machine: &str, unit: &str, address: &str) {
         self.add(machine);
         let inside = self.namespace(machine);
@@ -157,7 +157,7 @@ impl Internet {
         machines.iter().for_each(|machine| drop(self.shell(machine, "ip link set eth0 mtu 1400")));
     }
 
-    /// All machines so far ask this name server. `ip netns exec` shows them the file.
+    /// Makes all existing machines use this name server, through the file that `ip netns exec` mounts for them.
     pub(crate) fn use_name_server(&self, address: &str) {
         for folder in self.namespaces.iter().map(|namespace| Path::new(SETTINGS).join(namespace)) {
             fs::create_dir_all(&folder).unwrap();
@@ -180,7 +180,7 @@ impl Internet {
         }
     }
 
-    /// The address of one public machine leads to another, which keeps its own too.
+    /// Redirects the address of one public machine to another, which also keeps its own.
     pub(crate) fn redirect_address(&self, from: &str, to: &str) {
         self.shell(from, "ip address flush dev wan");
         // A trial node listens only at its own address.
@@ -199,7 +199,7 @@ impl Internet {
         self.shell(&format!("{machine}-router"), &rule);
     }
 
-    /// The line of the one machine whose number is `host` gets this round trip.
+    /// Sets the round-trip time of the internet link of the machine with the number `host`.
     pub(crate) fn lengthen_line(&mut self, host: u8, round_trip: Duration) {
         let (script, one_way) = (include_str!("long_line.py"), (round_trip / 2).as_secs_f64().to_string());
         let words = ["netns", "exec", &self.namespace("internet"), "python3", "-c", script, &one_way];

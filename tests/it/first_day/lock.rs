@@ -26,7 +26,7 @@ fn folder(site: &Site, unit: &str) -> KeyFolder {
     KeyFolder(site.path(unit).join("lock/memory").read_link().unwrap())
 }
 
-/// Waits until the box is open, or closed for this reason.
+/// Waits until the key store is unlocked, or is locked for the reason `closure`.
 #[track_caller]
 pub(super) fn wait_for_box(site: &Site, unit: &str, closure: Option<&str>) {
     eventually(|| match folder(site, unit).closure() {
@@ -59,7 +59,7 @@ fn behind_nat() -> Option<Site> {
     with_spare_hub().filter(|_| can_lock())
 }
 
-/// For the processes that start from now on.
+/// Sets the clock offset for processes that start after this call.
 fn set_clocks(site: &mut Site, offset: &str) {
     site.environment = vec![
         ("LD_PRELOAD", FAKETIME.into()),
@@ -138,7 +138,7 @@ async fn rotate_keys(site: &Site, people: &People, flags: &str) {
     rotating.succeed();
 }
 
-/// Calls every method at every port of a keeper, with the one key that the stolen disk yields.
+/// Calls every method on every port of an unlock server, with the only key that the stolen disk yields.
 fn the_readable_key_may_only_ask(site: &mut Site) {
     let state: BoxState = folder(site, "centro").call(&Request::Keepers(None)).unwrap();
     let roots = site.path("centro/tls/ca.crt");
@@ -212,7 +212,7 @@ fn keepers_count_the_silence_and_the_cards_need_neither_hub_nor_clock() {
     site.boot("cofre");
     site.until("cofre", "cat mails", 0, "O computador de jardins foi desbloqueado com o código");
 
-    // A thief with the router and an empty clock battery. The keeper dies right after its answer.
+    // A thief has the router and a server with an empty clock battery. The unlock server dies right after its response.
     set_clocks(&mut site, "-400d");
     restart(&mut site, &["jardins"]);
     site.stop("jardins", rustix::process::Signal::KILL);
@@ -252,7 +252,7 @@ fn keeper_and_card_open_in_any_order_and_after_a_new_root_and_a_new_keeper() {
     (1..hours.start).for_each(|hour| drop(site.run("centro", &format!("{software} agenda get v{hour}-30"))));
     site.run("jardins", "test -L tls/node.key -a -L web/web.key");
 
-    // The keeper is away when the clinic decides that only the card opens.
+    // The unlock server is down when the clinic blocks automatic unlocking.
     site.cut_power("cofre2");
     site.stop("jardins", rustix::process::Signal::TERM);
     site.run("jardins", r#"printf '[lock]\nopen_within = "0s"\n' >>plantaod.toml"#);

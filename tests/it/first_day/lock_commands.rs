@@ -1,4 +1,4 @@
-//! The operator's commands for locked computers, as the manual shows them.
+//! The operator's commands for locked servers, as the manual shows them.
 
 use super::OFFICE;
 use super::site::{Site, eventually};
@@ -17,7 +17,7 @@ fn document(site: &Site, command: &str, code: i32) -> Value {
     document
 }
 
-/// Follows a page, with files in place of what a person types.
+/// Follows a page of the manual, with files in place of typed input.
 fn follow(site: &mut Site, page: &str) {
     let card = site.card("jardins").display().to_string();
     for (machine, command, _) in super::site::transcript(page) {
@@ -39,7 +39,7 @@ fn follow(site: &mut Site, page: &str) {
     }
 }
 
-/// No command of the tool puts the key of an operator on the disk of `jardins` unnoticed.
+/// Checks that no CLI command silently puts an operator's key on the disk of `jardins`.
 fn keys_stay_in_the_box(site: &Site) {
     let (setup, key) =
         ("plantao context setup 10.0.0.1 --dir /media/autoridade", site.path("jardins/estetica-sul/jardins.key"));

@@ -24,7 +24,7 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
     let unpack = r#"umask 077 && tar --no-same-owner -xJf "$DATA/network.tar.xz" && cp "$DATA"/papel.* . &&
         sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml */web.env && mkdir old && cp -a manaus/keys manaus/web old"#;
     site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
-    // Its settings fix the addresses, and its certificates would open any other copy of it that runs.
+    // The release's settings have fixed addresses, and its certificates would be accepted by any other running copy of it.
     let address = site.run("manaus", r#"sed -n 's/^public = "\(.*\)"/\1/p' plantaod.toml"#).trim().to_owned();
     if TcpListener::bind(&address).is_err() {
         return skip("another check uses the addresses of the released data");
@@ -55,7 +55,7 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
     site.run("manaus", "! cmp keys/root.key ../old/keys/root.key && cp ../old/keys/* keys && ! plantaod verify");
 }
 
-/// Runs the command, and cuts the power once the box has been written so often. `false` if the command finishes first.
+/// Runs the command, and cuts the power after `writes` writes of the key store. Returns `false` if the command ends first.
 fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
     let (file, began) = (site.path("manaus/lock/box"), Instant::now());
     let written = || file.metadata().and_then(|found| found.modified()).ok();
@@ -71,7 +71,7 @@ fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
     if writes == 0 {
         site.cut_power("manaus");
     } else if said.contains("só o código de desbloqueio o destranca") {
-        // The last cut came before a keeper had its secret. systemd would have started the node, which sends it.
+        // The last power cut came before an unlock server had its secret. systemd would have started the node, which sends it.
         site.start("manaus");
         site.until("manaus", LOCK, 0, "quem o desbloqueia");
     }

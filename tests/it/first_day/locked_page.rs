@@ -1,4 +1,4 @@
-//! What staff, a manager and the officer see of a locked computer. The network is that of `door`.
+//! How staff, a manager and the data protection officer see a locked server. The cluster is the one from `door`.
 
 use super::door::Clinic;
 use crate::clinic::pages::BROWSER;

@@ -1,4 +1,4 @@
-//! The off-site server is suspended for ten days, while all units are behind NAT. Each unit's desk is `curl` on its computer.
+//! The off-site server is suspended for ten days, while all units are behind NAT. `curl` on each unit's server plays its staff.
 
 use super::internet::{Internet, PRIVATE};
 use super::site::{Running, Site, eventually};
@@ -12,7 +12,7 @@ use std::fs;
 
 const SOFTWARE: &str = "plantao --cert software.crt --key software.key -q";
 const PASSWORD: &str = "senha=cavalo azul na ponte";
-/// So many hours with the computer off do not count towards a deadline.
+/// This many hours with the server switched off do not count towards a deadline.
 const UNCOUNTED_HOURS: i64 = 30 * 24;
 
 struct Chain {
@@ -42,7 +42,7 @@ impl Chain {
             ("LD_PRELOAD", FAKETIME.into()),
             ("FAKETIME_TIMESTAMP_FILE", site.path("clock").display().to_string()),
             ("FAKETIME_CACHE_DURATION", "1".into()),
-            // Each desk is the server itself.
+            // Each unit's requests come from the server itself, which must count as inside the clinic.
             ("PLANTAO_WEB_INSIDE", "local,router".into()),
             ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
             ("PLANTAO_NOTICES_AFTER", "3s".into()),
@@ -96,7 +96,7 @@ impl Chain {
         ))
     }
 
-    /// Gives the page at the end of all redirections.
+    /// Requests a web page, follows all redirects, and returns the final page.
     fn visit(&self, unit: &str, path: &str, form: &[&str]) -> String {
         let (origin, form) =
             (format!("https://{PRIVATE}:7443"), form.iter().map(|field| format!(" --data-urlencode '{field}'")));
@@ -118,7 +118,7 @@ impl Chain {
         units.iter().for_each(|unit| drop(self.sees(unit, "/", "o servidor externo cofre")));
     }
 
-    /// A running node follows no jump of its clock, so the computers are off meanwhile.
+    /// Sets the clocks while the servers are off, because a running node does not follow a jump of its clock.
     fn set_clocks(&mut self, units: &[&str], hours: i64) {
         units.iter().for_each(|unit| self.site.cut_power(unit));
         fs::write(self.site.path("clock"), format!("+{}h", UNCOUNTED_HOURS + hours)).unwrap();
@@ -157,7 +157,7 @@ impl Chain {
         assert!(self.acknowledged.iter().all(|id| listed.matches(id).count() == 1));
     }
 
-    /// Runs the commands of a printed page, and types what they ask for.
+    /// Runs the commands of a printed runbook, and types the input that they ask for.
     fn follow_runbook(&mut self, lost: &str, (machine, flags): (&str, &str)) {
         let page = fs::read_to_string(self.site.path(&format!("centro/roteiros/queda-{lost}.md"))).unwrap();
         assert!(page.contains("continua trabalhando em modo provisório"));
@@ -197,7 +197,7 @@ fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_computer() {
     chain.follow_runbook("cofre", ("cofre2", ""));
     chain.site.until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
 
-    // The line fails, and then the unit's computer burns.
+    // The internet link fails, and then the unit's server is destroyed.
     chain.site.stop("cofre2", Signal::KILL);
     chain.work("centro");
     chain.site.run("centro", back_up);

@@ -1,4 +1,4 @@
-//! A network that was installed as the manual says, and what happens to it afterwards.
+//! A cluster that was installed as the manual says, and what happens to it afterwards.
 
 mod bad_days;
 mod changes;
@@ -49,7 +49,7 @@ fn the_manual_leads_from_empty_machines_through_every_disaster() {
     a_thief_makes_no_certificate(&site);
     undo::the_runbook_works_as_written(&site);
     moving_in::the_pages_work_as_written(&mut site);
-    // A renewal that the network never hears of leaves the working key in place.
+    // A renewal that cannot reach the cluster leaves the working key in place.
     site.run(OFFICE, "sha256sum software.* >sums; ! plantao pki renew software --out . --now --admin-endpoint 10.0.0.1:7409 --timeout 1 && sha256sum -c sums");
     site.run(
         OFFICE,
@@ -154,7 +154,7 @@ fn only_confirmed_machines_join_and_their_number_decides_the_voters() {
         let text = site.join(site.spawn(OFFICE, &format!("plantao member add {machine}")), machine, "");
         assert!(text.contains(expected), "{text}");
     }
-    // The tool waits only briefly for the list of members.
+    // Retry, because the CLI waits only briefly for the list of members.
     let address = site.address("lapa");
     site.until("centro", "plantao status >/dev/null; plantao context show", 0, &address);
 }

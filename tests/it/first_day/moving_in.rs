@@ -1,4 +1,4 @@
-//! A clinic follows the page about imports: the first one, the job for each night, and the undo.
+//! A clinic follows the manual's page on imports: the first import, the nightly job, and the undo.
 
 use super::OFFICE;
 use super::site::Site;

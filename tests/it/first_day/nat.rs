@@ -1,4 +1,4 @@
-//! Units that nobody can call are installed by the manual, and get through what happens to any network.
+//! Units that accept no incoming connections are installed as the manual says, and survive the usual failures.
 
 use super::internet::{Internet, PRIVATE};
 use super::site::{Running, Site};
@@ -116,7 +116,7 @@ fn a_new_public_computer_replaces_a_lost_hub_and_nobody_visits_a_unit() {
     site.until(OFFICE, "plantao digest", 0, "");
     site.run("jardins", &format!("{software} agenda get v8-0 && {software} agenda get v9-0"));
     let all = mails(&site, "Computador retirado da rede: cofre não responde");
-    // A new computer that needs more than three seconds to start has an incident of its own, under the same name.
+    // A new server that takes more than three seconds to start causes an incident of its own, under the same name.
     let [begun, resolved] = ["] cofre não responde", "Resolvido: cofre"].map(|words| all.matches(words).count());
     assert!(resolved < begun, "the lost computer never came back: {all}");
 }
@@ -183,7 +183,7 @@ fn a_unit_that_was_off_learns_of_its_removal_from_the_new_hub() {
     site.until(OFFICE, "plantao lock status --lang en | grep lapa", 0, "has confirmed");
 }
 
-/// Also gives the command line of a program.
+/// Sets up a unit that was off while the relay was replaced. Also returns the command line of a program.
 fn miss_the_new_hub() -> Option<(Site, String)> {
     let mut site = with_spare_hub()?;
     site.internet_mut().behind_nat("lapa", 13, PRIVATE);
@@ -262,7 +262,7 @@ fn commands_reach_a_unit_behind_a_hub_and_a_line_of_800_ms() {
     site.stop("centro", Signal::KILL);
     both_work(&site, &software, ["jardins", "jardins"], 8);
 
-    // Writes work, so the first answer of each command must say so.
+    // Writes work, so each command must report that on its first attempt.
     let (code, said) = site.spawn(OFFICE, "plantao status --check").end();
     assert_eq!(code, 4, "{said}");
     assert!(site.run(OFFICE, "plantao member list").contains("jardins"));
@@ -308,7 +308,7 @@ pub(super) fn set_up_clinic(site: &Site) -> String {
     format!("plantao --config none.toml {identity} --endpoint {PRIVATE}:7400 --timeout 5")
 }
 
-/// Each of the two machines books through its own node, and reads what the other one booked.
+/// Each of the two machines books through its own node, and reads the other's booking.
 pub(super) fn both_work(site: &Site, software: &str, machines: [&str; 2], hour: u8) {
     for (machine, minute) in machines.into_iter().zip([0, 30]) {
         let slot =
@@ -356,7 +356,7 @@ fn a_hub_from_a_snapshot_still_relays(site: &mut Site, software: &str) {
     both_work(site, software, ["centro", "novo"], 16);
 }
 
-/// Each of these machines gets a mail server of its own.
+/// Starts a mail server on each of these machines.
 fn send_mail(site: &Site, machines: &[&str]) -> Vec<Running> {
     fs::write(site.path("server.py"), SERVER).unwrap();
     let servers = machines.iter().map(|machine| site.spawn(machine, "exec python3 ../server.py 127.0.0.1")).collect();
@@ -365,7 +365,7 @@ fn send_mail(site: &Site, machines: &[&str]) -> Vec<Running> {
     servers
 }
 
-/// The manual's remedy, applied after the hub has gone for good.
+/// Applies the manual's remedy after the relay is permanently lost.
 fn one_forwarded_port_replaces_a_lost_hub(site: &mut Site, software: &str) {
     let _servers = send_mail(site, &["centro"]);
     site.stop("cofre", Signal::KILL);

@@ -1,4 +1,4 @@
-//! Machines that are directories with a loopback address or a network namespace each, and a reader that follows a page of the manual on them.
+//! Simulated machines (directories with a loopback address or network namespace), and a runner that follows the manual on them.
 
 use super::internet::{IPV6, Internet, VPN};
 use crate::support::world::{PROGRAM, TOOL};
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// What an installation prints before the process of `plantaod unlock`.
+/// The text that an installation prints before the process id of `plantaod unlock`.
 const UNLOCKER: &str = "de desbloqueio roda como processo";
 
 pub(crate) struct Site {
@@ -20,17 +20,17 @@ pub(crate) struct Site {
     subnet: String,
     machines: Vec<String>,
     pub(crate) nodes: BTreeMap<String, i32>,
-    /// For every process, such as a faked clock.
+    /// Environment variables for every process, such as those of a faked clock.
     pub(crate) environment: Vec<(&'static str, String)>,
-    /// Processes of `plantao-web`.
+    /// The process ids of `plantao-web`.
     pub(crate) pages: Vec<i32>,
-    /// Those of them that an installation or [`Self::boot`] has started, by machine.
+    /// The `plantao-web` processes that an installation or [`Self::boot`] has started, by machine.
     own_pages: BTreeMap<String, i32>,
-    /// Processes of `plantaod unlock`.
+    /// The process ids of `plantaod unlock`, by machine.
     pub(crate) unlockers: BTreeMap<String, i32>,
-    /// [`Self::follow`] installs these machines with a lock, and their cards at [`Self::card`].
+    /// [`Self::follow`] installs these machines with a lock, and puts their unlock codes at [`Self::card`].
     pub(crate) locked: Vec<&'static str>,
-    /// Without it, all machines share this computer's network.
+    /// The simulated internet. Without it, all machines share this computer's network.
     internet: Option<Internet>,
 }
 
@@ -65,13 +65,13 @@ impl Running {
         (status.code().unwrap(), self.text())
     }
 
-    /// Gives what it had printed.
+    /// Kills the command, and returns its output so far.
     pub(crate) fn kill(mut self) -> String {
         let _ = (self.child.kill(), self.child.wait());
         self.text()
     }
 
-    /// For a command that has a time limit of its own.
+    /// Waits without a timeout, for a command that has its own time limit.
     pub(crate) fn wait(&mut self) {
         self.child.wait().unwrap();
     }
@@ -142,7 +142,7 @@ impl Site {
         self.internet.as_ref().unwrap()
     }
 
-    /// Three servers that reach each other, with one unit and an invited manager.
+    /// Installs three servers that reach each other, with one unit and an invited manager.
     pub(crate) fn installed() -> Self {
         let mut site = Self::new();
         site.follow(include_str!("../scripts/install-direct.md"));
@@ -163,7 +163,7 @@ impl Site {
         format!("{}{}", self.subnet, 1 + self.machines.iter().position(|known| known == machine).unwrap())
     }
 
-    /// Text of the manual, with this site's addresses and media.
+    /// Rewrites text from the manual to use this site's addresses and drives.
     fn local(&self, text: &str) -> String {
         let path = |name| self.path(name).display().to_string();
         text.replace(" 10.0.0.", &format!(" {}", self.subnet))
@@ -202,7 +202,7 @@ impl Site {
         self.spawn(machine, line).succeed()
     }
 
-    /// Repeats a command until it ends with this code and says this.
+    /// Repeats a command until it exits with `code` and prints `said`.
     #[track_caller]
     pub(crate) fn until(&self, machine: &str, line: &str, code: i32, said: &str) -> String {
         eventually(|| match self.spawn(machine, line).end() {
@@ -211,7 +211,7 @@ impl Site {
         })
     }
 
-    /// Answers the invitation that `inviting` prints, up to the code.
+    /// Runs `join` with the invitation that `inviting` prints, up to the confirmation code.
     pub(crate) fn apply(&mut self, inviting: &Running, machine: &str, flags: &str) -> Running {
         let mut joining =
             self.spawn(machine, &format!("plantaod join {} {flags}", inviting.word_after("plantaod join")));
@@ -219,7 +219,7 @@ impl Site {
         joining
     }
 
-    /// Returns what both sides printed.
+    /// Joins `machine` to the cluster, and returns the output of both sides.
     pub(crate) fn join(&mut self, mut inviting: Running, machine: &str, flags: &str) -> String {
         let mut joining = self.apply(&inviting, machine, flags);
         inviting.answer(&joining.word_after("Código"));
@@ -251,7 +251,7 @@ impl Site {
         Some(node)
     }
 
-    /// The file with the card of a machine in `locked`. It lies outside that machine.
+    /// Returns the file with the unlock code of a machine in `locked`. The file is outside that machine.
     pub(crate) fn card(&self, machine: &str) -> PathBuf {
         self.path(&format!("cartao-{machine}.txt"))
     }
@@ -264,7 +264,7 @@ impl Site {
         }
     }
 
-    /// Kills the node, the page and the unlock service, and loses the keys in memory.
+    /// Kills the node, the web app and the unlock service, and deletes the keys in memory.
     pub(crate) fn cut_power(&mut self, machine: &str) {
         let all =
             [&mut self.unlockers, &mut self.nodes, &mut self.own_pages].map(|processes| processes.remove(machine));
@@ -274,7 +274,7 @@ impl Site {
         forget_keys(&self.path(machine));
     }
 
-    /// Starts those of the three that the machine has, and waits for none.
+    /// Starts the machine's node, web app and unlock service, as far as it has them, without waiting.
     pub(crate) fn boot(&mut self, machine: &str) {
         if self.path(machine).join("lock/memory").is_symlink() {
             let process = self.in_background(machine, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
@@ -392,7 +392,7 @@ fn wait_for_end(process: i32) {
     });
 }
 
-/// Deletes the memory folder of a locked machine. It is always that of a trial, never this computer's own.
+/// Deletes a locked machine's in-memory key folder. It is always a trial's folder, never this computer's real one.
 fn forget_keys(home: &Path) {
     if let Some(folder) = home
         .join("lock/memory")
@@ -410,7 +410,7 @@ pub(crate) fn with_direct_numbers(page: &str) -> String {
     page.replace(" 203.0.113.3", " 10.0.0.3").replace("revoke 3 ", "revoke 2 ").replace("--node 3 ", "--node 2 ")
 }
 
-/// Machine, command, and the lines below it.
+/// Parses a page's console blocks into steps: the machine, the command, and its expected output lines.
 pub(crate) fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();
     for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {

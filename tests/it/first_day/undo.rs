@@ -8,7 +8,7 @@ use std::time::Duration;
 const RUNBOOK: &str = include_str!("../../../docs/operacao/desfazer.md");
 const MANAUS: &str = "America/Manaus";
 
-/// Each command of the page, in one terminal. Only the unit, the day, the time and the booking differ, and nobody is asked.
+/// Runs each command of the runbook in one terminal. Only the unit, day, time and booking differ, and confirmations are skipped.
 pub(super) fn the_runbook_works_as_written(site: &Site) {
     site.run(
         OFFICE,

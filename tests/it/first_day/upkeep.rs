@@ -1,4 +1,4 @@
-//! Routine work from the office, with both units behind NAT: the list, logs, the support file and restarts.
+//! Routine work from the office, with both units behind NAT: the to-do list, logs, the support file and restarts.
 
 use super::OFFICE;
 use super::internet::{Internet, PRIVATE};
@@ -37,12 +37,12 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
 
     install_script(&site, "plantaod", "echo sem biblioteca >&2; exit 127");
     assert_eq!(restart(&site, "", 6), ["refused", "untouched", "untouched", "untouched", "untouched"]);
-    // This one passes its rehearsal, and then ends.
+    // This program passes its rehearsal, and then exits.
     install_script(&site, "plantaod", "exit 0");
     assert_eq!(restart(&site, "jardins --wait 10", 10), ["missing", "untouched"]);
     install_packages(&site);
     assert_eq!(restart(&site, "centro", 6), ["refused", "untouched"], "it would cost the majority");
-    // This page reports once, and then ends.
+    // This web app reports once, and then exits.
     install_script(&site, "plantao-web", &format!(r#"exec timeout 2.5 {} "$@""#, page_program()));
     assert_eq!(restart(&site, "centro --page --wait 5", 10), ["missing"]);
     site.until(OFFICE, "plantao todo --check", 4, "jardins não responde");
@@ -56,7 +56,7 @@ fn the_office_upgrades_units_behind_nat_under_load_and_stops_at_a_broken_program
     site.until(OFFICE, "plantao todo --check", 5, "NADA É CONFIRMADO");
 }
 
-/// For a network that [`set_up_clinic`] has filled.
+/// Needs a cluster that [`set_up_clinic`] has filled.
 pub(super) fn the_office_reads_the_list_and_the_logs(site: &Site) {
     let urgency = |id: &str| {
         let list = document(site, "plantao todo", 0);
@@ -150,7 +150,7 @@ fn a_dead_page_stops_the_restart(site: &Site) {
     site.until(OFFICE, "! plantao logs jardins --page 2>&1 | grep 'não responde'", 0, "");
 }
 
-/// Gives the outcome of each step.
+/// Runs a rolling restart, and returns the outcome of each step.
 fn restart(site: &Site, flags: &str, code: i32) -> Vec<Value> {
     let report = document(site, &format!("plantao restart --yes {flags}"), code);
     report["steps"].as_array().unwrap().iter().map(|step| step["outcome"].clone()).collect()
@@ -167,7 +167,7 @@ fn document(site: &Site, line: &str, code: i32) -> Value {
     document
 }
 
-/// As a package does it: a new file takes the place of the old one.
+/// Installs the programs as a package does, by replacing each file with a new one.
 fn install_packages(site: &Site) {
     for (program, name) in [(PROGRAM.to_owned(), "plantaod"), (page_program(), "plantao-web")] {
         site.run(OFFICE, &format!("cp {program} new && mv new ../{name}"));

@@ -1,5 +1,5 @@
-//! An image that was acknowledged stays, and one that was begun comes to its end, when a node dies, stands still, is full
-//! or away; and nothing is acknowledged on one site.
+//! When a node dies, stalls, is full or is unreachable, an acknowledged image survives and a started upload finishes. No image is
+//! acknowledged while only one site has it.
 
 use crate::support::gallery::{
     MIB, begin, begin_request, chunk_files, chunks, client, consent, dicom, get, image, number, protected, put,
@@ -22,13 +22,13 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
     let agreed = consent(world, patient).await;
     let bytes = dicom(50, 5 * MIB + 123);
     let pieces = chunks(&bytes);
-    // Cut at each chunk, and every time another node goes on.
+    // Interrupt the upload after each chunk, and continue it on the other node each time.
     let new = image(world, patient, agreed, MediaType::Dicom);
     begin(world, &new, bytes.len() as u64).await.unwrap();
     for (at, node) in (0..6_usize).zip(["centro", "jardins"].into_iter().cycle()) {
         let there = until("the chunks that were sent", || async {
             let status = world.through(node).upload_status(new.upload_id).await.map_err(|error| error.to_string())?;
-            // The other node has what reached it.
+            // The other node has the chunks that were replicated to it.
             if status.next_sequence as usize == at { Ok(status) } else { Err(format!("{at}: {status:?}")) }
         });
         assert_eq!(there.await.chunk_count, 6);
@@ -40,7 +40,7 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
     world.through("jardins").put_image(&new, source, |progress| told.push(progress)).await.unwrap();
     reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
 
-    // The node that took it dies in the middle; the client goes on through the other by itself.
+    // The receiving node dies halfway, and the client continues through the other node by itself.
     let new = image(world, patient, agreed, MediaType::Dicom);
     let bytes = dicom(51, 20 * MIB + 5);
     begin(world, &new, bytes.len() as u64).await.unwrap();
@@ -61,14 +61,14 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
         })
         .await
         .unwrap();
-    // What the other unit had was not sent again.
+    // The chunks that the other unit already had were not sent again.
     assert!(matches!(first, Some(Progress::Resumed { bytes }) if bytes >= 8 << 20), "{first:?}");
     // One unit is down: the second site is the off-site node.
     let acknowledged = committed.image.unwrap();
     assert!(acknowledged.sites == 2 && acknowledged.off_site, "{acknowledged:?}");
     reads_back(world, new.image_id, &bytes, &["jardins"]).await;
     world.network.run_node("centro").await;
-    // What was acknowledged while it was away is read through it too.
+    // An image acknowledged while centro was down can be read through centro too.
     let (_, found) = get(&world.through("centro"), read_request(new.image_id)).await.unwrap();
     assert!(found == bytes);
 }
@@ -108,19 +108,19 @@ pub(crate) async fn a_full_disk_is_told_and_costs_nothing_else(world: &mut World
     begin(world, &new, bytes.len() as u64).await.unwrap();
     let full = send(&mut client(world, "jardins"), new.upload_id, chunks(&bytes)).await.unwrap_err();
     assert_eq!((full.code(), number(&full)), (Code::ResourceExhausted, Some("2402")), "{full}");
-    // The node serves on, and nothing half-written is there.
+    // The node keeps serving, and has no half-written file.
     let incoming = world.network.node("jardins").data_dir().join("chunks/incoming");
     assert_eq!(fs::read_dir(incoming).unwrap().count(), 0);
     assert_eq!(chunk_files(world, "jardins").len(), before);
     world.through("jardins").add_record(world.record(id(), patient)).await.unwrap();
-    // Through the other unit it goes, with the off-site copy as the second one.
+    // The upload succeeds through the other unit, with the off-site node as the second site.
     let committed = put(&world.through("centro"), &new, &bytes).await.unwrap();
     assert!(committed.image.unwrap().off_site);
     reads_back(world, new.image_id, &bytes, &["jardins", "centro"]).await;
     restart_with_room(world, "jardins", true).await;
 }
 
-// The counterexample that is looked for: an image that one site has, and that somebody can see.
+// The test looks for this violation: a visible image that only one site has.
 pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
@@ -149,7 +149,7 @@ pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
     let all = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
     let seen: Vec<_> = centro.images(all).collect().await;
     assert!(seen.iter().all(|one| one.as_ref().unwrap().id != new.image_id.to_wire()));
-    // Room again: the same finish, said again, is acknowledged.
+    // With free space again, a retry of the same finish request is acknowledged.
     restart_with_room_while_one_is_down(world, "cofre").await;
     let committed = until("the acknowledgement", || async {
         let mut client = client.clone();
@@ -174,8 +174,8 @@ async fn restart_with_room_while_one_is_down(world: &mut World, node: &str) {
     world.network.run_node(node).await;
 }
 
-// Killed while somebody sends: the same call is brought to its end through the other node. At which step of the commit a
-// node may die is looked at in `upload_steps`.
+// The node is killed during an upload, and the same call finishes through the other node. `upload_steps` covers a kill at each
+// step of the commit.
 pub(crate) async fn a_sender_whose_node_dies_goes_on_by_itself(world: &mut World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
@@ -221,7 +221,7 @@ pub(crate) async fn a_read_does_not_wait_for_a_node_that_stands_still(world: &Wo
     for file in chunk_files(world, "jardins").into_iter().filter(|path| !before.contains(path)) {
         fs::remove_file(file).unwrap();
     }
-    // The nearest holder takes connections and answers nothing.
+    // The nearest holder accepts connections but never responds.
     let pid = i32::try_from(world.network.node("centro").pid().unwrap()).unwrap();
     let pid = rustix::process::Pid::from_raw(pid).unwrap();
     rustix::process::kill_process(pid, rustix::process::Signal::STOP).unwrap();
@@ -232,7 +232,7 @@ pub(crate) async fn a_read_does_not_wait_for_a_node_that_stands_still(world: &Wo
     rustix::process::kill_process(pid, rustix::process::Signal::CONT).unwrap();
     let (_, found) = read.unwrap();
     assert!(found == bytes);
-    // The one that stands still alone would have been given 30 s for a chunk, and then there would have been no copy.
+    // Waiting for the stalled node alone would take 30 s for one chunk, and then find no copy.
     within("the read", took, std::time::Duration::from_secs(28));
     world.network.leader().await;
 }
@@ -242,7 +242,7 @@ pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mu
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     world.network.kill("jardins").await;
-    // Known by the links between the nodes within seconds; until then an image may be placed there.
+    // Link reports reveal the dead node within seconds. Until then, an image may still be placed on it.
     let leader = world.network.leader().await;
     until("the dead node to be noticed", || async {
         let status = world.network.status("centro").await.map_err(|error| error.to_string())?;

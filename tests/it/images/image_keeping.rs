@@ -1,5 +1,5 @@
-//! What a node should hold comes back to it: after rot, a removed file, a lost directory, days away; and what no image names
-//! goes away.
+//! A node regains the chunks that it should hold after bit rot, a removed file, a lost directory or days offline. Chunks that no
+//! image references are deleted.
 
 use crate::support::gallery::{begin, chunks, client, consent, dicom, image, put, reads_back, send};
 use crate::support::world::World;
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Scrub, comparison and deletion within seconds instead of days.
+/// Settings that make scrub, comparison and deletion run within seconds instead of days.
 pub(crate) const SETTINGS: [&str; 5] = [
     "chunks.scrub_interval=2s",
     "chunks.scrub_rate=64 MiB",
@@ -26,7 +26,7 @@ type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 fn files(world: &World, node: &str) -> Files {
     let root = world.network.node(node).data_dir().join("chunks");
-    // Directories and files come and go while this looks; what cannot be read is not there.
+    // Directories and files come and go during the listing, so an unreadable one counts as absent.
     let entries = |path: &Path| fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
     let partitions = entries(&root).filter(|path| path.file_name().is_some_and(|name| name.len() == 2));
     let chunks = partitions.flat_map(|path| entries(&path).collect::<Vec<_>>());
@@ -44,7 +44,7 @@ fn of_node(world: &World, copies: &ImageCopies, node: &str) -> NodeCopies {
     copies.nodes.iter().find(|copies| copies.node_id == node).unwrap().clone()
 }
 
-/// Every node has a receipt for everything that is placed on it.
+/// Waits until every node has a receipt for everything that is placed on it.
 async fn all_is_received(world: &World, chunks_min: u64) {
     until("receipts of every node", || async {
         let copies = copies(world, "centro").await?;
@@ -54,7 +54,7 @@ async fn all_is_received(world: &World, chunks_min: u64) {
     .await;
 }
 
-/// The directory of a node has these files again, byte for byte.
+/// Waits until the node's chunk directory has these files again, byte for byte.
 async fn holds(world: &World, node: &str, wanted: &Files) {
     until("every copy to be there", || async {
         let found = files(world, node);
@@ -64,7 +64,7 @@ async fn holds(world: &World, node: &str, wanted: &Files) {
     .await;
 }
 
-/// Images of one and of three chunks, through both units.
+/// Stores images of one and of three chunks, through both units.
 async fn bring(world: &World, first: u8, count: u8) -> Vec<(Id, Bytes)> {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
@@ -79,7 +79,7 @@ async fn bring(world: &World, first: u8, count: u8) -> Vec<(Id, Bytes)> {
 }
 
 pub(crate) async fn a_bit_that_flips_in_ten_files_is_found_and_healed(world: &World) {
-    // The first may come before the last node counts: it gets its place there afterwards.
+    // The first image may arrive before the last node is eligible. It is then placed on that node later.
     bring(world, 100, 12).await;
     all_is_received(world, 18).await;
     let whole = files(world, "jardins");
@@ -116,7 +116,7 @@ pub(crate) async fn a_directory_that_is_lost_while_its_node_runs_is_filled_again
     let whole = files(world, "cofre");
     assert!(whole.len() >= 18);
     let data = world.network.node("cofre").data_dir();
-    // At one moment: the node makes it anew while one that is removed file by file is half there.
+    // Rename the directory atomically. During a removal file by file, the node would already be recreating it.
     fs::rename(data.join("chunks"), data.join("lost")).unwrap();
     holds(world, "cofre", &whole).await;
     all_is_received(world, 18).await;

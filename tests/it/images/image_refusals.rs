@@ -1,4 +1,4 @@
-//! What is no image is refused and leaves nothing; and an image is seen by whoever may, which the trail tells.
+//! An invalid upload is refused and leaves nothing. Only permitted roles can read an image, and the audit trail records it.
 
 use crate::support::gallery::{
     MIB, begin, chunk_files, chunks, client, consent, dicom, get, image, number, put, read_request, reads_back, send,
@@ -16,7 +16,7 @@ pub(crate) async fn what_is_no_image_is_refused(world: &World) {
     let patient = world.patients[2];
     let agreed = consent(world, patient).await;
     let new = || image(world, patient, agreed, MediaType::Dicom);
-    // Announcements.
+    // Invalid requests to begin an upload.
     assert_eq!(code(begin(world, &new(), 0).await), 1401, "0 bytes");
     assert_eq!(code(begin(world, &new(), (2 << 30) + 1).await), 1401, "over 2 GiB");
     assert_eq!(code(begin(world, &NewImage { patient_id: id(), ..new() }, 500).await), 1201, "nobody");
@@ -42,10 +42,10 @@ pub(crate) async fn what_is_no_image_is_refused(world: &World) {
     };
     let sha256 = |bytes: &[u8]| Bytes::copy_from_slice(&plantao_client::images::sha256_of(bytes));
 
-    // Nobody announced it.
+    // Chunks for an upload that was never begun.
     let unknown = send(&mut centro, id(), pieces.clone()).await.unwrap_err();
     assert_eq!(number(&unknown), Some("1201"), "{unknown}");
-    // A chunk too far, too short, too long, beyond the end, with another content than before.
+    // Invalid chunks: out of order, too short, too long, past the end, or different from an earlier attempt.
     let upload = new();
     begin(world, &upload, bytes.len() as u64).await.unwrap();
     let gap = send(&mut centro, upload.upload_id, vec![pieces[1].clone()]).await.unwrap_err();
@@ -64,13 +64,13 @@ pub(crate) async fn what_is_no_image_is_refused(world: &World) {
     assert_eq!(number(&early), Some("1626"), "{early}");
     let taken = send(&mut centro, upload.upload_id, pieces[..2].to_vec()).await.unwrap();
     assert_eq!((taken.next_sequence, taken.chunk_count), (2, 3));
-    // Repeated: the same is passed over, another is not.
+    // A repeated chunk is skipped if it is identical, and refused if it differs.
     let taken = send(&mut centro, upload.upload_id, pieces[..2].to_vec()).await.unwrap();
     assert_eq!(taken.next_sequence, 2);
     let changed = send(&mut centro, upload.upload_id, vec![(1, dicom(200, MIB))]).await.unwrap_err();
     assert_eq!(number(&changed), Some("1622"), "{changed}");
     send(&mut centro, upload.upload_id, vec![pieces[2].clone()]).await.unwrap();
-    // The end: another digest, another size.
+    // Finish requests with the wrong digest or the wrong size.
     let other = centro.finish_upload(finish(upload.upload_id, sha256(b"other"), bytes.len() as u64)).await.unwrap_err();
     assert_eq!((other.code(), number(&other)), (Code::InvalidArgument, Some("1624")), "{other}");
     let other = centro.finish_upload(finish(upload.upload_id, sha256(&bytes), 1)).await.unwrap_err();
@@ -82,7 +82,7 @@ pub(crate) async fn what_is_no_image_is_refused(world: &World) {
     assert!(matches!(number(&gone), Some("1201" | "1601")), "{gone}");
     assert_eq!(code(world.through("centro").get_image(unseen).await), 1201);
 
-    // Declared as what it is not: nothing of it is kept.
+    // An upload with the wrong media type is refused, and none of it is kept.
     let upload = NewImage { media_type: MediaType::Jpeg, ..new() };
     begin(world, &upload, bytes.len() as u64).await.unwrap();
     let odd = send(&mut centro, upload.upload_id, pieces.clone()).await.unwrap_err();
@@ -95,7 +95,7 @@ pub(crate) async fn what_is_no_image_is_refused(world: &World) {
 pub(crate) async fn a_consent_that_is_revoked_closes_the_image(world: &World) {
     let patient = world.patients[1];
     let agreed = consent(world, patient).await;
-    // Those of the tests before would cover it too.
+    // Consents from earlier tests would also cover this image.
     let all = wire::ListConsentsRequest { read: None, patient_id: patient.to_wire(), page: None, to_revoke: false };
     let centro = world.through("centro");
     let bytes = dicom(3, 5_000);
@@ -119,7 +119,7 @@ pub(crate) async fn a_consent_that_is_revoked_closes_the_image(world: &World) {
     let refused = put(&centro, &image(world, patient, agreed, MediaType::Dicom), &dicom(4, 6_000)).await;
     assert!(matches!(&refused, Err(PutError::Call(error)) if error.code() == Some(1301)), "{refused:?}");
     assert_eq!(chunk_files(world, "centro").len(), before, "what nobody agreed to was written");
-    // A new one opens it again.
+    // A new consent makes the image readable again.
     consent(world, patient).await;
     reads_back(world, new.image_id, &bytes, &["jardins"]).await;
 }
@@ -133,7 +133,7 @@ pub(crate) async fn only_whoever_may_sees_an_image(world: &World) {
     assert!(committed.name.is_empty() && !committed.sha256.is_empty(), "an acknowledgement is no read: {committed:?}");
     let begun = image(world, patient, agreed, MediaType::Dicom);
     begin(world, &begun, 5_000).await.unwrap();
-    // Of another unit, of another role.
+    // Callers of another unit or another role.
     for who in
         ["jardins/clinician/doutora", "centro/reception/recepcao", "rede/auditor/auditora", "centro/finance/caixa"]
     {

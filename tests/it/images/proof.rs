@@ -1,4 +1,4 @@
-//! 3-2-1 is proven, not assumed: what holds is said to hold, by every node; what does not is not, and names where.
+//! The proof of 3-2-1: every node confirms it when it holds, and names the failing place when it does not.
 
 use crate::support::gallery::{chunk_files, consent, dicom, image, put};
 use crate::support::world::{TOOL, World, id};
@@ -20,7 +20,7 @@ async fn prove(world: &World, node: &str) -> Result<Proof, String> {
     world.network.admin(node).prove(ProveRequest::default(), |_| {}).await.map_err(|error| error.to_string())
 }
 
-/// Asks until the verdict is this one: copies may be on their way.
+/// Repeats the proof until it gives `verdict`, because copies may still be in transfer.
 async fn proven(world: &World, node: &str, verdict: Verdict) -> Proof {
     until(&format!("{node} says {verdict:?}"), async || {
         let proof = prove(world, node).await?;
@@ -30,7 +30,7 @@ async fn proven(world: &World, node: &str, verdict: Verdict) -> Proof {
 }
 
 async fn put_some(world: &World) -> Id {
-    // An image is placed on the stores that there are.
+    // Wait first, because an image is placed only on the chunk directories that are already registered.
     until("every node has a chunk directory that counts", async || {
         let proof = prove(world, "centro").await?;
         let all = proof.holders.len() == 3 && proof.holders.iter().all(|one| one.answer() == HolderAnswer::Answered);
@@ -48,7 +48,7 @@ async fn put_some(world: &World) -> Id {
     last
 }
 
-/// What `plantao compliance 321` ends with and writes to its output as JSON.
+/// Runs `plantao compliance 321`, and returns its exit code and JSON output.
 async fn compliance(world: &World, node: &str) -> (Option<i32>, Value) {
     let (certificate, key) = world.network.credentials("rede/operator/plantao");
     let (node, roots) = (world.network.node(node), world.network.roots());
@@ -63,7 +63,7 @@ async fn compliance(world: &World, node: &str) -> (Option<i32>, Value) {
     (output.status.code(), document)
 }
 
-/// Three nodes of one machine have one disk.
+/// Three nodes on one machine share one disk.
 pub(crate) async fn copies_on_one_disk_are_not_three(world: &World) {
     put_some(world).await;
     let proof = until("no copy is on its way", async || {
@@ -82,7 +82,7 @@ pub(crate) async fn copies_on_one_disk_are_not_three(world: &World) {
     assert_eq!(document["objects"][0]["fewest_copies"], 1, "{document}");
 }
 
-/// The same three nodes, declared as a trial.
+/// The same three nodes pass once they declare simulated media.
 pub(crate) async fn what_holds_is_proven_by_every_node(world: &mut World) {
     let last = put_some(world).await;
     for node in ALL {
@@ -90,7 +90,7 @@ pub(crate) async fn what_holds_is_proven_by_every_node(world: &mut World) {
         assert!(proof.linearizable && proof.findings_total == 0);
         for holder in &proof.holders {
             assert!(holder.state_agrees && holder.answer() == HolderAnswer::Answered, "{holder:?}");
-            // Three images of two chunks: the sample is all of them.
+            // There are three images of two chunks each, so the sample covers all chunks.
             assert_eq!((holder.expected_chunks, holder.challenged, holder.proved), (6, 6, 6), "{holder:?}");
         }
         for objects in &proof.objects {
@@ -127,7 +127,7 @@ pub(crate) async fn a_file_that_is_gone_is_found_and_named(world: &mut World) {
         if is_silent { Err(format!("{proof:?}")) } else { Ok(proof) }
     })
     .await;
-    // Unless repair was faster than the question.
+    // The verdict is negative unless the repair finished before the proof.
     if proof.verdict() == Verdict::DoesNotHold {
         let finding = &proof.findings[0];
         assert_eq!((finding.kind(), finding.node_id, finding.image_id.len()), (FindingKind::Lost, 2, 16), "{proof:?}");

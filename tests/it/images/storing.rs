@@ -1,4 +1,4 @@
-//! An image that was acknowledged is readable from each unit, byte for byte; a copy that is bad is healed by its reader.
+//! An acknowledged image is readable from each unit, byte for byte, and a read repairs a bad copy.
 
 use crate::support::gallery::{
     MIB, begin_request, chunk_files, client, consent, dicom, get, image, number, png, protected, put, read_request,
@@ -26,7 +26,7 @@ pub(crate) async fn what_was_sent_is_read_back_byte_for_byte_from_each_unit(worl
         let acknowledged = committed.image.unwrap();
         assert!(acknowledged.sites >= 2 && acknowledged.status() >= ImageStatus::Committed, "{acknowledged:?}");
         reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
-        // The same again changes nothing and says the same.
+        // Repeating the upload changes nothing and returns the same result.
         let again = put(&world.through("jardins"), &new, &bytes).await.unwrap();
         assert_eq!(again.image.unwrap().committed_ms, acknowledged.committed_ms);
     }
@@ -56,7 +56,7 @@ pub(crate) async fn what_was_sent_is_read_back_byte_for_byte_from_each_unit(worl
         let one = one.as_ref().unwrap();
         assert!(one.name.is_empty() && one.remarks.is_empty() && one.sha256.is_empty(), "a list opens nothing");
     }
-    // Every copy comes by itself, the off-site one too, and each node proves what it has.
+    // All copies are made automatically, including the off-site one, and each node proves what it has.
     until("the third copy", || async {
         let now = shown(&centro, new.image_id).await;
         if now.status() == ImageStatus::Protected && now.copies == 3 { Ok(()) } else { Err(format!("{now:?}")) }
@@ -70,7 +70,7 @@ pub(crate) async fn what_was_sent_is_read_back_byte_for_byte_from_each_unit(worl
         if verified.whole && verified.copies.len() == 3 && is_good { Ok(()) } else { Err(format!("{verified:?}")) }
     })
     .await;
-    // A node without keys keeps its copy and opens nothing.
+    // A node without the root key stores its copy but cannot decrypt it.
     let cofre = world.through("cofre").with_policy(unhurried());
     assert!(matches!(get(&cofre, read_request(new.image_id)).await, Err(ReadError::Call(e)) if e.code() == Some(2001)));
     let mut cofre = client(world, "cofre");
@@ -90,7 +90,7 @@ pub(crate) async fn a_screen_gets_a_small_picture(world: &World) {
     let (header, small) = get(&world.through("jardins"), request).await.unwrap();
     assert_eq!(header.media_type(), MediaType::Jpeg);
     assert!(small.starts_with(b"\xff\xd8\xff") && small.len() < bytes.len() / 10, "{} bytes", small.len());
-    // What cannot be made small is as good without.
+    // An image for which no thumbnail can be made is stored without one.
     let new = image(world, world.patients[1], agreed, MediaType::Png);
     let broken: Bytes = [&png(40)[..60], &[7; 900], &png(40)[960..]].concat().into();
     let committed = put(&world.through("centro"), &new, &broken).await.unwrap();
@@ -101,7 +101,7 @@ pub(crate) async fn a_screen_gets_a_small_picture(world: &World) {
     let refused = get(&world.through("jardins"), request).await;
     assert!(matches!(refused, Err(ReadError::Call(error)) if error.code() == Some(1628)));
 }
-/// The first bytes of each kind, as files have them. The node looks no further.
+/// Returns the real leading bytes of each media type. The node checks no more than these.
 fn heads() -> [(MediaType, &'static [u8]); 5] {
     [
         (MediaType::Jpeg, b"\xff\xd8\xff\xe0\0\x10JFIF\0"),
@@ -138,8 +138,8 @@ pub(crate) async fn each_kind_of_image_is_taken_as_what_it_is_and_as_nothing_els
     }
 }
 
-/// A manifest of more than one part. Its chunks are three and come again and again, so that it costs little: a patient's
-/// equal bytes are one chunk.
+/// The image needs a manifest of several parts. It repeats three chunks to stay cheap, because identical chunks of one patient
+/// are stored once.
 pub(crate) async fn an_image_of_several_parts_is_one_image(world: &World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
@@ -155,7 +155,7 @@ pub(crate) async fn an_image_of_several_parts_is_one_image(world: &World) {
     assert_eq!(chunk_files(world, "centro").len(), before.len() + 4);
     let known = shown(&centro, new.image_id).await;
     assert!(known.bytes == bytes.len() as u64 && known.sites >= 2, "{known:?}");
-    // The end of one part and the beginning of the next, and the end.
+    // Read the start, a range across the boundary between two parts, and the end.
     let border = PART_CHUNKS_MAX * MIB;
     for (from, to) in [(0, 5), (border - MIB - 7, border + MIB + 7), (bytes.len() - 100, bytes.len())] {
         let (offset, length) = (from as u64, (to - from) as u64);
@@ -174,7 +174,7 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
     settled(world).await;
     let before = chunk_files(world, "jardins");
     put(&world.through("centro"), &new, &bytes).await.unwrap();
-    // Where this unit was too busy, the off-site copy was the second one.
+    // Wait for the copy: if this unit was too busy, the off-site node was the second site.
     let fresh = until("a copy on the other unit", || async {
         let files = chunk_files(world, "jardins").into_iter();
         let mut fresh: Vec<PathBuf> = files.filter(|path| !before.contains(path)).collect();
@@ -182,7 +182,7 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
         if fresh.len() == 4 { Ok(fresh) } else { Err(fresh.len()) }
     })
     .await;
-    // Rotten, cut short, gone, and a directory in its place.
+    // Damage four chunk files: flip bits, truncate, delete, and replace with a directory.
     let mut rotten = fs::read(&fresh[0]).unwrap();
     let whole = rotten.clone();
     rotten[500_000] ^= 4;
@@ -191,7 +191,7 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
     fs::remove_file(&fresh[2]).unwrap();
     fs::remove_file(&fresh[3]).unwrap();
     fs::create_dir(&fresh[3]).unwrap();
-    // Proofs tell before anything is healed.
+    // The proof reports the damage before any repair.
     let request = wire::VerifyImageRequest { read: None, image_id: new.image_id.to_wire() };
     let jardins = world.network.status("jardins").await.unwrap().node_id;
     let (good, bad) = until("word of every copy, of which others are good", || async {

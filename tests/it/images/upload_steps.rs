@@ -1,5 +1,5 @@
-//! The node that takes an upload dies at each step of the commit, and what the step promises holds: an image is seen
-//! only when its bytes lie on two sites, and what was not acknowledged is brought to its end through another node.
+//! Kills the node that receives an upload at each step of the commit. An image is visible only when two sites have its bytes, and
+//! an unacknowledged upload finishes through another node.
 
 use crate::support::gallery::{
     MIB, begin, chunk_files, chunks, client, consent, dicom, image, put, reads_back, send, settled, shown,
@@ -17,18 +17,18 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tonic::transport::Channel;
 
-/// Where in its life an upload is when its node dies.
+/// The step that an upload has reached when its node dies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Step {
     /// The intent is in the log, and nothing else.
     Announced,
-    /// Some chunks are durable on the node that takes them.
+    /// Some chunks are durable on the receiving node.
     Begun,
-    /// All of them are, and on the other unit.
+    /// All chunks are durable on the receiving node and on the other unit.
     OnTwoSites,
-    /// The commit is in the log of the node that takes it, and no other node has it.
+    /// The commit entry is in the receiving node's log, and no other node has it.
     Proposed,
-    /// The commit is in the log of the network, and perhaps not answered.
+    /// The commit entry is committed, but the client may have no response.
     Committed,
 }
 
@@ -59,7 +59,7 @@ async fn is_seen(cluster: &Cluster, new: &NewImage) -> bool {
     cluster.get_image(request).await.is_ok()
 }
 
-/// Says that all was sent, on a connection that stands, and does not wait for the answer.
+/// Sends the finish request on an open connection, without waiting for the response.
 fn finish(
     world: &World,
     mut client: ImageServiceClient<Channel>,
@@ -81,7 +81,7 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;
     for (step, seed) in STEPS.into_iter().zip(170..) {
-        // The node that takes the upload leads, so that what it proposes is first in its own log.
+        // The receiving node must lead, so that its proposal reaches its own log first.
         lead(world, "centro").await;
         let bytes = dicom(seed, 3 * MIB + 7);
         let new = image(world, patient, agreed, MediaType::Dicom);
@@ -93,7 +93,7 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
             _ => chunks(&bytes),
         };
         let mut sender = client(world, "centro");
-        // Repair may still bring files of the tests before, so there may be more.
+        // Repair may still add files from earlier tests, so the count is a lower bound.
         if !sent.is_empty() {
             send(&mut sender, new.upload_id, sent.clone()).await.unwrap();
             assert!(chunk_files(world, "centro").len() >= here + sent.len(), "answered before they are durable");
@@ -115,7 +115,7 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
                 let finishing = finish(world, sender, &new, &bytes);
                 until("the commit in the leader's log", || async {
                     let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
-                    // Alone for some seconds it gives up the lead, as it may on a machine that stands still.
+                    // A leader that is alone for some seconds steps down, which can happen on a stalled machine.
                     let is_over = status.last_log_index > last || status.role() != NodeRole::Leader;
                     if is_over { Ok(()) } else { Err(format!("{}", status.last_log_index)) }
                 })
@@ -138,13 +138,13 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
                 signal(world, node, Signal::CONT);
             }
         }
-        // Whoever sees it reads it: its bytes are there.
+        // If the image is visible, its bytes must be readable.
         let jardins = world.network.client(SOFTWARE, &["jardins"]);
         match step {
             Step::Announced | Step::Begun | Step::OnTwoSites => {
                 assert!(!is_seen(&jardins, &new).await, "{step:?}: seen, and nobody asked to commit it");
             }
-            // The entry may wait in the sockets of the nodes that stood still: nobody was told that it does not count.
+            // The entry may still wait in the stalled nodes' sockets. No failure was reported, so either outcome is valid.
             Step::Proposed if !is_seen(&jardins, &new).await => {}
             Step::Proposed | Step::Committed => reads_back(world, new.image_id, &bytes, &["jardins"]).await,
         }
@@ -154,7 +154,7 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
         world.network.run_node("centro").await;
         world.network.digests_agree().await;
         reads_back(world, new.image_id, &bytes, &["centro"]).await;
-        // What repair brings later is not to be taken for what the next upload wrote.
+        // Wait for repair to finish, so that its files are not mistaken for the next upload's.
         until("three copies", || async {
             let copies = shown(&world.through("centro"), new.image_id).await.copies;
             if copies == 3 { Ok(()) } else { Err(copies) }
@@ -163,8 +163,8 @@ pub(crate) async fn at_each_step_of_the_commit_the_ingress_may_die(world: &mut W
     }
 }
 
-// In one call the chunks need not wait for the intent: with the other nodes standing still, they are written before it can be in
-// the log of the network.
+// In a single-call upload the chunks need not wait for the intent. With the other nodes stalled, the chunks are written before
+// the intent can be committed.
 pub(crate) async fn chunks_do_not_wait_for_their_intent(world: &mut World) {
     let patient = world.patients[0];
     let agreed = consent(world, patient).await;

@@ -1,4 +1,4 @@
-//! Whose chart it is, when sources disagree.
+//! Which patient's chart a record goes to when sources disagree.
 
 use super::*;
 use plantao_client::import::Decision;
@@ -24,7 +24,7 @@ pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
     for (name, records) in [("Jandira", 2), ("Leôncio", 1), ("Otávia", 1)] {
         assert_eq!(chart(&software, patient(&software, name).await.0).await.len(), records, "{name}");
     }
-    // Number 1 has named one person twice, and number 2 two people.
+    // The source has used number 1 twice for the same person, and number 2 for two different people.
     let notes = "Código;Código do paciente;Data;Evolução\na;1;20/02/2024;Retorno\nb;2;20/02/2024;Gestante\n";
     let report = Folder::with(&[("evolucoes.csv", notes)]).import(&software, &options).await;
     assert_eq!((report.records.new, report.records.held_back, codes(&report)), (1, 1, vec![9290]), "{report:#?}");
@@ -40,8 +40,8 @@ pub(super) async fn a_held_patient_is_decided_once_and_for_all(world: &World) {
 
 const PEOPLE: u64 = 8;
 
-/// Eight people with three names between them, as one source knows some of them: under ids from 1, with or without CPF and
-/// birth date. The last person is a child who is registered with the first one's CPF. A note and a column say who it really is.
+/// Generates a source that knows some of eight people, who share three names. Ids start at 1, and CPF and birth date may be
+/// missing. The last person is a child registered with the first person's CPF. A note and a column record the true identity.
 fn source(seed: u64, nth: u64, dice: &mut Dice) -> Folder {
     let (mut patients, mut notes) = (String::from("Código;Nome;CPF;Data de Nascimento;Marca\n"), String::new());
     let (first, reference) = (dice.below(PEOPLE), dice.below(4));
@@ -75,7 +75,7 @@ pub(super) async fn no_pair_of_sources_puts_a_record_into_another_persons_chart(
     for seed in 0..if is_full_size() { 1_000 } else { 40 } {
         let mut dice = Dice(seed);
         let sources = [source(seed, 0, &mut dice), source(seed, 1, &mut dice)];
-        // Both under one name, as two sources without any name would be: their ids collide.
+        // Import both sources under one name, as two unnamed sources would be, so that their ids collide.
         for folder in &sources {
             held += folder.run(&software, &of_source(&format!("sorteio-{seed}"))).await.records.held_back;
         }

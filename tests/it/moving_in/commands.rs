@@ -39,7 +39,7 @@ pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
     second.replace("agenda.csv", "04/09/2077;09:00;1", "04/09/2077;09:00;77");
     assert_eq!(second.import(&software, &jardins).await.changes(), 0, "a held row has not vanished");
 
-    // The patient cancels in one unit, and the other one happens to give the same number for that time.
+    // The patient cancels in one unit, and the other unit's booking at that time happens to have the same number.
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly("contagem-3", unit));
     let of = |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
     assert!(of("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
@@ -47,7 +47,7 @@ pub(super) async fn units_that_count_from_1_keep_their_bookings(world: &World) {
     assert_eq!(codes(&of("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await), [9343]);
     assert_eq!(days(&software, "Lucrécia").await, [27]);
 
-    // With one command for both, only the number of another patient shows that they count by themselves.
+    // With one command for both units, only a number reused for another patient shows that each unit has its own numbering.
     let names = ["Cremilda Yanomami", "Deodato Urtiga"];
     let options = nightly("contagem-2", "centro");
     let of = |unit: &str, day: u8, patient: u8| {

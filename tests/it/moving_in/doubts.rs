@@ -1,4 +1,4 @@
-//! What is doubtful waits for a person, and the charts that it may belong to say so until then.
+//! A doubtful item waits for a person, and until then every chart that it may belong to shows a warning.
 
 use super::*;
 use plantao_client::import::MissingBookings;
@@ -35,7 +35,7 @@ async fn open(cluster: &Cluster, name: &str) -> v1::OpenChartResponse {
         .unwrap()
 }
 
-/// The number of a chart's records, and what it may lack. The list of records gives the same reasons.
+/// Returns the number of a chart's records, and its gap warnings. The list of records must give the same warnings.
 async fn state(cluster: &Cluster, name: &str) -> (usize, Vec<v1::GapKind>) {
     let (chart, patient_id) = (open(cluster, name).await, patient(cluster, name).await.0.to_wire());
     let list = cluster.list_records(v1::ListRecordsRequest { patient_id, ..Default::default() }).await.unwrap();
@@ -118,7 +118,7 @@ pub(super) async fn a_corrected_answer_is_no_success_while_its_false_allergies_s
     assert!(folder.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
     assert!(folder.import(&software, &options).await.is_clean());
 
-    // The advice of that message takes both meanings back.
+    // Following that message's advice withdraws a column's meaning, for both allergies and deaths.
     for (meaning, name) in [("alergias", "Leocádia"), ("obito", "Asdrúbal")] {
         let options = ImportOptions { is_update: true, ..of_source(&format!("vivos-{meaning}")) };
         let folder =
@@ -176,7 +176,7 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
     assert!(folder.import(&software, &options).await.is_clean());
     assert_eq!(seen().await, [(1, vec![]), (1, vec![]), (0, vec![])]);
 
-    // A name under an unknown title, a number that is nobody's, and a file with the beginning of another name.
+    // The cases: a name under an unknown title, a number that matches no patient, and a file named like another patient.
     folder.write("fotos/1042 - Marieta Aparecida Queluz/Marieta Helena.pdf", "%PDF-1.7\n%%EOF\n");
     folder
         .write("evolucoes.csv", "Código do paciente;Pcte;Data;Evolução\n1042;Marieta Helena Ourives;21/02/2024;Iodo\n");
@@ -197,7 +197,7 @@ pub(super) async fn a_name_under_an_unknown_title_counts_without_a_table_of_pati
         let other_form = Folder::with(&[("evolucoes.csv", &notes.replace("Hermengarda Valadão", name))]);
         assert_eq!(codes(&other_form.import(&software, &options).await), [9323], "{name}");
     }
-    // Nobody has this name, but the other row, or else the title, shows what the column holds.
+    // No patient has this name, but the other row, or else the title, shows that the column holds names.
     let of_stranger = notes.replace("Hermengarda Valadão", "Zuleica Brandão");
     let alone = of_stranger.split_inclusive('\n').take(2).collect();
     for notes in [of_stranger.replace("Pcte", "Campo 3"), alone] {

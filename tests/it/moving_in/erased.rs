@@ -1,4 +1,4 @@
-//! Nothing brings an erased patient back, and no reader fails on one. The source goes on exporting them.
+//! The source keeps exporting an erased patient. No import brings the patient back, and no read fails because of the erasure.
 
 use super::*;
 use crate::privacy::{People, QUICK, wait_for_report};
@@ -11,7 +11,7 @@ use plantao_client::synthetic::cpf;
 use plantao_tests::wait::{PATIENCE, until};
 
 const ERASED: u32 = 1212;
-/// Old enough for an erasure.
+/// These notes are old enough to allow an erasure.
 const NOTES: &str = "Código;Código do paciente;Data;Evolução\n\
                      a;1;20/02/2001;Pressão 12x8\nb;2;20/02/2001;Asma\nc;3;20/02/2001;Rinite\n";
 const AGENDA: &str = "Código;Data;Hora;Código do paciente;Profissional;Status\n\
@@ -23,7 +23,7 @@ async fn an_erased_patient_stays_erased() {
     let world = World::start(&[QUICK, "outbox.after=2s"]).await;
     let (software, people, options) = (world.through("centro"), People::of(&world).await, of_source("antigo"));
     let began = software.list_units(v1::ListUnitsRequest::default()).await.unwrap().as_of.unwrap();
-    // Reception has registered number 2 already, so the import finds her by her CPF. Number 4 has named two people.
+    // Reception has already registered number 2, so the import finds her by her CPF. The source has used number 4 for two people.
     let by_hand = register(&world, "Berta Quintela", cpf(720_000_002)).await;
     let patients = format!(
         "Código;Nome;CPF;Data de Nascimento\n1;Anselmo Pirajá;{};01/01/1950\n2;Berta Quintela;{};02/02/1952\n\
@@ -52,7 +52,7 @@ async fn an_erased_patient_stays_erased() {
     .await;
     no_reader_fails(&world, (&officer, anselmo), &began).await;
 
-    // The source also has news about them.
+    // The source also exports new data about the erased patients.
     folder.write("evolucoes.csv", format!("{NOTES}d;1;21/02/2001;Retorno\n"));
     folder.write("documentos/1/laudo.pdf", "%PDF-1.4\n%%EOF\n");
     for is_update in [false, true] {
@@ -97,7 +97,7 @@ async fn an_erased_patient_stays_erased() {
     world.network.digests_agree().await;
 }
 
-/// A list that the network has not signed hides Anselmo, while a unit that is cut off writes a note about him.
+/// An erasure list that the cluster has not signed hides Anselmo, while a cut-off unit writes a note about him.
 async fn a_hidden_patient_counts_as_erased(
     world: &World,
     officer: &Cluster,

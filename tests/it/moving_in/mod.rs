@@ -59,7 +59,7 @@ async fn a_clinic_moves_in() {
     pressure::two_imports_at_once_store_everything_once(&world).await;
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;
-    // At full size, its sources take all the room that the cluster has for them.
+    // At full size, this scenario uses up the cluster's limit on sources.
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
     world.network.digests_agree().await;
 }
@@ -98,7 +98,7 @@ impl Folder {
         Importer::new(cluster).with(options.clone()).run(self.0.path(), &|_| {}).await.unwrap()
     }
 
-    /// Every import of these tests is foretold by a dry run.
+    /// Runs a dry run and then the import, and checks that the dry run predicted the result.
     async fn import(&self, cluster: &Cluster, options: &ImportOptions) -> ImportReport {
         let foretold = self.run(cluster, &ImportOptions { is_dry_run: true, ..options.clone() }).await;
         let report = self.run(cluster, options).await;
@@ -128,7 +128,7 @@ fn of_source(name: &str) -> ImportOptions {
     ImportOptions { source: Some(name.to_owned()), unit: Some("centro".to_owned()), ..ImportOptions::default() }
 }
 
-/// The numbers of the issues, sorted.
+/// Returns the error codes of the report's issues, sorted.
 fn codes(report: &ImportReport) -> Vec<u32> {
     let mut codes: Vec<u32> = report.issues.iter().map(|issue| issue.code.unwrap()).collect();
     codes.sort_unstable();
@@ -144,13 +144,11 @@ async fn named(cluster: &Cluster, name: &str) -> Vec<v1::Patient> {
     cluster.find_patients(request).await.unwrap().patients
 }
 
-/// The one patient with this name.
 async fn patient(cluster: &Cluster, name: &str) -> (Id, v1::Demographics) {
     let [patient] = named(cluster, name).await.try_into().unwrap();
     (Id::from_wire(&patient.id).unwrap(), patient.demographics.unwrap())
 }
 
-/// The documents of a chart.
 async fn chart(cluster: &Cluster, patient: Id) -> Vec<String> {
     let request = v1::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
     let mut documents = Vec::new();
@@ -161,7 +159,7 @@ async fn chart(cluster: &Cluster, patient: Id) -> Vec<String> {
     documents
 }
 
-/// By start.
+/// Returns the patient's bookings, sorted by start time.
 async fn bookings(cluster: &Cluster, patient: Id) -> Vec<v1::Appointment> {
     let of = Some(v1::list_appointments_request::Of::PatientId(patient.to_wire()));
     let request = v1::ListAppointmentsRequest { of, from_ms: 0, to_ms: 200 * 365 * DAY, ..Default::default() };

@@ -1,4 +1,4 @@
-//! The same source again and again, and the way back.
+//! Repeated imports of the same source, and their undo.
 
 use super::*;
 use plantao_client::import::{Fault, MissingBookings, UndoMode, undo_import};
@@ -10,7 +10,7 @@ pub(super) async fn undo(cluster: &Cluster, report: &ImportReport) {
     assert_eq!(undo_import(cluster, report.id.unwrap(), UndoMode::Apply, &|_| {}).await.unwrap(), foretold);
 }
 
-/// The fewest log entries that one of three imports adds. Nodes write entries of their own now and then.
+/// Imports three times and returns the fewest log entries added, because nodes occasionally write entries of their own.
 async fn entries_written(folder: &Folder, cluster: &Cluster, options: &ImportOptions) -> u64 {
     let mut fewest = u64::MAX;
     for _ in 0..3 {
@@ -66,7 +66,7 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     folder.replace("pacientes.csv", "15/03/1985", "13/05/1985");
     folder.replace("pacientes.csv", "0202", "0299");
     folder.replace("evolucao.csv", "12x8", "14x9");
-    // Two swap their times, one takes a time that a later line frees, and one is gone from the export.
+    // Two bookings swap their times, one takes a time that a later line frees, and one is gone from the export.
     folder.write(
         "agenda.csv",
         "Código;Data;Hora;Código do paciente;Profissional;Status\n\
@@ -282,7 +282,7 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     folder.import(&software, &update).await;
     assert_eq!(revoked().await, [true, true]);
 
-    // The extract of another network brings its revocation along, so the old text cannot revive the consent.
+    // An extract from another cluster includes its revocation, so the old text cannot revive the consent.
     let terms = r#""provision":{"period":{"start":"2025-07-01","end":"2025-08-01"},"purpose":[{"system":"urn:plantao:consent-purpose","code":"research"}]}"#;
     folder.write("extrato.json", consent("4", terms).replace("active", "inactive"));
     assert_eq!((folder.import(&software, &update).await.consents.new, revoked().await), (1, vec![true; 3]));
@@ -290,7 +290,7 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     assert!(codes(&folder.import(&software, &update).await).contains(&9275));
     assert_eq!(revoked().await, [true; 3]);
 
-    // What an import had only replaced there keeps its id free, so the source's label still leads to the successor.
+    // A consent that an import had only replaced there leaves its id free, so the source's label still maps to the successor.
     let id = Id::random().unwrap().to_string();
     folder.write("extrato.json", consent(&id, terms).replace("active", "inactive"));
     folder.write("index.ndjson", r#"{"path":"","patient":"","kind":"","version":1,"bytes":0}"#);
@@ -337,7 +337,7 @@ pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world
     }
     assert_eq!(chart(&software, patient(&software, "Nilo Trindade").await.0).await.len(), 3);
 
-    // Yesterday's agenda beside today's is no second table.
+    // Yesterday's agenda file beside today's does not count as a second table.
     for (name, hour) in [("ontem.csv", 9), ("hoje.csv", 10)] {
         all.write(
             name,
@@ -411,7 +411,7 @@ pub(super) async fn an_export_that_broke_off_shortens_nothing(world: &World) {
     assert_eq!(codes(&folder.import(&software, &update).await), [9072, 9333]);
     let report = folder.import(&software, &ImportOptions { trusts_export: true, ..update.clone() }).await;
     assert_eq!((report.changes(), codes(&report)), (0, vec![9203, 9203]));
-    // In files without a last line end, a correction needs none.
+    // If the files have no final newline, a corrected file needs none either.
     folder.write("p.csv", patients.replace("Oliveira\n", "Oliveira Abreu"));
     folder.write("e.csv", notes.replace("100", "10").replace("AAS.\n", "dipirona."));
     assert_eq!(folder.import(&software, &update).await.changes(), 2);

@@ -1,4 +1,4 @@
-//! Imports that meet each other, a folder that is still being written, and a million rows.
+//! Concurrent imports, a folder that is still being written, and a million rows.
 
 use super::*;
 use crate::support::world::SOFTWARE;
@@ -17,7 +17,7 @@ fn patients(family: &str, first_cpf: u32, count: u32) -> String {
     })
 }
 
-/// Twenty a day, one for each patient.
+/// Generates an agenda with twenty bookings a day, one for each patient.
 fn agenda(practitioner: &str, count: u32) -> String {
     (0..count).fold(String::from("Data;Hora;Código do paciente;Profissional\n"), |mut table, n| {
         let day = jiff::civil::date(2078, 1, 1) + jiff::Span::new().days(n / 20);
@@ -40,7 +40,7 @@ pub(super) async fn a_folder_that_changes_stops_its_import(world: &World) {
     let software = world.through("centro");
     let notes = |text: &str| format!("Código do paciente;Data;Evolução\n1;20/02/2024;{text}\n");
     let folder = Folder::with(&[("p.csv", "Código;Nome\n1;Quitéria Salgado\n"), ("r.csv", &notes("de Quitéria"))]);
-    // The next export has another patient 1.
+    // The next export uses number 1 for a different patient.
     let export_again = |progress: Progress| {
         if progress.phase == Phase::Patients {
             folder.write("r.csv", notes("de outra pessoa"));
@@ -51,7 +51,7 @@ pub(super) async fn a_folder_that_changes_stops_its_import(world: &World) {
     assert_eq!(chart(&software, patient(&software, "Quitéria Salgado").await.0).await, Vec::<String>::new());
 }
 
-/// A dry run keeps the most in memory, because it cannot ask the network about what it would have written.
+/// A dry run uses the most memory, because it cannot ask the cluster about what it would have written.
 pub(super) async fn a_million_rows_need_at_most_300_mib(world: &World) {
     let rows = if is_full_size() { 1_000_000 } else { 4_000 };
     let only_patients = Folder::with(&[("p.csv", &patients("Milhão", 100_000_000, rows))]);

@@ -1,4 +1,4 @@
-//! An import gives nobody a right that they lack on the page.
+//! An import gives nobody a right that they lack in the web app.
 
 use super::*;
 use plantao_client::import::{UndoMode, undo_import};

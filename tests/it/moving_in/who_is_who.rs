@@ -8,22 +8,22 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 const NIGHTS: u64 = 5;
-/// Each has a family name and numbers of its own, so many can share one export.
+/// Each clinic has its own family name and numbers, so many clinics can share one export.
 const CLINICS_OF_A_SOURCE: u64 = 50;
 const PATIENTS: &str = "Código;Nome;CPF;Nascimento;Celular;Marca\n";
 const NOTES: &str = "Código;Código do paciente;Paciente;CPF;Nascimento;Data;Evolução\n";
 
-/// Given names, the number of the CPF and that of the telephone. Equal years are equal birth dates.
+/// Each person's given names, birth year, and the indices of CPF and telephone. Equal years mean equal birth dates.
 #[rustfmt::skip]
 const CAST: [(&str, u32, u32, u32); 12] = [
     // A mother, whose twins have her CPF and her telephone.
     ("Maria Aparecida", 1960, 0, 0), ("Ana Clara", 2015, 0, 0), ("Ana Cecília", 2015, 0, 0),
-    // Her first name again, and her husband with that as his second.
+    // A woman with the mother's first name, and her husband, who has it as his second name.
     ("Maria Helena", 1962, 1, 1), ("José Maria", 1958, 2, 0),
     // Namesakes.
     ("João Batista", 1948, 3, 2), ("João Batista", 2019, 4, 3),
     ("Rita", 1977, 5, 4),
-    // Those who come later, and get the number of somebody who has left.
+    // People who arrive later, and get the number of a patient who has left.
     ("João Batista", 1990, 6, 5), ("Maria Antônia", 1960, 7, 6), ("Ana Carolina", 2015, 0, 0), ("Hugo", 1981, 8, 7),
 ];
 const AT_FIRST: usize = 8;
@@ -55,7 +55,7 @@ fn family(seed: u64) -> String {
     format!("Quem{}", letters(seed))
 }
 
-/// The same name, as somebody else would type it.
+/// Returns the same name, spelled as another person might type it.
 fn respelled(name: &str, dice: &mut Dice) -> String {
     match (dice.below(3), &name.split(' ').collect::<Vec<_>>()[..]) {
         (0, [first, middle, rest @ ..]) if !rest.is_empty() => {
@@ -93,7 +93,7 @@ impl Clinic {
         table.extend(self.listed.iter().map(|person| person.row(&person.name)));
     }
 
-    /// A wrong number or CPF comes only with something that speaks against it: no importer could tell otherwise.
+    /// Writes a note. A wrong number or CPF always comes with contradicting data, because otherwise no importer could detect it.
     fn write_note(&mut self, table: &mut String) {
         let [person, other] = [self.anybody(), self.anybody()].map(|at| self.listed[at].clone());
         let name = if self.dice.below(3) == 0 { respelled(&person.name, &mut self.dice) } else { person.name.clone() };
@@ -114,7 +114,7 @@ impl Clinic {
     }
 }
 
-/// The number of a clinic's stored notes, and each chart that has two people, with the clinic's rows.
+/// Returns the number of a clinic's stored notes, and each chart that mixes two people, with the clinic's rows.
 async fn read_back(software: &Cluster, seed: u64, files: &str) -> (u64, Vec<String>) {
     let (mut stored, mut wrong) = (0, Vec::new());
     for patient in named(software, &family(seed)).await {
@@ -139,7 +139,7 @@ pub(super) async fn in_five_nights_no_note_enters_a_chart_that_its_files_speak_a
             (ImportOptions { is_update: true, ..of_source(&format!("quem-{source}")) }, String::new());
         for night in 0..NIGHTS {
             let (mut patients, mut notes, folder) = (PATIENTS.to_owned(), NOTES.to_owned(), Folder::with(&[]));
-            // Every other night, only the notes come.
+            // Every other night, the export has only the notes.
             if night % 2 == 0 {
                 clinics.iter_mut().for_each(|clinic| clinic.list_patients(night, &mut patients));
                 folder.write("pacientes.csv", &patients);

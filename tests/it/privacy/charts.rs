@@ -14,7 +14,7 @@ pub(super) const UNITS: [&str; 2] = ["centro", "jardins"];
 pub(super) const OPERATOR: &str = "rede/operator/plantao";
 /// A chart whose last entry is this old may be erased.
 pub(super) const LONG_AGO: i64 = NOON - 22 * 366 * DAY;
-/// No waits, and three nodes of one machine count as three copies.
+/// Settings that remove the waiting periods, and count three nodes on one machine as three copies.
 pub(super) const SETTINGS: [&str; 4] =
     ["privacy.minute=0ms", "chunks.simulated_media=true", "chunks.delete_after=1s", "chunks.compare_interval=2s"];
 pub(super) const DRILLS: [&str; 5] = ["deletion", "corruption", "network-loss", "storage-failure", "ransomware"];
@@ -52,7 +52,7 @@ pub(super) fn note(record: Id) -> Bytes {
     format!("evolução {record}").into()
 }
 
-/// Each patient has a word of their own, of letters only.
+/// Returns a name that is unique to the patient, made of letters only.
 pub(super) fn name(patient: Id) -> String {
     let word: String = patient.as_bytes().iter().map(|byte| char::from(b'a' + byte % 26)).collect();
     format!("Paciente {word}")
@@ -88,7 +88,7 @@ pub(super) async fn all_read_back(software: &Cluster, patients: &[Id]) {
     stream::iter(patients).for_each_concurrent(CALLS_AT_ONCE, one).await;
 }
 
-/// A command of the operator that also needs the public plane. The desk knows only admin endpoints.
+/// Builds an operator's command that also needs the public plane, because the desk knows only admin endpoints.
 pub(super) fn tool(world: &World, words: &str) -> String {
     format!("plantao --endpoint {} {words}", world.network.node("centro").public())
 }

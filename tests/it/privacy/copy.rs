@@ -51,7 +51,7 @@ print(json.dumps(listed))
 struct Chart {
     main: Id,
     duplicate: Id,
-    /// Without the corrected one.
+    /// The number of records, not counting the corrected one.
     records: usize,
     /// The SHA-256 of each file, by its path in the copy.
     files: BTreeMap<String, String>,
@@ -86,7 +86,7 @@ impl Chart {
         chart
     }
 
-    /// The newest first, alternating between the units.
+    /// Writes the records newest first, alternating between the units.
     async fn write_records(&self, world: &World) {
         let software = world.through("centro");
         let add = async |nth: usize| {
@@ -116,7 +116,7 @@ impl Chart {
         software.withdraw_record(request).await.unwrap();
     }
 
-    /// Images whose consent is then revoked, and a document in the other unit that is named after the patient.
+    /// Writes images whose consent is then revoked, and a document in the other unit that is named after the patient.
     async fn write_files(&mut self, world: &World, images: u8, image_bytes: usize) {
         let (software, consent) = (world.through("centro"), gallery::consent(world, self.main).await);
         let hex = |bytes: &[u8]| sha256(bytes).map(|byte| format!("{byte:02x}")).concat();
@@ -173,7 +173,7 @@ impl Chart {
         assert!(self.files.keys().all(|path| entries["arquivos.html"].contains(path)));
         let lists = entries.iter().filter(|(path, _)| path.starts_with("fhir/records"));
         let resources = lists.flat_map(|(_, list)| list.lines()).map(serde_json::from_str::<serde_json::Value>);
-        // With the corrected record and the consent.
+        // The two extra resources are the corrected record and the consent.
         assert_eq!(resources.map(Result::unwrap).count(), self.records + 2);
 
         let others =
@@ -184,7 +184,7 @@ impl Chart {
     }
 }
 
-/// The id of a certificate, once the network has recorded it.
+/// Waits until the cluster has recorded a certificate, and returns its actor id.
 async fn actor(world: &World, officer: &Cluster, who: &str) -> Bytes {
     until("the network to know a certificate", || async {
         let request = wire::ListPatientsRequest { read: None, page: None };
@@ -200,7 +200,7 @@ async fn stage(officer: &Cluster) -> CopyRequestStage {
     officer.list_copy_requests(request).await.unwrap().requests[0].stage()
 }
 
-/// Exports with the tool. Gives its time, and its peak memory in MiB.
+/// Exports with the CLI. Returns the elapsed time, and the CLI's peak memory in MiB.
 async fn export_with_tool(world: &World, number: u32, to: &Path) -> (Duration, u64) {
     let words = ["privacy", "copy", "export", &number.to_string(), "--to", to.to_str().unwrap()];
     let mut tool = crate::clinic::undo::command(world, CLINICIAN, &words);

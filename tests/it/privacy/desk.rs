@@ -1,4 +1,4 @@
-//! The officer's desk on real nodes: alerts over a failover, the patients of an incident, statistics and countries.
+//! The data protection officer's work on real nodes: alerts across a failover, an incident's patients, statistics and countries.
 
 use super::People;
 use crate::support::world::{DAY, MINUTE, NOON, World, booking, code, id};
@@ -116,12 +116,12 @@ async fn statistics_have_no_small_cell(officer: &Cluster) {
     let cells = officer.get_statistics(wire::GetStatisticsRequest { read: None, year: 2027 }).await.unwrap().cells;
     let found =
         Vec::from_iter(cells.iter().map(|cell| (cell.month, cell.age_band.as_str(), cell.count, cell.patients)));
-    // Bookings, then records. The seven old patients are in no cell.
+    // The rows count bookings, then records. The seven elderly patients appear in no cell.
     assert_eq!(found, [(3, "0-17", 60, 20), (3, "0-17", 20, 20), (3, "30-44", 226, 113), (3, "30-44", 113, 113)]);
 }
 
 async fn an_incident_has_its_deadline_and_its_patients(officer: &Cluster, alert: &wire::Alert, seen: &[(Id, Id)]) {
-    // Monday 20 April 2026. The next day is Tiradentes.
+    // Monday 20 April 2026. The next day is Tiradentes, a national holiday.
     let (title, known_ms) = ("Certificado antigo".to_owned(), 1_776_700_000_000);
     let request =
         wire::OpenIncidentRequest { id: id().to_wire(), title, known_ms, alert: alert.number, ..Default::default() };

@@ -1,4 +1,4 @@
-//! The officer's desk through the real `plantao`, on a network that `plantaod setup` and `member add` install.
+//! The data protection officer's work through the real `plantao`, on a cluster that `plantaod setup` and `member add` install.
 //! Every JSON document is compared with `docs/reference/json.md`.
 
 use crate::first_day::site::{Running, Site, eventually};
@@ -130,7 +130,7 @@ impl Desk {
         self.json(OFFICER, "incident known 1 3h --text 'a recepção soube antes'");
         self.json(OFFICER, "incident scope 1 --lost cofre --keys-lost");
         assert_eq!(self.json(OFFICER, "incident list")["incidents"][0]["affected"]["patients"], 10);
-        // The trail gets a read a moment after its answer.
+        // A read reaches the audit trail a moment after its response.
         self.0.until(FIRST, &format!("{OFFICER} privacy incident scope 1 --actor sala --from 1d"), 0, "pacientes: 7 (");
         assert_eq!(self.json(OFFICER, "incident affected 1")["patients"][6]["name"], "Bia Nunes 7");
         assert_eq!(self.json(OFFICER, "incident affected 1 --to atingidos.csv")["sheet"]["rows"], 7);
@@ -149,7 +149,7 @@ impl Desk {
         assert!(file["incident"]["closed_at"].is_string() && file["entries"][0]["text"] == "um\ndois", "{file}");
         assert!(file["incident"]["patients_told_at"].as_str() < file["incident"]["authority_told_at"].as_str());
 
-        // The closed file still asks for what the law requires, and takes it.
+        // A closed incident file still asks for the parts that the law requires, and accepts them.
         assert_eq!(file["missing"], json!(["identification", "assessment", "communication"]));
         assert!(self.due().contains(&"incident_declaration".to_owned()));
         assert!(self.json(OFFICER, "incident draft 1 declaration").to_string().contains("art. 9º, § 4º"));
@@ -186,7 +186,7 @@ impl Desk {
         self.refused(&format!("{CLINICIAN} privacy review"), 8, "PLT-1001");
     }
 
-    /// Runs the `openssl` command that the tool prints, on the report and on a changed one.
+    /// Runs the `openssl` command that the CLI prints, on the report and on a modified copy.
     fn verify(&self, command: &str) {
         if !has_tools("openssl") {
             return;
@@ -219,7 +219,7 @@ impl Desk {
         assert!(ended == code && text.contains(said), "{line}: {ended}: {text}");
     }
 
-    /// `script` of util-linux gives the command a terminal. It gets `typed` and one more Enter.
+    /// Runs a command on a terminal, through `script` from util-linux, and types `typed` and one more Enter.
     fn on_terminal(&self, line: &str, typed: &str) -> Running {
         let mut running = self.0.spawn(FIRST, &format!("script -qec '{line}' /dev/null"));
         running.answer(typed);

@@ -28,7 +28,7 @@ async fn two_people_keep_or_erase_hidden_patients_and_a_merged_registration_stay
     });
     let [ana, bruno, caio, _, _, dalva] = patients;
 
-    // A list names keys, and only somebody with the paper can tell whose they are.
+    // An erasure list names keys, and only the holder of the recovery key can map them to patients.
     site.run(OFFICE, "mkdir ../disco && plantao backup attach ../disco --folder");
     let opened = Opened::new(&site.path("disco"), &site.path("papel.txt"));
     for (file, listed) in [("manter.txt", [ana, bruno]), ("eliminar.txt", [caio, dalva])] {

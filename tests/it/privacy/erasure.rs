@@ -69,7 +69,7 @@ impl Trial {
     async fn start() -> Self {
         let clinic = Clinic::start(&[&SETTINGS[..], &["raft.snapshot_entries=100"]].concat()).await;
         let (world, people) = (&clinic.world, People::of(&clinic.world).await);
-        // The first ones get into a snapshot, and the last ones stay in the log.
+        // The first patients end up in a snapshot, and the last ones stay in the log.
         let mut erased = charts::register(world, ERASED / 2).await;
         let others = charts::register(world, size(300, 10_000) - ERASED).await;
         erased.extend(charts::register(world, ERASED / 2).await);
@@ -97,14 +97,14 @@ impl Trial {
         self.search.in_node(node.directory(), node.data_dir())
     }
 
-    /// It leaves `jardins` stopped. From here on no node makes a snapshot or shortens its log by itself.
+    /// This step leaves `jardins` stopped. From here on, no node makes a snapshot or purges its log by itself.
     async fn the_search_finds_the_keys_in_every_kind_of_file(&mut self) {
         self.clinic.flush().await;
         for node in NODES {
             self.clinic.world.network.stop(node).await;
         }
         for node in NODES {
-            // What a node keeps of a damaged snapshot and of damaged rows.
+            // Simulate the files that a node sets aside after finding a damaged snapshot and damaged rows.
             let leave_damage = "for file in snapshots/*.snapshot; do cp $file $file.bad; done && cp -a state ../rows && mv ../rows state/bad-1";
             self.clinic.output(0, &format!("cd {node}/data && {leave_damage}"));
             let finds = self.finds(node);
@@ -127,7 +127,7 @@ impl Trial {
         network.leader().await;
     }
 
-    /// It leaves `cofre` stopped.
+    /// This step leaves `cofre` stopped.
     async fn a_stopped_unit_delays_it_and_then_reads_fail_at_once(&mut self) -> wire::Erasure {
         let (number, operator) = (self.people.begin_erasure(&self.erased).await, self.operator());
         let awaits_unit = |erasure: &wire::Erasure| erasure.minutes_left == 0 && erasure.awaited_units == ["jardins"];
@@ -208,7 +208,7 @@ impl Trial {
         })
         .await;
         charts::copies_are_proven(&self.clinic).await;
-        // That disk brings back more than the network has.
+        // The disk predates the erasure, so the drill restores more data than the cluster has.
         self.clinic.output(0, "plantao drill run ransomware --node centro --from disco");
     }
 
@@ -218,7 +218,7 @@ impl Trial {
         assert!(
             self.erased.iter().all(|patient| !list.replace('-', "").contains(&patient.to_string().replace('-', "")))
         );
-        // Somebody without the network's key puts a living patient in the place of the first erased one.
+        // A forger without the cluster's key replaces the first erased patient on the list with a living one.
         let opened = Opened::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
         let [erased, living] = [self.erased[0], self.others[0]].map(|patient| opened.key_of(patient).id().to_string());
         let forged = list.replace(&erased, &living).replace(&erased.replace('-', ""), &living.replace('-', ""));
@@ -231,13 +231,13 @@ impl Trial {
                 if read.status.success() { Ok(()) } else { Err(read) }
             })
             .await;
-            // Each copy has its own time and signature. The restores below use the one from the e-mail.
+            // Each copy of the list has its own time and signature. The restores below use the copy from the e-mail.
             self.clinic.output(0, "grep '# erased' lista.txt >chaves && grep '# erased' anexo.txt | cmp - chaves");
             self.clinic.output(0, "mv anexo.txt lista.txt");
         }
     }
 
-    /// It leaves `recente`, which is the disk after the first attachment, with the old key files and the new ones.
+    /// This step leaves `recente`: a copy of the disk after the first backup, with both the old and the new key files.
     async fn a_disk_is_clean_after_a_month_and_a_second_attachment(&self, number: u32) {
         let (clinic, disk) = (&self.clinic, self.clinic.path("disco"));
         clinic.output(0, "plantao backup attach disco --node centro && cp -a disco recente");
@@ -263,7 +263,7 @@ impl Trial {
         clinic.output(1, &format!("echo >>{file} && {verify}"));
     }
 
-    /// Restores into a directory of its own. Gives what the command said, and how many of the keys the directory holds.
+    /// Restores into a new directory. Returns the command's JSON output, and how many of the erased keys the directory holds.
     #[track_caller]
     fn restore(&self, flags: &str) -> (serde_json::Value, usize) {
         self.clinic.output(0, "rm -rf novo");
@@ -372,7 +372,7 @@ impl Trial {
         assert!(keys == 0 && said["incarnation"] == 3, "{keys}: {said}");
     }
 
-    /// Loads the list that another history would sign if it erased these patients now. Gives how many it erased and hid.
+    /// Loads a list that erases these patients, signed as by another timeline. Returns how many were erased and hidden.
     async fn load_from_another_history(&self, patients: &[Id]) -> (u32, u32) {
         let opened = Opened::new(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"));
         let mut list = ErasureList::parse(&fs::read(self.clinic.path("lista.txt")).unwrap()).unwrap();
@@ -428,7 +428,7 @@ fn python(clinic: &Clinic) -> Command {
     python
 }
 
-/// A real SMTP server with the address and the certificate of `centro`, to which the network sends its notices.
+/// Starts a real SMTP server for the cluster's notices, with the address and the certificate of `centro`.
 async fn mail_server(clinic: &Clinic) -> Option<Process> {
     if !has_python("aiosmtpd") {
         return None;

@@ -1,4 +1,4 @@
-//! Who gets in after a reset, a dismissal and a restore, and what a login at the desk may do.
+//! Who can sign in after a reset, a dismissal and a restore, and what a receptionist's login may do.
 
 use super::{PASSWORD, People, is_listed};
 use crate::archive::Clinic;
@@ -11,7 +11,7 @@ use plantao_tests::wait::until;
 const NO_LINK: u32 = 1803;
 const NEEDS_MANAGER: u32 = 1813;
 
-/// The token of a receptionist's link.
+/// Invites a receptionist, and returns the token from the invitation link.
 async fn invite(manager: &Cluster, clinic: &Clinic, login: &str) -> String {
     let (name, role, unit_ids) = (login.into(), "reception".into(), vec![clinic.world.centro.unit.to_wire()]);
     let request = wire::InvitePersonRequest { login: login.into(), name, role, unit_ids, ..Default::default() };
@@ -53,7 +53,7 @@ async fn no_login_outlives_the_right_that_made_it() {
     sign_in(page, "julia").await.unwrap();
     assert_eq!(code(sign_in(page, "paulo").await), NEEDS_MANAGER);
 
-    // The only manager loses her phone. The link that she had made ends, and her new one waits for the recovery key.
+    // The only manager loses her phone. The invitation that she had made is void, and her new login waits for the recovery key.
     let unused = invite(&people.manager().await, &clinic, "lucia").await;
     let reset = clinic.json(0, &format!("{person} reset gerente"));
     let token = reset["link"].as_str().unwrap().rsplit('/').next().unwrap().to_owned();

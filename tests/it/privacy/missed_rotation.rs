@@ -1,4 +1,4 @@
-//! The only unit that is left has missed a key rotation. The new paper opens it, and the former one does not pretend to.
+//! The last remaining unit has missed a key rotation. The new recovery key works for it, and the former one fails visibly.
 
 use super::charts::{self, SETTINGS};
 use super::{People, wait_for_rotation};

@@ -27,10 +27,10 @@ use std::sync::Mutex;
 /// The setting with which seven days last about ten seconds.
 pub(crate) const QUICK: &str = "privacy.minute=1ms";
 const PASSWORD: &str = "cavalo azul na ponte";
-/// Each sign-in uses one up. An authenticator would give only one code in thirty seconds.
+/// Each sign-in uses up one recovery code. An authenticator would give only one code in thirty seconds.
 const RECOVERY_CODES: usize = 16;
 
-/// The officer and the manager of a network. They sign in again when a rotation or a restore has ended their sessions.
+/// A cluster's data protection officer and manager. They sign in again when a rotation or a restore has ended their sessions.
 pub(crate) struct People {
     pub(crate) page: Cluster,
     officer: Login,
@@ -53,18 +53,18 @@ impl Login {
 }
 
 impl People {
-    /// For a [`World`] without people.
+    /// Creates both people in a [`World`] that has none.
     pub(crate) async fn of(world: &World) -> Self {
         let client = |who| world.network.client(who, &["centro", "jardins"]);
         Self::hire(client("rede/web/pagina"), &client("rede/manager/gerencia")).await
     }
 
-    /// For any network without a manager. `page` has a certificate of the role `web`, and `inviter` one of `manager`.
+    /// Creates both people in a cluster without a manager. `page` needs the role `web`, and `inviter` the role `manager`.
     pub(crate) async fn hire(page: Cluster, inviter: &Cluster) -> Self {
         Self::hire_at(page, inviter, jiff::Timestamp::now()).await
     }
 
-    /// The same, for a network whose clocks show `now`.
+    /// Like `hire`, for a cluster whose clocks show `now`.
     pub(crate) async fn hire_at(page: Cluster, inviter: &Cluster, now: jiff::Timestamp) -> Self {
         let codes: Vec<String> = (0..RECOVERY_CODES).map(|nth| format!("RESERVA{nth:03}")).collect();
         let login = |name| Login::new(name, PASSWORD, codes.clone());
@@ -126,8 +126,8 @@ impl People {
         self.page.acting_for(&Acting::Session { token: &token, unit: "" }).unwrap()
     }
 
-    /// The officer requests an erasure and the manager confirms it; gives its number. The patients have no chart and no
-    /// coming booking, or their last chart entry is twenty years old.
+    /// The officer requests an erasure and the manager confirms it. Returns the erasure's number. The patients must have no chart
+    /// and no future booking, or a last chart entry that is twenty years old.
     pub(crate) async fn begin_erasure(&self, patients: &[Id]) -> u32 {
         let patient_ids = patients.iter().map(|patient| patient.to_wire()).collect();
         let request = wire::RequestErasureRequest { header: None, patient_ids, basis: ErasureBasis::Request.into() };
@@ -136,14 +136,14 @@ impl People {
         number
     }
 
-    /// The same, and waits until the keys are destroyed. The nodes need [`QUICK`].
+    /// Like `begin_erasure`, and then waits until the keys are destroyed. The nodes need [`QUICK`].
     pub(crate) async fn erase(&self, patients: &[Id]) -> u32 {
         let number = self.begin_erasure(patients).await;
         wait_for_erasure(&self.officer().await, number, |erasure| erasure.stage() == ErasureStage::Erased).await;
         number
     }
 
-    /// Waits until the operator has typed the new paper back, and confirms that rotation as the manager.
+    /// Waits until the operator has typed the new recovery key back, and confirms that rotation as the manager.
     pub(crate) async fn confirm_rotation(&self) {
         let manager = self.manager().await;
         let rotation = wait_for_rotation(&manager, |rotation| rotation.stage() == RotationStage::AwaitsManager).await;
@@ -181,7 +181,7 @@ pub(crate) async fn wait_for_report(
     .await
 }
 
-/// The switch ends all sessions, so a `reader` that waits past it needs a certificate, such as an operator's.
+/// Waits for a rotation. The key switch ends all sessions, so a `reader` that waits past it must use a certificate.
 pub(crate) async fn wait_for_rotation(
     reader: &Cluster,
     is_reached: impl Fn(&wire::Rotation) -> bool,

@@ -1,4 +1,4 @@
-//! The data that a released version left is upgraded, gets new keys, and loses a patient.
+//! Upgrades the data that a released version left, rotates its keys, and erases a patient.
 
 use super::charts::DRILLS;
 use super::{Login, People, wait_for_report, wait_for_rotation};
@@ -21,7 +21,7 @@ const NAME: &str = "Esquecida Para Sempre";
 #[ignore = "tier long"]
 async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     let data = root().join("tests/released/3f30fac/data");
-    // Its settings fix the addresses, and its certificates would open any other copy of it that runs.
+    // The release's settings have fixed addresses, and its certificates would be accepted by any other running copy of it.
     let (Ok(_mail), Ok(_)) = (TcpListener::bind("127.0.28.1:28425"), TcpListener::bind("127.0.28.1:28401").map(drop))
     else {
         return skip("another check uses the addresses of the released data");
@@ -34,7 +34,7 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     NODES.iter().for_each(|node| site.start(node));
     site.environment.clear();
     site.until(HERE, "plantao digest", 0, "");
-    // Every patient of the release has a young chart. The nodes accept this one once they have raised the level.
+    // Every chart of the release is too recent to erase. The nodes accept this patient once they have raised the format level.
     let software = "plantao --context integration";
     site.until(HERE, &format!("{software} patient register --unit centro --id esquecida --name '{NAME}'"), 0, "");
     let patient = site.json(HERE, &format!("{software} patient get esquecida"))["patient"]["id"]
@@ -71,7 +71,8 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     }
     site.until(HERE, "plantao digest && plantao compliance 321", 0, "");
 
-    // The untouched disk with its paper, and the new paper before and after the rotation, give the same documents.
+    // Three extracts must give the same documents: the untouched disk with its old recovery key, and the new key at a time before
+    // and after the rotation.
     let extract = "env -u PLANTAO_CONFIG_FILE plantaod extract";
     site.run(
         HERE,

@@ -1,4 +1,4 @@
-//! New keys for a running network: through crashes, without a unit, under load, and against the holder of the old ones.
+//! Key rotation in a running cluster: through crashes, with a unit absent, under load, and against a thief who has the old keys.
 
 use super::charts::{self, DRILLS, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, Visit, extracted, note, read_record};
 use super::search::{Opened, Search, files};
@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 
 const FORM: &str = "Código;Pcte;Nascimento;Tem alergia a algum remédio?\n1;Anísia Bulhões;01/02/1971;Dipirona\n";
 
-/// The papers are `papel.txt`, `segunda.txt` and `terceira.txt`. The disk `disco` is in use, and a thief has `roubado`.
+/// The recovery keys are in `papel.txt`, `segunda.txt` and `terceira.txt`. The disk `disco` is in use, and a thief has `roubado`.
 struct Trial {
     clinic: Clinic,
     people: People,
@@ -38,7 +38,7 @@ struct Trial {
     /// The visits that the thief's disk holds.
     stolen: Vec<Visit>,
     thief: Opened,
-    /// A time that the thief's disk holds.
+    /// A time that the thief's disk covers.
     stolen_at: String,
     /// The last second before the first rotation.
     before: String,
@@ -75,7 +75,7 @@ async fn writes_go_on_during_a_rotation() {
         let deadline = began + Duration::from_secs(300);
         while !is_reached(&latest(&operator).await) {
             assert!(Instant::now() < deadline, "{:?}", latest(&operator).await);
-            // New keys arrive on both sides of the rewrapping.
+            // Register patients throughout, so that new data keys appear both before and after the rewrapping.
             late.extend(charts::register(&world, 1).await);
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
@@ -101,7 +101,7 @@ impl Trial {
     async fn start() -> Self {
         let clinic = Clinic::start(&[&SETTINGS[..], &["outbox.after=2s"]].concat()).await;
         let world = &clinic.world;
-        // The rewrapping takes several entries.
+        // With this many patients, the rewrapping takes several log entries.
         let (people, patients) = (People::of(world).await, charts::register(world, 800).await);
         let mut stolen = Vec::new();
         for patient in &patients[..3] {
@@ -113,7 +113,7 @@ impl Trial {
         assert_eq!(import(&clinic, Some(corrections)).await.patients.new, 1);
         gallery::settled(world).await;
         let stolen_at = now(world).await;
-        // A copy reaches up to its last entry.
+        // Write one more entry, because a copy covers only the time up to its last entry.
         charts::register(world, 1).await;
         clinic.output(0, "plantao backup attach disco --node centro && cp -a disco roubado");
         let (thief, before) = (Opened::new(&clinic.path("roubado"), &clinic.path("papel.txt")), now(world).await);
@@ -155,7 +155,7 @@ impl Trial {
         type_back(self.world(), proposal).await;
         self.cut_power().await;
         self.people.confirm_rotation().await;
-        // Each stage lasts only some entries, so this asks without a pause.
+        // Each stage lasts only a few log entries, so poll without a pause.
         for is_reached in [|rotation: &wire::Rotation| rotation.stage() != RotationStage::Waiting, is_done] {
             let (operator, began) = (self.operator(), Instant::now());
             while !is_reached(&latest(&operator).await) {
@@ -187,7 +187,8 @@ impl Trial {
             let context = Context { cluster, owner, object, object_version: 1, kind: Kind::Record, schema: 1 };
             let key = thief.key_of(visit.patient);
             let is_open = crypto::open(&key, &context, &frame).is_ok();
-            // A key's id comes from its material. The same id with another version would protect nothing.
+            // A key's id derives from its material, so the old key must open exactly the frames that carry its id. A new version
+            // of the same key would protect nothing.
             assert_eq!(is_open, crypto::frame_key_id(&frame).unwrap().0 == key.id());
             is_open
         };
@@ -218,7 +219,7 @@ impl Trial {
             assert!(!plaintext.windows(16).any(|bytes| bytes == later[0].record.as_bytes()));
         }
 
-        // No node keeps a key that the old epoch wraps.
+        // No node keeps a key that is wrapped by the old epoch key.
         let mut search = Search::new(thief, &self.patients[..10]);
         search.add_root(&copy);
         for node in world.network.nodes() {
@@ -232,7 +233,7 @@ impl Trial {
         let clinic = &self.clinic;
         let records =
             |code, into, flags: &str| clinic.json(code, &clinic.restore(into, flags))["counts"]["records"].as_u64();
-        // One record is the clinic's first.
+        // The extra record is the one that the clinic started with.
         let old = Some(self.stolen.len() as u64 + 1);
         assert_eq!(records(9, "recusado", "--from disco"), None);
         clinic.says(9, "plantaod verify --from disco --recovery-file papel.txt", "recovery key 2, made at");
@@ -295,7 +296,7 @@ impl Trial {
     fn the_new_paper_restores_the_time_before_whole(&self) {
         let clinic = &self.clinic;
         clinic.output(0, "plantaod extract --from roubado --recovery-file papel.txt --out como-era");
-        // One disk has the series of all three papers, and the other is new.
+        // One disk has archive series for all three recovery keys, and the other disk is new.
         for (disk, node) in [("disco", "centro"), ("virgem", "cofre")] {
             clinic.output(0, &format!("plantao backup attach {disk} --node {node}"));
             let from = format!("--from {disk} --at {}", self.before);
@@ -357,7 +358,7 @@ impl Trial {
     }
 }
 
-/// Without `corrections`, it uses those that the network remembers.
+/// Runs an import. Without `corrections`, it uses those that the cluster has stored.
 async fn import(clinic: &Clinic, corrections: Option<Corrections>) -> ImportReport {
     let options = ImportOptions { unit: Some("centro".into()), source: Some("antigo".into()), ..Default::default() };
     let software = clinic.world.through("centro");

@@ -1,6 +1,7 @@
-//! One network that was installed as the manual says goes through a theft, a dismissal, the loss of paper and stick, and the
-//! disposal of its disks. Each page runs as written, except that files take the place of the terminal for the passphrases.
-//! `.ci/run privacy` sets `PLANTAO_FULL_SIZE`, which adds the loss of the stick alone.
+//! One cluster, installed as the manual says, goes through a theft, a dismissal, the loss of the recovery key and the CA drive,
+//! and the disposal of its disks. Each runbook runs as written, except that recovery keys come from files instead of the
+//! terminal.
+//! `.ci/run privacy` sets `PLANTAO_FULL_SIZE`, which adds the loss of the CA drive alone.
 
 use super::{People, wait_for_erasure};
 use crate::first_day::site::{Site, eventually, transcript, with_direct_numbers};
@@ -18,7 +19,7 @@ use std::fs;
 use std::time::SystemTime;
 use tokio::runtime::Runtime;
 
-/// Sections of a page. Its twin must have the same commands on the same machines, so one run executes both.
+/// Selects sections of a manual page. Its translation must have the same commands on the same machines, so one run covers both.
 macro_rules! page {
     ($english:literal: $headings:expr, $portuguese:literal: $titles:expr) => {{
         let english = sections(include_str!(concat!("../../../docs/operations/", $english, ".md")), &$headings);
@@ -45,7 +46,7 @@ fn the_runbooks_about_keys_and_old_disks_work_as_written() {
     let erased = clinic.register("Ana Prado");
     clinic.register("Bia Nunes");
     clinic.site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
-    // Its seven days pass during the next pages.
+    // The erasure's seven days pass during the next runbooks.
     let erasure = clinic.runtime.block_on(clinic.people.begin_erasure(&[erased]));
 
     a_computer_is_stolen(&mut clinic);
@@ -111,7 +112,7 @@ fn the_paper_and_the_stick_are_lost(clinic: &mut Clinic, page: &str) {
     clinic.follow(page);
     assert!(clinic.site.run(OFFICE, "plantao member list").contains("moema"));
 
-    // Each loss takes half a minute, and this one differs only in a flag.
+    // The loss of the CA drive alone runs only at full size, because it takes half a minute and differs only in a flag.
     if is_full_size() {
         clinic.site.run(OFFICE, "rm -r /media/autoridade/*");
         let (until_finished, _) = page.split_once("### 4.").unwrap();
@@ -181,7 +182,7 @@ impl Clinic {
         self.site.json(OFFICE, &command)["write"]["object_id"].as_str().unwrap().parse().unwrap()
     }
 
-    /// People use the certificate of the first unit's page, which each change of the root replaces.
+    /// Reconnects the people with the certificate of the first unit's web app, which each change of the root replaces.
     fn reach_page(&mut self) {
         let _inside = self.runtime.enter();
         self.people.page = client(&mut self.site, "centro/web", "web");
@@ -201,7 +202,7 @@ impl Clinic {
         }
     }
 
-    /// The page has the command once if it waits for the manager, and twice if three days lie in between.
+    /// Runs a rotation. The runbook has the command once if it waits for the manager, and twice if three days pass in between.
     fn rotate(&mut self, command: &str, times: usize) {
         self.reach_page();
         let former = if command.contains("--paper-lost") { "" } else { "--recovery-file papel.txt" };
@@ -222,7 +223,7 @@ impl Clinic {
 /// A client of the first node with the certificate `name` in `directory`.
 pub(crate) fn client(site: &mut Site, directory: &str, name: &str) -> Cluster {
     let paths = CredentialsPaths::in_directory(&site.path(directory), name);
-    // A page replaces its files a moment after a change of the root.
+    // A web app replaces its certificate files a moment after a change of the root.
     eventually(|| match Credentials::load(&paths, SystemTime::now()).map(|own| own.root_certificates().len()) {
         Ok(1) => Ok(()),
         other => Err(format!("{directory}: {other:?}")),

@@ -1,6 +1,6 @@
-//! The search for patients' keys in files, by somebody who has every secret.
+//! Searches files for patients' keys, as an attacker who has every secret would.
 //!
-//! It carves sealed frames out of the raw bytes, and asks no engine. So it also sees purged log records and overwritten values.
+//! It carves encrypted frames out of the raw bytes, so unlike an engine it also sees purged log records and overwritten values.
 
 use plantao_client::Id;
 use plantao_domain::rows::{self, KeyOwner, WrappedKey};
@@ -28,7 +28,7 @@ use tokio::task::block_in_place;
 /// The key's id, its epoch and the frame's length precede the frame of a wrapped key within this many bytes.
 const KEY_HEAD_BYTES: usize = 24;
 
-/// The newest rows of an archive, and the secrets that its paper opens.
+/// The newest rows of an archive, and the secrets that its recovery key decrypts.
 pub(super) struct Opened {
     pub(super) cluster: ClusterId,
     pub(super) root: RootKey,
@@ -42,7 +42,7 @@ impl Opened {
         Self::erasing(place, paper, &[])
     }
 
-    /// As with an erasure list that names these keys.
+    /// Opens the archive as if an erasure list named these keys.
     pub(super) fn erasing(place: &Path, paper: &Path, keys: &[KeyId]) -> Self {
         let paper = RecoveryPhrase::parse(fs::read_to_string(paper).unwrap().trim()).unwrap();
         let (runtime, places) = (tokio::runtime::Handle::current(), [place.display().to_string()]);
@@ -76,19 +76,19 @@ pub(super) fn owner(patient: Id) -> KeyOwner {
     KeyOwner::Patient(PatientId::from_bytes(*patient.as_bytes()))
 }
 
-/// One key in one file.
+/// One occurrence of a patient's key in a file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Find {
-    /// Below the directory that was searched.
+    /// The path relative to the searched directory.
     pub(super) file: PathBuf,
     pub(super) patient: Id,
-    /// The id of the epoch's key that wraps it.
+    /// The id of the epoch key that wraps the found key.
     pub(super) wrapped_by: KeyId,
 }
 
 pub(super) struct Search {
     wanted: Vec<(Id, KeyId)>,
-    /// The length of the row of a patient's key, without its seal.
+    /// The length of the row of a patient's key, before encryption.
     row_bytes: usize,
     archive_keys: Vec<ArchiveKeys>,
 }
@@ -103,7 +103,7 @@ impl Search {
         }
     }
 
-    /// Also opens the archive files of another root key.
+    /// Lets the search also decrypt the archive files of another root key.
     pub(super) fn add_root(&mut self, opened: &Opened) {
         self.archive_keys.push(ArchiveKeys::of(&opened.root, opened.cluster));
     }
@@ -142,7 +142,7 @@ impl Search {
         finds
     }
 
-    /// The plaintexts of one file. A whole frame that does not open fails the test, because it could hide a key.
+    /// Decrypts all frames of one file. A complete frame that cannot be decrypted fails the test, because it could hide a key.
     fn open(&self, file: &Path, bytes: &[u8], storage: Option<&StorageSeal>) -> Vec<Vec<u8>> {
         if bytes.starts_with(b"PLTARCH1") {
             let opened = self.archive_keys.iter().find_map(|keys| keys.open_file(bytes));
@@ -177,11 +177,11 @@ impl Search {
     }
 }
 
-/// Where frames of one kind begin.
+/// Returns the offsets at which frames of one kind begin.
 fn frames(bytes: &[u8], kind: Kind) -> Vec<usize> {
     const BLOCK_BYTES: usize = 4096;
     let start = [MAGIC.as_slice(), &[ALGORITHM, kind as u8]].concat();
-    // An engine's journal is 64 MiB of zeros at first.
+    // Skip blocks of zeros, because an engine's journal starts as 64 MiB of them.
     let blocks = bytes.chunks(BLOCK_BYTES).enumerate().filter(|(_, block)| **block != [0; BLOCK_BYTES]);
     let places = blocks.flat_map(|(nth, block)| nth * BLOCK_BYTES..nth * BLOCK_BYTES + block.len());
     places.filter(|at| bytes[*at] == MAGIC[0] && bytes[*at..].starts_with(&start)).collect()

@@ -93,7 +93,7 @@ impl Office {
         self.json(&format!("computer {arguments}"))
     }
 
-    /// The command fails, and leaves nothing that could be taken for a script.
+    /// Asserts that the command fails, and prints nothing that could be mistaken for a script.
     #[track_caller]
     fn refuses(&self, code: i32, arguments: &str, words: &str) {
         let output = self.protect(arguments).output().unwrap();

@@ -66,7 +66,7 @@ async fn one_disk_and_the_paper_bring_a_computer_back_after_all_nodes_are_lost()
         "servidor"
     );
     office.clinic.world.network.run_node("centro").await;
-    // The leader looks for lost files every second, and must not take these for lost.
+    // The leader looks for lost files every second, and must not report these files as lost.
     tokio::time::sleep(std::time::Duration::from_secs(4)).await;
     office.clinic.output(0, "plantao backup restore-images disco");
     office.restores(&computer, "dados");

@@ -1,4 +1,4 @@
-//! A repository as it was: before ransomware wrote into it, and before a backup that never left its unit.
+//! Reads a repository as of an earlier time: before ransomware wrote into it, and before a backup that never left its unit.
 
 use super::{Computer, MIB, NO_LINK, NO_MANAGER, Office, SMALL_DISK, restics};
 use plantao_proto::public::v1::BackupState;
@@ -15,7 +15,7 @@ async fn the_last_good_backup_restores_past_junk_and_without_its_unit() {
     let good_ms = office.reaches(&computer, BackupState::Protected).await.last_protected_ms;
     let earlier = Computer { as_of_ms: Some(good_ms), ..computer.clone() };
 
-    // None of the attack leaves the unit.
+    // Cut replication, so that none of the attack's writes leave the unit.
     office.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER, NO_LINK]).await;
     office.write("resgate/leia.txt", 100);
     computer.does("backup resgate");

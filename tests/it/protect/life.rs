@@ -44,7 +44,7 @@ async fn a_backup_continues_after_its_node_was_killed(office: &mut Office, compu
 
     let protected = office.reaches(computer, BackupState::Protected).await;
     assert_eq!((protected.last_protected_ms, protected.waiting_bytes), (protected.last_backup_ms, 0));
-    // What is protected does not need its unit.
+    // A protected backup can be restored without its unit.
     office.clinic.world.network.kill("centro").await;
     let elsewhere = computer.through(office.page("jardins"));
     elsewhere.does("check --read-data");

@@ -17,7 +17,7 @@ async fn after_the_loss_of_a_pack_nothing_is_protected_until_the_index_is_repair
     office.write("dados/segunda", 2 * MIB);
     computer.does("backup dados");
 
-    // The packs rot, and the index that names them survives.
+    // The packs are lost, and the index that references them survives.
     a_backup_stays_in_its_unit(&mut office, &computer, "dados/terca", &[SMALL_DISK, NO_LINK]).await;
     office.clinic.output(0, "find centro/data/chunks -type f -newer antes -size +1000k | xargs rm");
     office.restart(&OTHERS, &[SMALL_DISK]).await;
@@ -50,7 +50,7 @@ async fn a_backup_stays_in_its_unit(office: &mut Office, computer: &Computer, fi
     office.clinic.output(0, "touch antes");
     office.write(file, 3 * MIB);
     computer.does("backup dados");
-    // Long enough for a node that would fetch it.
+    // Wait long enough for any node that would fetch the backup to do so.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let waiting = office.state_of(computer).await;
     assert_eq!((waiting.state(), waiting.last_protected_ms), (BackupState::OnlyInUnit, protected.last_protected_ms));

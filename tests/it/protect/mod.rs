@@ -1,4 +1,4 @@
-//! Stock restic backs up the clinic's other computers into a real network. This file has that network with its pages.
+//! Stock restic backs up the clinic's other computers into a real cluster. This file sets up that cluster and its web apps.
 //!
 //! `PLANTAO_RESTIC` names the restic programs to try, separated by colons. `.ci/run protect` sets `PLANTAO_FULL_SIZE`, which
 //! backs up 2 GB and measures the speed.
@@ -30,35 +30,35 @@ const MIB: u64 = 1 << 20;
 const SMALL_DISK: &str = "chunks.backup_reserve=0 MiB";
 /// No disk has room for backups.
 const FULL_DISK: &str = "chunks.backup_reserve=1000000 GiB";
-/// As in the demo.
+/// Handovers of passwords need no manager, as in the demo.
 const NO_MANAGER: &str = "privacy.confirm_handovers=false";
-/// Copies to other sites wait.
+/// This setting holds back all copies to other sites.
 const NO_LINK: &str = "links.bulk=else none";
 
-/// The restic programs that run here. Says so if the test is skipped for lack of one.
+/// Returns the restic programs that run on this machine, and reports a skip if there is none.
 fn restics() -> Vec<String> {
     let named = std::env::var("PLANTAO_RESTIC").unwrap_or_else(|_| "restic".to_owned());
     let runs = |program: &&str| has(program, Command::new(program).arg("version").output().is_ok());
     named.split(':').filter(runs).map(str::to_owned).collect()
 }
 
-/// A clinic whose two units have a page.
+/// A clinic whose two units each have a web app.
 struct Office {
-    /// First, so that they end before their directories go.
+    /// This field comes first, so that the web apps exit before their directories are removed.
     _pages: Vec<Process>,
     clinic: Clinic,
 }
 
-/// What a computer knows of its repository.
+/// A backup client's settings for its repository.
 #[derive(Clone)]
 struct Computer {
     name: String,
     secrets: wire::ComputerSecrets,
     restic: String,
     page: SocketAddr,
-    /// Set for reading the repository as it was.
+    /// If set, the repository is read as of this time.
     as_of_ms: Option<i64>,
-    /// Where its commands run. It has the directories of the pages.
+    /// The working directory of the computer's commands. It contains the web apps' directories.
     desk: PathBuf,
 }
 
@@ -113,7 +113,7 @@ impl Office {
         Computer { name, secrets, restic, page: self.page("centro"), as_of_ms: None, desk }
     }
 
-    /// A new computer with an initialised repository. The nodes need [`NO_MANAGER`].
+    /// Adds a computer with an initialised repository. The nodes need [`NO_MANAGER`].
     async fn add(&self, name: &str, restic: &str) -> Computer {
         self.ask_for(name, 100 << 30).await;
         let computer = self.collect(name, restic).await;
@@ -138,7 +138,7 @@ impl Office {
         self.operator().allow_pruning(request).await.unwrap();
     }
 
-    /// Each node gets these settings in place of its former ones.
+    /// Restarts these nodes with `settings` in place of their former ones.
     async fn restart(&mut self, nodes: &[&str], settings: &[&str]) {
         let network = &mut self.clinic.world.network;
         network.set(settings);
@@ -149,13 +149,13 @@ impl Office {
         network.leader().await;
     }
 
-    /// A file of random bytes, which restic cannot compress.
+    /// Writes a file of random bytes, which restic cannot compress.
     fn write(&self, path: &str, bytes: u64) {
         fs::create_dir_all(self.clinic.path(path).parent().unwrap()).unwrap();
         self.clinic.output(0, &format!("head -c {bytes} /dev/urandom > '{path}'"));
     }
 
-    /// The newest snapshot has this folder as it is now.
+    /// Asserts that the newest snapshot restores this folder's current content.
     #[track_caller]
     fn restores(&self, computer: &Computer, folder: &str) {
         computer.does("restore latest --no-lock --target restored");
@@ -164,7 +164,7 @@ impl Office {
 }
 
 impl Computer {
-    /// The same account at another page.
+    /// Returns the same account, reached through another web app.
     fn through(&self, page: SocketAddr) -> Self {
         Self { page, ..self.clone() }
     }
@@ -178,7 +178,7 @@ impl Computer {
         format!("page-{}/raiz.crt", self.page.ip())
     }
 
-    /// Without a cache, so that all that restic knows comes from the network.
+    /// Builds a restic command without a cache, so that restic gets everything from the cluster.
     fn command(&self, arguments: &str) -> Command {
         let mut restic = Command::new(&self.restic);
         restic.env_clear().env("RESTIC_REPOSITORY", format!("rest:{}", self.url()));

@@ -1,4 +1,4 @@
-//! What a computer must not do gets a clear refusal, and changes nothing.
+//! A forbidden request from a backup client gets a clear refusal, and changes nothing.
 
 use super::{Computer, FULL_DISK, MIB, Office};
 use crate::privacy::rotation::{propose, type_back};
@@ -91,7 +91,7 @@ impl Office {
         format!("data/{}", &text(&self.clinic.output(0, &format!("sha256sum {file}")))[..64])
     }
 
-    /// `request` is curl's options, and then a path in the computer's repository.
+    /// Asserts the response to a request. `request` is curl's options, followed by a path in the computer's repository.
     #[track_caller]
     pub(super) fn answers(&self, computer: &Computer, request: &str, status: u16, words: &str) {
         let (options, path) = request.rsplit_once(' ').unwrap_or(("", request));
@@ -101,7 +101,7 @@ impl Office {
         assert!(said.ends_with(&format!(" {status}")) && said.contains(words), "{request}: {said:.300}");
     }
 
-    /// What each repository has, and the chunk files of their node.
+    /// Returns the size of each repository, and the chunk files of their node.
     async fn holdings(&self) -> (Vec<u64>, String) {
         let used = self.list().await.computers.iter().map(|computer| computer.used_bytes).collect();
         (used, text(&self.clinic.output(0, "find centro/data/chunks -type f -size +500k | sort")))

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
-/// It has all that a shell, systemd or a template could misread.
+/// A folder name with every character that a shell, systemd or a template could misread.
 const FOLDER: &str = "d'Ávila \"$HOME\" 100% `id` @NAME@ [a]*\\ ";
 const PATIENT: &str = "Conceição d'Ávila";
 const TABLE: &str = "create table pacientes (nome varchar(80)); insert into pacientes values ('Conceição d''Ávila');";
@@ -21,7 +21,7 @@ const CONFIG: &str = "raiz/etc/plantao-protect/servidor";
 
 /// A computer of the clinic: a directory, with the programs of this machine.
 struct Host {
-    /// First, so that they end before their directory goes.
+    /// This field comes first, so that the database servers exit before their directory is removed.
     servers: Vec<Process>,
     directory: TempDir,
     path: String,
@@ -125,7 +125,7 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
     host.use_restic(restics.last().unwrap());
     host.print(&office, "install.sh", "add servidor --unit centro --every 6h --lang en", &[]);
     assert!(host.run(1, "sh install.sh").contains("nothing to back up"));
-    // The folder is a link, of which restic alone would store nothing.
+    // The folder is a symlink, whose content restic alone would not store.
     host.run(0, "mkdir -p exames/2026 montagem/lost+found && echo laudo > exames/2026/a.txt && ln -s exames atalho");
     host.run(0, r#"sed -i "/<<'END_OF_SOURCES'/a folder $PWD/atalho" install.sh && sh install.sh"#);
     assert!(host.run(0, "cat raiz/etc/systemd/system/*.timer").contains("OnCalendar=0/6:00"));
@@ -162,7 +162,7 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
     host.run(0, "echo $PWD/exames/disco > raiz/var/lib/plantao-protect/servidor/mounts");
     assert!(host.run(3, &format!("{PROGRAM} backup")).contains("exames/disco (it is not mounted)"));
 
-    // Root reads every file, so a stand-in gives restic's exit code for an unreadable one.
+    // Root can read every file, so a stub returns restic's exit code for an unreadable one.
     let unreadable = r#"printf '#!/bin/sh\ncase "$*" in *--host*) exit 3; esac\n'"#;
     host.run(0, &format!("rm {CONFIG}/restic && {unreadable} > {CONFIG}/restic && chmod +x {CONFIG}/restic"));
     host.run(3, &format!("{PROGRAM} backup"));
@@ -217,7 +217,7 @@ async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backu
     assert_eq!(host.run(0, "sqlite3 plantao-restore-servidor/$PWD/exames/indice 'pragma integrity_check'"), "ok\n");
 }
 
-/// PowerShell 7 on Linux. Small stand-ins replace what only Windows has: the scheduler, `icacls` and the shadow copy.
+/// Runs under PowerShell 7 on Linux. Small stubs replace what only Windows has: the scheduler, `icacls` and the shadow copy.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
@@ -374,7 +374,7 @@ impl Host {
         assert!(output.status.success(), "{arguments}: {}", text(&output));
     }
 
-    /// With this list the backup fails, makes no snapshot, and the network hears of it.
+    /// Asserts that with these `sources` the backup fails, makes no snapshot, and reports the failure to the cluster.
     async fn fails(&self, office: &Office, sources: &str, why: &str) {
         fs::write(self.file(&format!("{CONFIG}/sources")), sources).unwrap();
         let before = state(office).await;
@@ -426,7 +426,7 @@ impl Host {
         self.run_with(0, r#"mariadb --database "$1" --execute "$2""#, &[database, sql])
     }
 
-    /// The engine runs inside the client.
+    /// Runs SQL in Firebird, whose engine is embedded in the client.
     #[track_caller]
     fn firebird(&self, sql: &str) -> String {
         self.run_with(0, r#"printf '%s\n' "$1" | isql-fb -quiet -bail -user SYSDBA"#, &[sql])

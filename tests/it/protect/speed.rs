@@ -1,4 +1,4 @@
-//! Compares restic through a page with restic on a directory of the same disk, and measures what bookings lose meanwhile.
+//! Compares restic through the web app with restic on a directory of the same disk, and measures booking latency meanwhile.
 
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
@@ -9,7 +9,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 const BYTES: u64 = 2_000_000_000;
-/// Between two bookings. A desk does not book as fast as it can.
+/// The pause between bookings, because a receptionist does not book at full speed.
 const PAUSE: Duration = Duration::from_millis(10);
 
 #[tokio::test(flavor = "multi_thread")]
@@ -53,7 +53,7 @@ struct Bookings {
 }
 
 impl Bookings {
-    /// Books while a command runs. Gives the command's time, and the latency that 1 % of the bookings exceed.
+    /// Makes bookings while a command runs. Returns the command's duration, and the bookings' 99th percentile latency.
     async fn during(&mut self, office: &Office, command: &mut Command) -> (Duration, Duration) {
         office.clinic.output(0, "sync");
         let (world, mut latencies) = (&office.clinic.world, Vec::new());

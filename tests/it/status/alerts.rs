@@ -1,4 +1,4 @@
-//! Alerts reach each recipient, cover the web pages, and tell of changes that could hide a take-over.
+//! Alerts reach each recipient, cover the web apps, and report changes that could hide a takeover.
 
 use super::leader;
 use crate::first_day::site::{Running, Site, eventually};
@@ -33,13 +33,13 @@ class Session(socketserver.StreamRequestHandler):
 socketserver.ThreadingTCPServer((sys.argv[1], 2525), Session).serve_forever()
 "#;
 
-/// Starts that server on `centro`.
+/// Starts the test's mail server on `centro`.
 pub(crate) fn mail_server(site: &Site) -> Running {
     std::fs::write(site.path("centro/server.py"), SERVER).unwrap();
     site.spawn("centro", "exec python3 server.py 10.0.0.1")
 }
 
-/// Who has received a message with these words, in alphabetical order and with repeats.
+/// Returns the recipients of messages that contain `words`, in alphabetical order and with repeats.
 fn recipients(site: &Site, words: &str) -> String {
     let mails = std::fs::read_to_string(site.path("centro/mails")).unwrap_or_default();
     let lines = mails.lines().filter(|line| line.contains(words));
@@ -114,7 +114,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
     expect(&site, "gestor foi redefinida", "dona");
     site.until(OFFICE, "plantao events", 0, "PLT-2344");
 
-    // The next leader knows who has been served.
+    // The next leader knows which recipients already have the message.
     site.until(OFFICE, &format!("plantao switchover --to {next} --yes --reason teste"), 0, "");
     site.run("centro", "rm full");
     expect(&site, "] a página de jardins", "dona rh ti");
@@ -124,7 +124,7 @@ fn every_recipient_hears_once_of_a_dead_page_a_reset_manager_and_the_end_of_mail
 
     a_late_source_warns_until_it_comes_or_is_given_up(&site);
 
-    // A page that runs, but that the nodes refuse.
+    // The next case is a web app that runs, but that the nodes refuse.
     site.run(OFFICE, "plantao maintenance start --until 1h --reason teste --yes");
     let identity = site.run("jardins", "cut -d ' ' -f 2 $(find . -name pages)");
     site.run(OFFICE, &format!("plantao pki revoke {} --yes", identity.trim().rsplit('/').next().unwrap()));

@@ -1,4 +1,4 @@
-//! Claims and their e-mails, with the default of `notices.after`. `chaos half-dead` holds them against an outside observer.
+//! Health claims and their e-mails, with the default `notices.after`. `chaos half-dead` compares them with an outside observer.
 
 use super::alerts::mail_server;
 use super::leader;
@@ -111,7 +111,7 @@ fn a_voter_whose_log_was_deleted_under_it_is_no_spare() {
 #[ignore = "tier long"]
 fn a_chunk_folder_that_takes_nothing_shows_before_the_next_image_and_so_does_its_repair() {
     let site = Site::installed();
-    // Permissions would not stop root.
+    // Break the directory with a symlink loop, because permissions would not stop root.
     site.run("cofre", "mv data/chunks kept && ln -s chunks data/chunks");
     site.until(OFFICE, "plantao status --check", 4, "cofre: não consegue guardar imagens");
     site.run("cofre", "rm data/chunks && mv kept data/chunks");

@@ -24,7 +24,7 @@ class Box(aiosmtpd.handlers.Mailbox):
         return "250 OK"
 "#;
 
-/// Speaks TLS from the first byte, and wants the password in the file `senha`.
+/// A mail server that speaks TLS from the first byte, and requires the password in the file `senha`.
 const IMPLICIT_TLS: &str = r#"
 import aiosmtpd.controller, aiosmtpd.handlers, aiosmtpd.smtp, pathlib, signal, ssl, sys
 def check(server, session, envelope, mechanism, login):
@@ -48,7 +48,7 @@ fn server(site: &Site) -> Running {
     )
 }
 
-/// Exactly these messages arrive, in this order. Empties the box.
+/// Asserts that exactly these messages arrive, in this order, and empties the mailbox.
 #[track_caller]
 fn expect(site: &Site, subjects: &[&str]) -> String {
     eventually(|| {
@@ -56,7 +56,7 @@ fn expect(site: &Site, subjects: &[&str]) -> String {
             .filter(|mail| mail.lines().count() >= subjects.len())
             .ok_or(format!("no {subjects:?}"))
     });
-    // A message too many would come within this time.
+    // An extra message would arrive within this time.
     std::thread::sleep(Duration::from_secs(4));
     let mail = site.run("centro", &format!("{READ}; rm -f box/new/*"));
     let fits = mail.lines().zip(subjects).all(|(line, subject)| {
@@ -135,7 +135,7 @@ fn an_incident_costs_one_message_and_its_end_another() {
     site.stop(&dead, Signal::KILL);
     assert!(expect(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
 
-    // The message waits for the server, and outlives the leader that wrote it.
+    // The message waits for the mail server, and outlives the leader that wrote it.
     drop(smtp);
     site.start(&dead);
     site.until(OFFICE, "plantao notice show", 0, "Aguardando envio: Resolvido");
@@ -153,7 +153,7 @@ fn an_incident_costs_one_message_and_its_end_another() {
     expect(&site, &["Resolvido: cofre perdeu"]);
 
     if has_faketime() {
-        // Early in the next month, so that the week after the report ends in the same month.
+        // Jump to early in the next month, so that the week after the report ends in the same month.
         let days = 35 - site.run(OFFICE, "date +%-d").trim().parse::<u32>().unwrap();
         restart_later(&mut site, days);
         expect(&site, &["Relatório de"]);

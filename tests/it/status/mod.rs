@@ -1,4 +1,4 @@
-//! What operators and owners are told is true: status, causes, history, runbooks, e-mail.
+//! Checks that what operators and owners read is true: status, causes, history, runbooks and e-mail.
 
 pub(crate) mod alerts;
 mod claims;
@@ -51,7 +51,7 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
     for round in 0..20 {
         let began = Instant::now();
         let dying = leader(&site);
-        // A killed process is replaced within milliseconds; only a silent one shows the election.
+        // A killed leader is replaced within milliseconds. Only a frozen one makes the election visible.
         site.signal(&dying, if round % 5 == 0 { Signal::STOP } else { Signal::KILL });
         let during = site.run(OFFICE, "plantao status -o jsonl");
         assert!(during.contains(r#""voters_alive":2"#), "{during}");
@@ -63,7 +63,7 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
         assert!(!moved.contains("PLT-2303") && !moved.contains("PLT-2304") && !moved.contains("QUÓRUM"), "{moved}");
         longest_round = longest_round.max(began.elapsed());
     }
-    // Each round begins with a healthy network, so no node has been behind for longer than two of them.
+    // Each round begins with a healthy cluster, so no node has been behind for longer than two rounds.
     let behind_ms_max = u64::try_from(2 * longest_round.as_millis()).unwrap();
     seen += &watch.text();
     for line in seen.lines() {
@@ -146,7 +146,7 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
         "unit list",
         "doctor",
     ] {
-        // A second, and as much again for a busy test machine. A wait for the hung node takes five.
+        // The limit allows one second, plus slack for a busy test machine. Waiting for the hung node would take five.
         quickly(line, 2_500, || site.spawn(OFFICE, &format!("plantao {line}")).end());
     }
     assert_eq!(
@@ -201,7 +201,7 @@ fn every_step_of_the_printed_runbooks_works() {
                     drop(site.run(OFFICE, &format!("{step} --confirm estetica-sul")))
                 }
                 "quorum" if step.contains("show") => drop(site.until(OFFICE, step, 5, "Sem quórum")),
-                // It finds fault with a test machine: one disk, no encryption.
+                // `doctor` exits with an error on a test machine, which has one disk and no encryption.
                 "doctor" => assert!(site.spawn(OFFICE, step).end().1.contains("centro")),
                 _ => drop(site.until(OFFICE, step, 0, "")),
             }

@@ -12,7 +12,7 @@ const TIFF: &[u8] = b"MM\0*\0\0\0\x0c....\0\x01\x01\x11\0\x03\0\0\0\x02\0\x08\0\
 const BMP: &[u8] =
     b"BM\x3a\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\x01\0\0\0\x01\0\x18\0\0\0\0\0....................rgb.";
 
-/// An exam of 2 May 2023, without a preamble. `name` has an even length.
+/// Builds a DICOM exam of 2 May 2023, without a preamble. `name` must have an even length.
 fn exam(name: &str) -> Vec<u8> {
     let elements = [(8_u16, 0x05_u16, "ISO_IR 100"), (8, 0x20, "20230502"), (8, 0x30, "081500"), (0x10, 0x10, name)];
     let encoded = elements.map(|(group, element, value)| {

@@ -1,4 +1,4 @@
-//! What tests of images are made of: images, consents, the calls as they are, and the files that come of them.
+//! Helpers for tests of images: sample images, consents, raw upload calls, and the resulting chunk files.
 
 use crate::support::raw;
 use crate::support::world::{DAY, NOON, SOFTWARE, World, id};
@@ -18,7 +18,7 @@ use tonic::{Request, Status};
 
 pub(crate) const MIB: usize = CHUNK_BYTES as usize;
 
-/// Something that begins as DICOM does and differs for each `seed`.
+/// Generates bytes that start like a DICOM file, and differ for each `seed`.
 pub(crate) fn dicom(seed: u8, bytes: usize) -> Bytes {
     let mut image: Vec<u8> = (0..bytes).map(|at| (at * 31 / 7 + at / 4096 + usize::from(seed)) as u8).collect();
     image[..132].fill(0);
@@ -26,7 +26,7 @@ pub(crate) fn dicom(seed: u8, bytes: usize) -> Bytes {
     image.into()
 }
 
-/// A whole PNG of `edge` grey pixels a side, not compressed.
+/// Generates a valid, uncompressed grey PNG of `edge` by `edge` pixels.
 pub(crate) fn png(edge: u32) -> Bytes {
     fn crc(bytes: &[u8]) -> u32 {
         !bytes.iter().fold(!0_u32, |crc, byte| {
@@ -56,7 +56,7 @@ pub(crate) fn png(edge: u32) -> Bytes {
     [&b"\x89PNG\r\n\x1a\n"[..], &block(b"IHDR", &head), &block(b"IDAT", &pixels), &block(b"IEND", b"")].concat().into()
 }
 
-/// A patient's consent to clinical images.
+/// Records a patient's consent to clinical images.
 pub(crate) async fn consent(world: &World, patient: Id) -> Id {
     let consent = id();
     let request = wire::GrantConsentRequest {
@@ -129,7 +129,7 @@ pub(crate) fn client(world: &World, node: &str) -> ImageServiceClient<Channel> {
     ImageServiceClient::new(raw::with_files(&world.network, &certificate, &key, &world.network.node(node).public()))
 }
 
-/// Sends these chunks in one call, as they are.
+/// Sends these chunks unchanged in one call.
 pub(crate) async fn send(
     client: &mut ImageServiceClient<Channel>,
     upload: Id,
@@ -175,7 +175,6 @@ pub(crate) fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequ
 pub(crate) fn number(status: &Status) -> Option<&str> {
     status.metadata().get(CODE_KEY)?.to_str().ok()
 }
-/// The chunk files of a node.
 pub(crate) fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
     let root = world.network.node(node).data_dir().join("chunks");
     let mut files = Vec::new();
@@ -192,7 +191,7 @@ pub(crate) fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
     }
     files
 }
-/// Waits until each node has what is placed on it: no file comes any more by itself.
+/// Waits until each node has all chunks that are placed on it, after which no new files appear.
 pub(crate) async fn settled(world: &World) {
     until("every copy in its place", || async {
         let status = world.network.status("centro").await.map_err(|error| error.to_string())?;
@@ -212,7 +211,7 @@ pub(crate) async fn protected(world: &World, image_id: Id) {
     .await;
 }
 
-/// An image whose bytes, name and remarks tell of somebody.
+/// Stores an image whose bytes, name and remarks contain identifying text.
 pub(crate) async fn store_one_that_tells(world: &World, patient: Id, text: &str) {
     let agreed = consent(world, patient).await;
     let mut bytes = dicom(5, MIB + 300).to_vec();

@@ -1,4 +1,4 @@
-//! What tests start from. No test lives here.
+//! Shared fixtures and helpers. No test lives here.
 
 pub(crate) mod gallery;
 pub(crate) mod manual;

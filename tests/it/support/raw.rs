@@ -15,13 +15,13 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-/// A channel to `address` with these files.
+/// Opens a channel to `address` with this certificate and key.
 pub(crate) fn with_files(network: &Network, certificate: &Path, key: &Path, address: &str) -> Channel {
     let paths = CredentialsPaths { certificate: certificate.into(), key: key.into(), roots: network.roots() };
     let credentials = Credentials::load(&paths, SystemTime::now()).unwrap();
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
-    // Nobody tries again here, so the machine has time.
+    // The timeouts are long, because these calls are never retried.
     let options = ChannelOptions { connect_timeout: PATIENCE, keep_alive_timeout: PATIENCE, ..Default::default() };
     channel(&tls, &target, &options).unwrap()
 }
@@ -36,7 +36,7 @@ pub(crate) fn write_leaf(directory: &Path, name: &str, leaf: &SignedLeaf) -> (st
     (certificate, key)
 }
 
-/// Sends `body` as the one message of a unary call, whatever it is; gives the bytes of the answer.
+/// Sends arbitrary bytes as the message of a unary call, and returns the bytes of the response.
 pub(crate) async fn call(channel: Channel, path: &'static str, body: Bytes) -> Result<Bytes, Status> {
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
@@ -44,7 +44,7 @@ pub(crate) async fn call(channel: Channel, path: &'static str, body: Bytes) -> R
     answer.map(tonic::Response::into_inner)
 }
 
-/// Bytes as they are.
+/// A codec that passes bytes through unchanged.
 #[derive(Clone, Copy, Default)]
 struct Bare;
 

@@ -1,4 +1,4 @@
-//! What most promises start from: a network of three nodes and a small clinic of two units.
+//! The fixture of most tests: a cluster of three nodes and a small clinic with two units.
 
 use plantao_client::{Cluster, Error, Id};
 use plantao_node_local::local_network::NodeSpec;
@@ -11,9 +11,9 @@ use plantao_tests::network::Network;
 use plantao_tests::wait::until;
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_plantaod-under-test");
-/// The operator's tool.
+/// The path of the CLI under test.
 pub(crate) const TOOL: &str = env!("CARGO_BIN_EXE_plantao-under-test");
-/// Clinic software that may do everything but an encaixe, in both units.
+/// The identity of clinic software that may do everything except overbook, in both units.
 pub(crate) const SOFTWARE: &str = "rede/integration/software";
 pub(crate) const MINUTE: i64 = 60_000;
 /// 1 March 2027, 12:00 UTC. Each test takes days of its own.
@@ -21,7 +21,7 @@ pub(crate) const NOON: i64 = 1_803_902_400_000;
 pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
 const YEAR_9999_END: i64 = 253_402_300_799_000;
 
-/// People that nobody is, with valid CPF digits.
+/// Invented people, with valid CPF check digits.
 pub(crate) const PEOPLE: [(&str, &str, &str, &str); 3] = [
     ("Zulmira Quitéria Bragança", "529.982.247-25", "+55 11 91234-5678", "zulmira.braganca@example.org"),
     ("Hermenegildo Vasconcelos", "111.444.777-35", "+55 21 98765-4321", "hermenegildo@example.org"),
@@ -47,7 +47,7 @@ pub(crate) fn id() -> Id {
     Id::random().unwrap()
 }
 
-/// The number of the refusal.
+/// Returns the error code of a refusal.
 pub(crate) fn code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
     match result {
         Err(error) => error.code().unwrap_or_else(|| panic!("a refusal without a number: {error}")),
@@ -60,7 +60,7 @@ impl World {
         Self::start_program(PROGRAM, settings).await
     }
 
-    /// The same with another `plantaod`.
+    /// Starts the fixture with another `plantaod` program.
     pub(crate) async fn start_program(program: &str, settings: &[&str]) -> Self {
         let nodes = vec![NodeSpec::unit("centro"), NodeSpec::unit("jardins"), NodeSpec::off_site("cofre")];
         let network = Network::start(program, nodes, settings).await;
@@ -100,7 +100,7 @@ impl World {
         Self { network, centro, jardins, patients }
     }
 
-    /// The software through one node only.
+    /// Returns a client of the clinic's software that uses only this node.
     pub(crate) fn through(&self, node: &str) -> Cluster {
         self.network.client(SOFTWARE, &[node])
     }
@@ -118,7 +118,7 @@ impl World {
         }
     }
 
-    /// Everything that a refusal could have changed, as the public plane shows it.
+    /// Lists everything that a refused request could have changed, as the public plane shows it.
     pub(crate) async fn listing(&self) -> Vec<String> {
         let software = self.through("centro");
         let mut lines = Vec::new();
@@ -205,8 +205,8 @@ pub(crate) fn booking(patient: Id, slot: Slot) -> BookRequest {
     }
 }
 
-/// For what is refused because of the node that is asked: that is final where no other is known, so the deadline is for
-/// the machine.
+/// A retry policy for calls that the only known node will refuse. Such a refusal is final, so the long deadline only allows for a
+/// slow machine.
 pub(crate) fn unhurried() -> plantao_client::retry::RetryPolicy {
     let patience = plantao_tests::wait::PATIENCE;
     plantao_client::retry::RetryPolicy { read_deadline: patience, attempt_timeout: patience, ..Default::default() }

@@ -3,7 +3,7 @@
 use plantao_client::Id;
 use plantao_client::archive::{ErasedKey, ErasureList, FileName, Fork, Head, Signer, parse_chunk_path};
 
-/// A name in a series, or a line of a head: each has one meaning.
+/// Fuzzes file names in a series and lines of a head. Each must have exactly one meaning.
 pub(super) mod archive_text {
     use super::*;
 
@@ -29,7 +29,7 @@ pub(super) mod archive_text {
     }
 }
 
-/// The erasure list as a file, which comes back from somebody's mailbox. No change of its content keeps its signature.
+/// Fuzzes the erasure list file, which comes back from a mailbox. Any change of its content must invalidate its signature.
 pub(super) mod erasure_list {
     use super::*;
 

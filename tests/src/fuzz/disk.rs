@@ -1,5 +1,5 @@
-//! Files of a data directory. Where a checksum stands before everything else, half of the inputs are given a right one, so that
-//! what comes behind it is tried as well: that is what a program of another version, or a forger, would write.
+//! Fuzz targets for the files of a data directory. If a format checks a checksum first, half of the inputs get a valid one, so
+//! that the rest of the parser is exercised too. A program of another version, or a forger, would write such files.
 
 use super::input::{Input, assert_canonical, assert_settled};
 use plantao_domain::{ClusterId, ClusterTime, JournalId, NodeId, codec, digest};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 const CLUSTER: ClusterId = ClusterId::from_bytes([7; 16]);
 const NODE: NodeId = NodeId(3);
 
-/// The same bytes whenever they are asked for: inputs must mean the same in every process.
+/// An entropy source that always gives the same bytes, because an input must mean the same in every process.
 pub(super) struct Fixed;
 
 impl Entropy for Fixed {
@@ -33,7 +33,7 @@ fn framed(json: &[u8]) -> Vec<u8> {
     [json, b"\n", digits.as_bytes(), b"\n"].concat()
 }
 
-/// With its digest where the first byte says so.
+/// Returns the input, with a valid digest added if its first byte selects that.
 fn perhaps_framed(data: &[u8]) -> Vec<u8> {
     match data.split_first() {
         Some((b'=', json)) => framed(json),
@@ -41,7 +41,7 @@ fn perhaps_framed(data: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Who the node is.
+/// Fuzzes the file with the node's identity.
 pub(super) mod identity_file {
     use super::*;
 
@@ -55,7 +55,7 @@ pub(super) mod identity_file {
         let file = perhaps_framed(data);
         if let Some(made) = fuzzing::identity(&file) {
             assert_settled(&made, fuzzing::identity);
-            // No other bytes of that length: a flipped bit is damage.
+            // A flipped bit must be detected as damage.
             for at in [0, made.len() / 3, made.len() - 2] {
                 let mut flipped = made.clone();
                 flipped[at] ^= 1;
@@ -65,7 +65,7 @@ pub(super) mod identity_file {
     }
 }
 
-/// A recovered quorum that was begun, a network that went on.
+/// Fuzzes the marks of a quorum recovery: `recovery` and `superseded`.
 pub(super) mod mark_file {
     use super::*;
 
@@ -82,7 +82,7 @@ pub(super) mod mark_file {
     }
 }
 
-/// How often the node was started, and how far the others were.
+/// Fuzzes the files with the node's start count and its peers' log positions.
 pub(super) mod double_file {
     use super::*;
 
@@ -103,7 +103,7 @@ pub(super) mod double_file {
     }
 }
 
-/// How far the log had certainly come.
+/// Fuzzes the watermark, which records how far the log was synced.
 pub(super) mod watermark {
     use super::*;
     use plantao_node_store::storage::wal::{Ballot, EntryId};
@@ -130,7 +130,7 @@ pub(super) mod watermark {
     }
 }
 
-/// What the state was when it was last made durable: one slot, with a right digest where the first byte is 1.
+/// Fuzzes one slot of the checkpoint, which describes the state at its last sync. A first byte of 1 adds a valid digest.
 pub(super) mod checkpoint {
     use super::*;
 
@@ -166,13 +166,13 @@ pub(super) mod checkpoint {
     }
 }
 
-/// What the rows are at: the row, with a right digest of the membership where the first byte is 1, then the membership.
+/// Fuzzes the meta row, followed by the membership. A first byte of 1 adds a valid digest of the membership.
 pub(super) mod meta_row {
     use super::*;
 
     const META_BYTES: usize = 142;
 
-    /// As `docs/formats.md` draws it.
+    /// Builds a meta row with the layout in `docs/formats.md`.
     pub(super) fn row(applied: bool, membership: &[u8]) -> Vec<u8> {
         let mut bytes = vec![1, u8::from(applied)];
         for number in [2_u64, 1, 77] {
@@ -209,8 +209,8 @@ pub(super) mod meta_row {
     }
 }
 
-/// The values inside of the log's records. The engine drops what ends early at the end of the last file, so a value that is
-/// damaged must say so, and never look as if it were longer than what is there.
+/// Fuzzes the values inside log records. The engine drops a truncated value at the end of the last file, so a damaged value must
+/// be reported as damaged, and never look longer than the bytes that are there.
 pub(super) mod log_value {
     use super::*;
 
@@ -230,7 +230,7 @@ pub(super) mod log_value {
         }
         let run = fuzzing::log_run(data);
         assert_eq!(fuzzing::log_values(&run)[2].as_ref(), Some(&run));
-        // Each flipped bit of what says how long a run is makes it damage, whatever follows.
+        // Any flipped bit in a run's length header must be detected as damage, whatever follows.
         let at = data.len() % 13;
         let mut flipped = run;
         flipped[at] ^= 1 << (data.first().copied().unwrap_or(0) % 8);
@@ -239,9 +239,9 @@ pub(super) mod log_value {
     }
 }
 
-/// A whole log of several files, damaged as the input says: `(file u8, place u16, change u8)` again and again. It opens with
-/// every entry as it was acknowledged, or not at all; several changes may hide each other from a checksum of 32 bits, so of a
-/// log that opens at least what can be read of it is what was written there.
+/// Damages a log of several files, reading the input as repeated `(file u8, place u16, change u8)`. The log must open with every
+/// acknowledged entry, or not at all. Several changes may cancel out in a 32-bit checksum, so for a log that opens, the target
+/// checks at least that every readable entry is as it was written.
 pub(super) mod log_file {
     use super::*;
     use plantao_node_store::storage::fs::DataDir;
@@ -306,7 +306,7 @@ pub(super) mod log_file {
 
     pub(crate) fn run(data: &[u8]) {
         let base = base().lock().unwrap_or_else(PoisonError::into_inner);
-        // What an input left behind, files that an opened log began included, goes first.
+        // First remove the files of the previous input, including those that the opened log created.
         for file in std::fs::read_dir(DataDir::new(base.directory.path()).log()).unwrap() {
             std::fs::remove_file(file.unwrap().path()).unwrap();
         }
@@ -355,7 +355,7 @@ pub(super) mod log_file {
     }
 }
 
-/// What an entry of the log says, as offline commands read it.
+/// Fuzzes the payload of a log entry, as offline commands decode it.
 pub(super) mod log_payload {
     use plantao_node_raft::consensus::{log_store, offline};
 
@@ -394,7 +394,7 @@ pub(super) mod log_payload {
     }
 }
 
-/// Notes that wait for the log: some are made, then damaged. What is read is a beginning of what was written.
+/// Writes notes to a journal of reads and then damages them. The notes that are read must be a prefix of those written.
 pub(super) mod journal_of_reads {
     use super::*;
     use plantao_domain::audit::Object;
@@ -432,7 +432,7 @@ pub(super) mod journal_of_reads {
         let mut file = frames.concat();
         let whole = file.len();
         assert_eq!(fuzzing::journal_segment(&file, first, seal()), (notes.clone(), whole));
-        // Half of the files go on with bytes of the input, or end early.
+        // Half of the files get input bytes appended, or are truncated.
         let damaged = match input.byte() {
             how if how.is_multiple_of(2) => input.damage(&mut file),
             how => {
@@ -445,14 +445,14 @@ pub(super) mod journal_of_reads {
         assert!(notes.starts_with(&read), "a note is not as it was written");
         assert_eq!(frames.iter().take(read.len()).map(Vec::len).sum::<usize>(), bytes);
         assert!(damaged || read == notes);
-        // An earlier copy of a segment is not another segment's beginning.
+        // A segment's content must be rejected under another segment's first sequence number.
         assert_eq!(fuzzing::journal_segment(&frames.concat(), first + 1, seal()).0, []);
         assert!(notes.iter().all(|note| codec::decode_row::<ReadNote>(&codec::encode_row(note)).as_ref() == Ok(note)));
     }
 }
 
-/// Which directory it is, and when its copies were checked: `[0] incarnation`, `[1, partition] checks`, with a right digest for
-/// `[2, partition]`.
+/// Fuzzes a chunk directory's own files. The first bytes select `[0] incarnation`, `[1, partition] checks`, or checks with a
+/// valid digest for `[2, partition]`.
 pub(super) mod chunk_directory {
     use super::*;
 

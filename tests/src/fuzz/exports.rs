@@ -1,5 +1,5 @@
-//! What other software exports, read as an upload to the page is. The targets differ in their seeds and in the name of the file,
-//! so that a search stays within one format; all are held to the same promises.
+//! Fuzz targets for other software's exports, read as an upload to the web app is. The targets differ in their seeds and file
+//! name, so that a search stays within one format. All check the same properties.
 
 use plantao_client::import::intake::{
     APPOINTMENT_DOCUMENT_BYTES_MAX, Corrections, DOCUMENT_BYTES_MAX, Entry, Export, Item, Limits, Options, Phase,
@@ -12,7 +12,7 @@ use std::ops::ControlFlow;
 const PATIENTS: &str = "Código;Nome;CPF;Nascimento;Celular;Alergias\r\n\
     1;Maria Silva;462.587.539-06;25/01/1981;(11) 91234-5678;\"dipirona;\nlátex\"\r\n2;João Souza;1;31/02/1990;;\r\n";
 
-/// Opens `data`, checks what is promised of every export, and gives its entries.
+/// Opens `data`, checks the properties that every export must have, and returns its entries.
 fn read(name: &str, data: &[u8], corrections: Corrections) -> (Export, Vec<Entry>) {
     let mut file = tempfile::tempfile_in("/dev/shm").or_else(|_| tempfile::tempfile()).unwrap();
     file.write_all(data).unwrap();
@@ -82,7 +82,7 @@ fn assert_acceptable(export: &Export, item: &Item) {
     }
 }
 
-/// Seeds that are worth a search, because every entry of each is an item.
+/// Checks that every entry of each seed parses as an item, which makes the seeds useful for a search.
 fn good_seeds(name: &str, seeds: &[&str]) -> Vec<Vec<u8>> {
     for seed in seeds {
         let (_, entries) = read(name, seed.as_bytes(), Corrections::default());
@@ -116,7 +116,7 @@ pub(super) mod fhir {
 
     pub(crate) fn run(data: &[u8]) {
         read(NAME, data, Corrections::default());
-        // What /fhir accepts, it accepts again as it stores it.
+        // Whatever /fhir accepts, it must accept again unchanged in its stored form.
         if let Ok(checked) = Checked::new(data) {
             assert_eq!(Checked::new(checked.json.as_bytes()).unwrap().json, checked.json);
             drop(read_alone(checked.json.as_bytes()));
@@ -149,7 +149,7 @@ pub(super) mod table {
     }
 }
 
-/// A web page that has the name of a workbook.
+/// An HTML page with the file name of a workbook.
 pub(super) mod web_page {
     use super::*;
 
@@ -189,7 +189,7 @@ pub(super) mod ics {
     }
 }
 
-/// Archives, workbooks, images and DICOM, which the corpus has. The name gives an image its patient, so that it is opened.
+/// Archives, workbooks, images and DICOM from the corpus. The file name assigns an image to a patient, so that it is opened.
 pub(super) mod upload {
     use super::*;
 

@@ -1,6 +1,6 @@
-//! Taking an input apart, and changing bytes as it says.
+//! Helpers that split a fuzz input into values, and damage bytes as it directs.
 
-/// Bytes from the front; zeros where there are no more.
+/// Reads bytes from the front of a fuzz input, and yields zeros after its end.
 pub(super) struct Input<'a>(pub(super) &'a [u8]);
 
 impl<'a> Input<'a> {
@@ -20,7 +20,7 @@ impl<'a> Input<'a> {
         usize::from(u16::from_be_bytes(self.array()))
     }
 
-    /// At most so many.
+    /// Takes at most `count` bytes.
     pub(super) fn take(&mut self, count: usize) -> &'a [u8] {
         let (taken, rest) = self.0.split_at(count.min(self.0.len()));
         self.0 = rest;
@@ -31,8 +31,8 @@ impl<'a> Input<'a> {
         self.0.is_empty()
     }
 
-    /// What is left: (place u16, what to change there u8) again and again. At most one such change for each place counts, so that
-    /// `bytes` differ afterwards exactly if this says so.
+    /// Reads the rest of the input as repeated (offset u16, XOR mask u8), and applies each pair to `bytes`. Returns whether
+    /// `bytes` changed.
     pub(super) fn damage(mut self, bytes: &mut [u8]) -> bool {
         let before = bytes.to_vec();
         while !self.is_over() && !bytes.is_empty() {
@@ -43,12 +43,12 @@ impl<'a> Input<'a> {
     }
 }
 
-/// What a reader makes of bytes is read again as the same: `again` reads, and writes what it understood.
+/// Asserts that re-encoded bytes survive another round trip unchanged. `again` decodes and re-encodes.
 pub(super) fn assert_settled(made: &[u8], again: impl Fn(&[u8]) -> Option<Vec<u8>>) {
     assert_eq!(again(made).as_deref(), Some(made), "what was written for it is not read as it was written");
 }
 
-/// Accepted bytes are the only ones with their meaning.
+/// Asserts that the encoding is canonical: accepted bytes re-encode to themselves.
 pub(super) fn assert_canonical(bytes: &[u8], again: impl Fn(&[u8]) -> Option<Vec<u8>>) -> bool {
     let made = again(bytes);
     if let Some(made) = &made {

@@ -1,4 +1,4 @@
-//! Mutations of kept inputs, the same on every machine: the replay's share of a search, without its feedback.
+//! Deterministic mutations of corpus inputs, so that the replay test does a little searching without coverage feedback.
 
 /// A small generator (SplitMix64): the same numbers for the same seed, for ever.
 struct Draw(u64);
@@ -17,7 +17,7 @@ impl Draw {
     }
 }
 
-/// Changed copies of one input, without end.
+/// An endless iterator of mutated copies of one input.
 pub struct Mutations<'a> {
     of: &'a [u8],
     other: &'a [u8],
@@ -26,7 +26,7 @@ pub struct Mutations<'a> {
 }
 
 impl<'a> Mutations<'a> {
-    /// Of `of`, which may be crossed with `other`. The same bytes and `seed` give the same copies.
+    /// Mutates `of`, sometimes by crossing it with `other`. The same bytes and `seed` give the same copies.
     pub fn new(of: &'a [u8], other: &'a [u8], bytes_max: usize, seed: u64) -> Self {
         let folded = of.iter().fold(seed, |sum, byte| (sum ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3));
         Self { of, other, bytes_max, draw: Draw(folded) }

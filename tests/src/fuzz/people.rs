@@ -2,7 +2,7 @@
 
 use plantao_node::fuzzing;
 
-/// A file for one input, in memory where there is such a place.
+/// Writes one input to a temporary file, in memory if the machine allows it.
 fn file(text: &[u8]) -> tempfile::NamedTempFile {
     let memory = std::path::Path::new("/dev/shm");
     let file = if memory.is_dir() { tempfile::NamedTempFile::new_in(memory) } else { tempfile::NamedTempFile::new() };
@@ -36,7 +36,7 @@ pub(super) mod node_configuration {
         match load() {
             Ok(read) => {
                 assert_eq!(load().unwrap(), read);
-                // What a person may not ask for, whatever the words.
+                // No accepted configuration may exceed these bounds.
                 assert!((Duration::from_millis(100)..=Duration::from_secs(60)).contains(&read.tls.reload_interval));
                 assert!(
                     read.node.data_dir.is_absolute() && read.tls.key.is_absolute() && read.chunk_dir().is_absolute()
@@ -46,7 +46,7 @@ pub(super) mod node_configuration {
             }
             Err(LoadError::Faults { faults }) => {
                 assert!(!faults.is_empty(), "refused without a reason");
-                // A value that may be a secret is never said again.
+                // An error message never echoes a value that may be a secret.
                 let slots =
                     faults.iter().filter(|fault| fault.key.starts_with("slots.") && fault.message.contains("segredo"));
                 assert_eq!(slots.count(), 0, "a value of a slot is quoted");
@@ -57,7 +57,7 @@ pub(super) mod node_configuration {
     }
 }
 
-/// The contexts of the operator's tool.
+/// Fuzzes the CLI's file of contexts.
 pub(super) mod contexts {
     use super::*;
     use plantao_client::config::Contexts;
@@ -81,7 +81,7 @@ pub(super) mod contexts {
     }
 }
 
-/// What bulk may take of each link, by the hour.
+/// Fuzzes the schedule of how much of each link bulk transfers may use, by the hour.
 pub(super) mod calendar {
     use plantao_node_store::chunks::calendar::{DayMinute, LinkCaps};
     use std::time::Duration;
@@ -123,7 +123,7 @@ pub(super) mod calendar {
     }
 }
 
-/// A CPF, a telephone number, a day: what is kept of one is kept of what was kept.
+/// Fuzzes the normalisation of a CPF, a telephone number and a day, which must be idempotent.
 pub(super) mod numbers {
     use super::*;
 
@@ -147,11 +147,11 @@ pub(super) mod numbers {
         assert!(cpf.as_ref().is_none_or(|cpf| cpf.is_empty() || digits(cpf, 11, 11)), "{cpf:?}");
         assert!(phone.as_ref().is_none_or(|phone| digits(phone, 8, 15)), "{phone:?}");
         assert!(day.as_ref().is_none_or(|day| day.is_empty() || day.len() == 10), "{day:?}");
-        // A day that is kept exists: the calendar of the client's program knows it too.
+        // An accepted day must exist in the client library's calendar too.
         if let Some(day) = day.as_ref().filter(|day| !day.is_empty()) {
             assert!(plantao_client::time::parse_fhir(day).is_ok(), "{day} is no day");
         }
-        // One wrong digit is noticed.
+        // A CPF with one wrong digit must be rejected.
         if let Some(cpf) = cpf.as_ref().filter(|cpf| !cpf.is_empty()) {
             let at = data.len() % 11;
             let digit = cpf.as_bytes()[at];
@@ -189,7 +189,7 @@ pub(super) mod time {
         let Ok(ms) = fhir else { return };
         assert!((TIME_MS_MIN..=TIME_MS_MAX).contains(&ms));
         let written = format_rfc3339(ms).unwrap();
-        // The last day of the year 9999 is written and not read, as its reader says.
+        // The last day of the year 9999 can be formatted but not parsed, as the parser documents.
         assert!(parse_rfc3339(&written) == Ok(ms) || ms > TIME_MS_MAX - 86_400_000, "{written}");
     }
 }

@@ -5,7 +5,7 @@ use plantao_node_store::chunks::content_type::{
 };
 use plantao_node_store::chunks::thumbnail::{EDGE_PIXELS_MAX, thumbnail as make};
 
-/// What begins so. Program and node must agree, or an upload is refused that its sender could not foresee.
+/// Fuzzes the detection of an image's type. Client and node must agree, or a client could not predict that its upload is refused.
 pub(super) mod kind_of_image {
     use super::*;
 
@@ -45,7 +45,7 @@ pub(super) mod kind_of_image {
     }
 }
 
-/// Whether a file was copied to its end.
+/// Fuzzes the check of whether an image file is truncated.
 pub(super) mod end_of_image {
     use super::*;
 
@@ -65,12 +65,12 @@ pub(super) mod end_of_image {
     }
 }
 
-/// A small picture of whatever claims to be one.
+/// Fuzzes the creation of thumbnails from arbitrary bytes.
 pub(super) mod thumbnail {
     use super::*;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        // A picture of one shade, as the encoder of thumbnails itself writes one from a PNG of 8 by 8.
+        // The seeds are a tiny PNG of one shade, and the thumbnail that the encoder makes from it.
         let png = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x01\0\0\0\x01\x08\0\0\0\0\x3a\x7e\x9b\x55\0\0\0\x0aIDATx\x9cc`\0\0\0\x02\0\x01\x48\xaf\xa4\x71\0\0\0\0IEND\xaeB`\x82";
         let mut seeds = vec![png.to_vec()];
         seeds.extend(make(ContentType::Png, png));
@@ -90,7 +90,7 @@ pub(super) mod thumbnail {
         assert!(make(ContentType::Jpeg, &small).is_ok(), "a thumbnail does not decode");
     }
 
-    /// From the frame header of a baseline JPEG.
+    /// Reads the image's dimensions from the frame header of a baseline JPEG.
     fn sides(jpeg: &[u8]) -> (u32, u32) {
         let mut at = 2;
         loop {

@@ -1,5 +1,5 @@
-//! What travels in the log and rests in rows: one encoding for one value, and rules that hold whatever is asked in whatever
-//! order.
+//! Fuzz targets for log entries and rows: each value has one encoding, and the rules' invariants hold for any sequence of
+//! commands.
 
 use super::input::{Input, assert_settled};
 use super::world;
@@ -7,7 +7,7 @@ use plantao_domain::audit::ReadNote;
 use plantao_domain::rows::{Reencoded, RowKind, prefix};
 use plantao_domain::*;
 
-/// The lines `kind … hexadecimal` of the files that freeze the formats.
+/// Returns the lines `kind … hexadecimal` of the golden files that freeze the formats.
 fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     let files = [
         include_str!("../../../domain/tests/formats.golden"),
@@ -43,13 +43,13 @@ fn on_each_path(command: Command, request: u64) -> Vec<Command> {
     all
 }
 
-/// A log entry.
+/// Fuzzes the envelope of a log entry.
 pub(super) mod envelope {
     use super::*;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let mut world = world::World::empty();
-        // Every command has a line there. It is encoded as a row is, without the row's first byte.
+        // Every command has a line in that golden file. A command is encoded as a row is, without the row's first byte.
         let version = codec::encode_row(&0_u8)[0];
         let released = lines_of(&[include_str!("../../../domain/tests/released.golden")], "command").into_iter();
         let commands = released.map(|(_, bytes)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
@@ -60,7 +60,7 @@ pub(super) mod envelope {
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(envelope) = codec::decode_envelope(data) else {
-            // What the leader's stamp needs is asked before the rest is read.
+            // The leader reads the timestamp before it decodes the rest, so that read must reject inputs that are too short.
             assert!(codec::stamped_at(data).is_err() || data.len() > 8);
             return;
         };
@@ -71,7 +71,7 @@ pub(super) mod envelope {
         for end in [0, 8, made.len() / 2, made.len() - 1] {
             assert!(codec::decode_envelope(&made[..end]).is_err(), "{end} of {} bytes", made.len());
         }
-        // The leader writes its time in place, and nothing else of it changes.
+        // The leader writes its timestamp in place, and nothing else in the envelope may change.
         let mut stamped = data.to_vec();
         codec::stamp(&mut stamped, ClusterTime::MAX).unwrap();
         let envelope = Envelope { proposed_at: ClusterTime::MAX, ..envelope };
@@ -79,7 +79,7 @@ pub(super) mod envelope {
     }
 }
 
-/// An answer.
+/// Fuzzes the outcome of a command.
 pub(super) mod outcome {
     use super::*;
 
@@ -98,7 +98,7 @@ pub(super) mod outcome {
     }
 }
 
-/// The value of a row: its key's first byte, then the value.
+/// Fuzzes the value of a row. The input is the first byte of the row's key, and then the value.
 pub(super) mod row {
     use super::*;
 
@@ -127,15 +127,15 @@ pub(super) mod row {
     }
 }
 
-/// A sequence of commands on a small network, with chosen authors, times and repetitions, and envelopes as bytes between
-/// them.
+/// Applies a sequence of commands to a small cluster. The input chooses authors, times and repetitions, and also damages some
+/// envelopes as bytes.
 pub(super) mod apply {
     use super::*;
     use std::collections::BTreeMap;
     use std::sync::OnceLock;
     use world::{World, tag};
 
-    /// One step: what happens before it, then eight bytes of which a command is made.
+    /// The input bytes for one step: two that choose what precedes the command, and eight from which the command is built.
     const STEP_BYTES: usize = 10;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
@@ -162,10 +162,10 @@ pub(super) mod apply {
         world.now += [0, 1, 1_000, 120_000, 3_600_000, -60_000, 700_000, 86_400_000][usize::from(how % 8)];
         let before = log.len().checked_sub(1 + usize::from(what) % 5).and_then(|at| log.get(at));
         match (how >> 4, before) {
-            // The same request again, and with another content.
+            // Repeat an earlier request, either unchanged or with different content.
             (12, Some(before)) => Envelope { proposed_at: world::time(world.now), ..before.clone() },
             (13, Some(before)) => Envelope { content_tag: tag(77), ..before.clone() },
-            // Whoever has no right to it.
+            // Send the command as an actor who may lack the right to it.
             (14, _) => {
                 let roles =
                     [Role::Reception, Role::Clinician, Role::Manager, Role::Auditor, Role::Node, Role::Operator];
@@ -177,7 +177,7 @@ pub(super) mod apply {
                 late.not_after = world::time(world.now + (i64::from(what) - 128) * 20_000);
                 late
             }
-            // As it came from another node: some bytes of it changed, if it is still one.
+            // Damage some bytes of the envelope, as if in transit from another node, and use it if it still decodes.
             (11, _) => {
                 let good = world.envelope(world::mixed_command_of(raw));
                 let mut bytes = codec::encode_envelope(&good);
@@ -204,7 +204,7 @@ pub(super) mod apply {
         while !input.is_over() {
             let envelope = step(&mut world, &mut input, &log);
             let before = world.rows.clone();
-            // Rows that the rules wrote are never a fault: this unwraps what it applies.
+            // Rows that the rules wrote must never cause a fault, so `apply` unwraps its result.
             let applied = world.apply(&envelope);
             hold(&before, &envelope, &applied);
             link = chained(&link, world.index, &envelope, &applied.outcome);
@@ -212,7 +212,7 @@ pub(super) mod apply {
         }
         no_double_booking(&world.rows);
         trail_is_whole(&world.rows);
-        // Another replica, from the bytes, in groups.
+        // Replay the encoded log on another replica, in groups of entries.
         let (mut rows, mut other, mut index) = (start, digest::CHAIN_START, first);
         for envelopes in log.chunks(group) {
             let mut overlay = Overlay::new(&rows);
@@ -234,7 +234,7 @@ pub(super) mod apply {
         digest::chain(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
     }
 
-    /// Nothing that was written is taken back, and a refusal changes nothing but answers and the trail.
+    /// Asserts that nothing written is taken back, and that a refusal changes only stored outcomes and the audit trail.
     fn hold(before: &MemView, envelope: &Envelope, applied: &Applied) {
         let refused = matches!(applied.outcome, Outcome::Rejected(_));
         for (key, value) in &applied.changes {
@@ -293,7 +293,7 @@ pub(super) mod apply {
     }
     versioned!(RecordRow, PatientRow, ConsentRow, AppointmentRow);
 
-    /// No patient is in two places, and nobody and no room is taken twice without an encaixe.
+    /// Asserts that no patient is in two places, and no professional or room is booked twice without an overbooking (encaixe).
     fn no_double_booking(view: &MemView) {
         use command::AppointmentState::{Arrived, Booked, Closed};
         let held: Vec<rows::AppointmentRow> = view
@@ -316,7 +316,7 @@ pub(super) mod apply {
         }
     }
 
-    /// Each entry of the trail follows the one before.
+    /// Asserts that each entry of the audit trail follows the one before.
     fn trail_is_whole(view: &MemView) {
         let entries: BTreeMap<_, _> =
             view.rows().iter().filter(|(key, _)| key.first() == Some(&prefix::AUDIT)).collect();

@@ -1,4 +1,4 @@
-//! Sealed frames, chunks and the slots of keys: what was made opens, and nothing else does.
+//! Fuzz targets for encrypted frames, chunks and key slots: authentic data decrypts, and nothing else does.
 
 use super::disk::Fixed;
 use super::input::{Input, assert_canonical};
@@ -15,7 +15,7 @@ fn key() -> &'static DataKey {
     KEY.get_or_init(|| DataKey::generate(&Fixed))
 }
 
-/// Anything sealed: some bytes are, in some context, and then the frame is damaged, or the context is another one.
+/// Encrypts bytes in some context, and checks that a damaged frame or a different context fails to decrypt.
 pub(super) mod sealed_frame {
     use super::*;
 
@@ -34,7 +34,7 @@ pub(super) mod sealed_frame {
         let mut input = Input(data);
         let kind = input.byte();
         if kind == 255 {
-            // Bytes that nobody sealed.
+            // Bytes that were never encrypted must not decrypt.
             let context = context(Kind::Record, Owner::Cluster, &[], 0);
             assert!(open(key(), &context, input.0).is_err());
             assert!(frame_key_id(input.0).is_err() || input.0.len() >= OVERHEAD_BYTES);
@@ -59,7 +59,7 @@ pub(super) mod sealed_frame {
         assert_eq!(frame.len(), frame_bytes(kind, plaintext.len()));
         assert_eq!(open(key(), &place, &frame).unwrap().as_slice(), plaintext);
         assert_eq!(frame_key_id(&frame), Ok((key().id(), key().version())));
-        // It is bound to its place: no field of the context may be another one.
+        // A frame is bound to its context, so changing any field of the context must fail.
         let longer = [object, &[0]].concat();
         for other in [
             context(kind, Owner::Cluster, object, version),
@@ -84,7 +84,7 @@ pub(super) mod sealed_frame {
     }
 }
 
-/// A piece of an image: its name is what it became.
+/// Fuzzes an encrypted chunk, whose name is the digest of its ciphertext.
 pub(super) mod chunk_frame {
     use super::*;
     use plantao_node_store::crypto::{chunk_id, open_chunk, seal_chunk};
@@ -112,7 +112,7 @@ pub(super) mod chunk_frame {
     }
 }
 
-/// The files that keep a key, as they are, and with a right digest where the last byte is even.
+/// Fuzzes slot files. The input is used as it is, or with a valid digest if its last byte is even.
 pub(super) mod slot {
     use super::*;
     use plantao_node_store::crypto::keys::{RootKey, StorageKey};
@@ -148,7 +148,7 @@ pub(super) mod slot {
         }
         assert_canonical(&file, |bytes| Some(Slot::decode(bytes).ok()?.encode()));
         let Ok(slot) = Slot::decode(&file) else { return };
-        // Sealed under this key and not as it was made: never opened. A passphrase's work is not done for a fuzzer.
+        // An altered slot must never decrypt. Passphrase slots are skipped, because their key derivation is too slow for fuzzing.
         if matches!(slot.secret_kind(), plantao_node_store::crypto::slots::SecretKind::Key) && !slots().contains(&file)
         {
             let (cluster, node) = (slot.place().cluster, slot.place().node);
@@ -158,7 +158,7 @@ pub(super) mod slot {
     }
 }
 
-/// The paper passphrase as somebody types it.
+/// Fuzzes the recovery key as a person types it.
 pub(super) mod recovery_phrase {
     use super::*;
     use plantao_node_store::crypto::RecoveryPhrase;
@@ -175,7 +175,7 @@ pub(super) mod recovery_phrase {
         let written = phrase.to_text();
         let again = RecoveryPhrase::parse(&written).unwrap().to_text();
         assert_eq!(*again, *written);
-        // One wrong symbol is a typing error and never another key.
+        // One wrong symbol must be detected as a typing error, and never yield another key.
         let at = data.len() % written.len();
         let other = if written.as_bytes()[at] == b'Z' { "Y" } else { "Z" };
         if written.as_bytes()[at] != b'-' {

@@ -1,11 +1,11 @@
-//! Snapshots: parts in clear as a peer sends them.
+//! Fuzzes the unencrypted parts of a snapshot, as a peer sends them.
 
 use super::input::Input;
 use plantao_node::fuzzing;
 use plantao_node_store::storage::state::EntryId;
 
-/// Rows made of the input, cut into parts; then damage to one of them, which must be found before the end counts. Without any
-/// rows the rest of the input itself is offered as parts.
+/// Builds rows from the input, splits them into parts, and damages one part. The damage must be detected before the snapshot is
+/// accepted. If there are no rows, the rest of the input is offered as parts.
 pub(super) mod snapshot {
     use super::*;
 
@@ -29,7 +29,7 @@ pub(super) mod snapshot {
         if count == 0 {
             return offer(input);
         }
-        // Keys ascend: a counter behind the first byte, which is one of the rules'.
+        // The keys ascend, because their first byte grows with the counter, within the range of the rules' prefixes.
         let rows: Vec<(Vec<u8>, Vec<u8>)> = (0..count)
             .map(|n| {
                 let (kind, length) = (input.byte(), usize::from(input.byte()));
@@ -47,7 +47,7 @@ pub(super) mod snapshot {
             assert!(!ended, "part {number} is not as it was made, and the end was taken");
             assert!(made.iter().zip(&damaged).all(|(made, part)| made == part));
         }
-        // A part that is missing, one twice, two the other way round.
+        // Also try a missing part, a duplicated part, and two swapped parts.
         let mut odd = whole.clone();
         odd.remove(number);
         assert!(!fuzzing::snapshot_parts(&id, &odd).1);
@@ -55,7 +55,7 @@ pub(super) mod snapshot {
         assert!(!fuzzing::snapshot_parts(&id, &odd).1 || odd == whole);
     }
 
-    /// Lengths and parts: whatever is taken is what its maker would have written.
+    /// Reads the input as lengths and parts. Any accepted part must be exactly what the encoder would have written.
     fn offer(mut input: Input<'_>) {
         let mut parts = Vec::new();
         while !input.is_over() {

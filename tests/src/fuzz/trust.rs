@@ -1,5 +1,5 @@
-//! Certificates, keys, revocation lists: files that an operator brings and bytes that a caller shows. An authority is made once
-//! in each process, at a fixed time, so inputs say what to change in what it signed rather than what was signed.
+//! Fuzz targets for certificates, keys and revocation lists, from an operator's files or a caller's handshake. Each process
+//! creates one CA at a fixed time, so an input describes changes to what the CA signed, and not the signed bytes themselves.
 
 use super::input::Input;
 use plantao_client::identity::Identity;
@@ -47,7 +47,7 @@ fn trust() -> &'static Trust {
     })
 }
 
-/// Changes single signs of a PEM text into others of its alphabet, so that most of what is changed is in the bytes inside.
+/// Replaces single characters of a PEM text with other Base64 characters, so that most changes reach the decoded bytes.
 fn repaint(mut input: Input<'_>, pem: &[u8]) -> Vec<u8> {
     const SIGNS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut changed = pem.to_vec();
@@ -62,7 +62,7 @@ fn repaint(mut input: Input<'_>, pem: &[u8]) -> Vec<u8> {
     changed
 }
 
-/// A certificate as a caller shows it.
+/// Fuzzes a certificate as a caller presents it.
 pub(super) mod certificate {
     use super::*;
 
@@ -125,7 +125,7 @@ pub(super) mod certificate {
     }
 }
 
-/// The three files of credentials, one of them changed.
+/// Fuzzes the three files of credentials, by changing one of them.
 pub(super) mod credentials {
     use super::*;
 
@@ -159,13 +159,13 @@ pub(super) mod credentials {
         };
         assert_eq!(read.leaf().fingerprint, made.credentials.leaf().fingerprint, "a leaf that nobody signed is taken");
         assert_eq!(read.leaf().identity.to_string(), "spiffe://rede/node/3");
-        // A time outside of its life.
+        // The credentials must be rejected outside their validity period.
         let late = now() + Duration::from_secs(400 * 86_400);
         assert!(Credentials::from_pem(&leaf, &key, &roots, late).is_err());
     }
 }
 
-/// A file of revocation lists, changed, or made of whatever else.
+/// Fuzzes a file of revocation lists, either mutated or made of arbitrary bytes.
 pub(super) mod revocations {
     use super::*;
 
@@ -195,7 +195,7 @@ pub(super) mod revocations {
     }
 }
 
-/// Whom a certificate speaks for.
+/// Fuzzes the identity that a certificate names.
 pub(super) mod identity_name {
     use super::*;
 

@@ -4,7 +4,7 @@ use super::input::{Input, assert_settled};
 use plantao_node::fuzzing;
 use prost::Message;
 
-/// What a peer asks: to append, and for a vote.
+/// Fuzzes a peer's append and vote requests.
 pub(super) mod peer_call {
     use super::*;
     use plantao_proto::peer::v1 as wire;
@@ -74,7 +74,7 @@ pub(super) mod tunnel_message {
 
 macro_rules! requests {
     ($($plane:ident: $($name:ident)*;)*) => {
-        /// Reads the bytes as the request with this number; `None` where there is none.
+        /// Decodes the bytes as the request type with this number, or returns `None` if there is no such type.
         fn read(number: usize, bytes: &[u8]) -> Option<Result<Vec<u8>, tonic::Status>> {
             let readers: &[fn(&[u8]) -> Result<Vec<u8>, tonic::Status>] =
                 &[$($(plantao_proto::strict::reencode::<plantao_proto::$plane::v1::$name>,)*)*];
@@ -100,8 +100,8 @@ requests! {
     admin: ListPagesRequest InstallPageCertificateRequest;
 }
 
-/// Every request of the public and the admin plane, its number first: what is accepted has nothing that this version does not
-/// know.
+/// Fuzzes every request of the public and admin planes; the input starts with the request type's number. An accepted request must
+/// contain nothing unknown to this version.
 pub(super) mod request_form {
     use super::*;
     use plantao_proto::public::v1;
@@ -125,7 +125,7 @@ pub(super) mod request_form {
         let Some(Ok(made)) = super::read(number, bytes) else { return };
         assert_settled(&made, |bytes| super::read(number, bytes)?.ok());
         assert!(made.len() <= bytes.len(), "it grew from {} to {} bytes", bytes.len(), made.len());
-        // A field that nobody knows, at the end and at the beginning: it would be dropped silently.
+        // An unknown field must be refused, at the end or at the beginning, because it would be dropped silently.
         let unknown = [0xf8, 0xff, 0xff, 0xff, 0x0f, 1];
         for odd in [[bytes, &unknown].concat(), [&unknown, bytes].concat()] {
             assert!(super::read(number, &odd).is_some_and(|read| read.is_err()), "an unknown field is dropped");
@@ -151,7 +151,7 @@ fn sample_booking() -> plantao_proto::public::v1::BookRequest {
     }
 }
 
-/// Requests with what people typed, their number first: what is accepted is what may be kept.
+/// Fuzzes requests with typed text; the input starts with the request type's number. Accepted text must be valid to store.
 pub(super) mod typed_request {
     use super::*;
     use plantao_proto::public::v1;
@@ -203,7 +203,7 @@ pub(super) mod typed_request {
     }
 }
 
-/// Where a page of a list goes on.
+/// Fuzzes the pagination token of lists.
 pub(super) mod page_token {
     use super::*;
 
@@ -217,7 +217,7 @@ pub(super) mod page_token {
             Some(None) => assert!(data.is_empty()),
             None => assert_ne!(data.len(), 24),
         }
-        // Taken apart, whatever is left of it is refused.
+        // A token without its first byte must be rejected.
         let mut input = Input(data);
         input.byte();
         assert!(data.len() != 24 || fuzzing::page_token(input.0).is_none());

@@ -13,10 +13,10 @@ use tokio_rustls::TlsConnector;
 /// HTTP/2's connection preface and an empty SETTINGS frame.
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
-/// What to offer.
+/// A TLS client, with the certificate and key that it offers.
 #[derive(Debug, Default)]
 pub struct Probe {
-    /// PEM certificate; none: no certificate at all.
+    /// The PEM certificate, or `None` to offer no certificate.
     pub certificate: Option<PathBuf>,
     /// Its PEM key.
     pub key: Option<PathBuf>,
@@ -27,7 +27,7 @@ impl Probe {
     /// certificate was taken.
     ///
     /// # Errors
-    /// What the server did instead of answering.
+    /// The server did not respond. The error describes what it did instead.
     pub async fn first_bytes(&self, address: &str) -> Result<(), String> {
         let provider = plantao_client::transport::provider();
         let builder = ClientConfig::builder_with_provider(provider.clone())
@@ -56,7 +56,7 @@ impl Probe {
     }
 }
 
-/// Takes any server: what is under test is what the server takes.
+/// Accepts any server certificate, because the tests check only what the server accepts.
 #[derive(Debug)]
 struct AnyServer(Arc<rustls::crypto::CryptoProvider>);
 

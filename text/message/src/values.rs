@@ -3,8 +3,6 @@
 //! The macro calls `(&Value(&value)).text()`. The compiler prefers [`SpecialValue`], which needs no further reference, and
 //! falls back to [`AnyValue`].
 
-#![expect(missing_docs, reason = "only the macro names these")]
-
 use crate::Text;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};

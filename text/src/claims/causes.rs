@@ -17,7 +17,6 @@ pub struct Cause {
 
 /// As in `claims.proto`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Weight {
     Remark,
     Alarm,

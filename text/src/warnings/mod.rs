@@ -31,7 +31,6 @@ pub struct Kind {
 
 /// As in `todo.proto`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(missing_docs, reason = "the names say it")]
 pub enum Urgency {
     Stopped,
     Today,

@@ -1,16 +1,16 @@
-//! How a browser is known: by the digest of a random secret that only its worker has.
+//! Identifies a browser by the digest of a random secret that only its service worker holds.
 
 use axum::http::HeaderMap;
 use plantao_client::images::sha256_of;
 
-/// In hexadecimal.
+/// The length of the secret as hexadecimal text.
 const SECRET_BYTES: usize = 64;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Browser(pub(super) [u8; 32]);
 
 impl Browser {
-    /// `None` unless a worker has sent the request.
+    /// Returns `None` unless a service worker has sent the request.
     pub(crate) fn of(headers: &HeaderMap) -> Option<Self> {
         let secret = headers.get("plantao-browser")?.as_bytes();
         (secret.len() == SECRET_BYTES).then(|| Self(sha256_of(secret)))
@@ -21,12 +21,12 @@ impl Browser {
     }
 }
 
-/// What a person reads on *Posso atender?* and finds again on *Proteção*.
+/// Returns the browser's short code, which a person reads on *Posso atender?* and finds again on *Proteção*.
 pub(crate) fn short_code(id: &[u8]) -> String {
     data_encoding::HEXUPPER.encode(id.get(..3).unwrap_or(id))
 }
 
-/// The families of the program and of its system. The rest of the header is a visitor's text, and is not kept.
+/// Returns the browser family and operating system. The rest of `User-Agent` is untrusted text, and is not stored.
 pub(super) fn kind(headers: &HeaderMap) -> String {
     const PROGRAMS: [(&str, &str); 4] =
         [("Firefox", "Firefox"), ("Edg", "Edge"), ("Chrome", "Chrome"), ("Safari", "Safari")];

@@ -1,6 +1,6 @@
-//! Tells the node which browsers people use inside the clinic, and whether each has reached the door.
+//! Reports to the node which browsers people use inside the clinic, and whether each has reached the gateway.
 //!
-//! A cookie names each *device*, so the page also sees one that has no worker, such as a browser that distrusts its certificate.
+//! A cookie identifies each *device*, so even a browser with no service worker is seen, as when it distrusts the certificate.
 
 use super::local::reaches_the_door;
 use super::{Browser, Door, browser, own_node};
@@ -14,27 +14,27 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// A worker installs itself within this time.
+/// A service worker installs itself within this time.
 const INSTALLS_WITHIN: Duration = Duration::from_secs(10);
-/// A worker tries the door every 30 seconds.
+/// A service worker is given this long to reach the gateway, which it tries every 30 seconds.
 const REACHES_WITHIN: Duration = Duration::from_secs(45);
-/// After this pause, the browser may have been closed.
+/// A browser that sent no request for this long may have been closed, so its grace period starts again.
 const PAUSE_MAX: Duration = Duration::from_secs(120);
-/// Each note is an entry of the log.
+/// An unchanged device is reported this rarely, because each report is an entry in the Raft log.
 const NOTE_EVERY: Duration = Duration::from_secs(4 * 3_600);
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 const DEVICES_MAX: usize = 2_000;
 
-/// By the digest of the cookie.
+/// Devices by the digest of their cookie.
 pub(super) type Devices = HashMap<[u8; 32], Device>;
 
 pub(super) struct Device {
     seen_at: Instant,
-    /// Since when it has shown no evidence, and for how long it may.
+    /// The start and the length of the grace period in which the device has yet to show that it reaches the gateway.
     waiting: (Instant, Duration),
-    /// The last note, and when to repeat it.
+    /// The last report to the node, and when to repeat it.
     noted: Option<(NoteDeviceRequest, Instant)>,
-    /// The network counts it, and it could not go on.
+    /// The device could not switch to the gateway, and no manager has excused it.
     is_unready: bool,
 }
 
@@ -44,22 +44,22 @@ impl Door {
             && self.known().devices.get(&sha256_of(cookie.as_bytes())).is_some_and(|device| device.is_unready)
     }
 
-    /// The next request of this device asks the node again.
+    /// Drops a device's cached state, so that its next request is reported to the node again.
     pub(crate) fn forget_device(&self, id: &[u8]) {
         self.known().devices.retain(|known, _| known != id);
     }
 }
 
-/// Looks at one request from inside the clinic, while this page works. A door that opens later must know them all.
+/// Records the device behind a request from inside the clinic. A gateway that is enabled later must know all devices.
 pub(super) fn watch(app: &Arc<App>, asked: &HeaderMap, answer: &mut HeaderMap) {
     let starts = |value: Option<&HeaderValue>, start: &str| {
         value.is_some_and(|value| value.as_bytes().starts_with(start.as_bytes()))
     };
     let [cookie, ticket] = [Cookie::Device, Cookie::Desk].map(|cookie| cookie_in(asked, &app.options, cookie));
-    // A script that signs in is no place of work.
+    // A script that signs in is not a workstation, so only browsers are tracked.
     let Some(desk) = app.desks.get(ticket).filter(|_| starts(asked.get("user-agent"), "Mozilla/")) else { return };
     if cookie.is_empty() {
-        // A page loads its files side by side, and each would bring another name.
+        // Assets set no device cookie: a page loads them in parallel, and each would set a different value.
         if (starts(answer.get("content-type"), "text/html") || asked.contains_key("plantao-background"))
             && let Ok(Ok(line)) = secret().map(|name| cookie_line(&app.options, Cookie::Device, &name, "").try_into())
         {
@@ -106,7 +106,7 @@ fn is_due(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, patienc
     is_due
 }
 
-/// After a failure, a later request tries again.
+/// Reports the device to the node. After a failure, a later request of the device triggers the retry.
 async fn send(app: Arc<App>, id: [u8; 32], note: NoteDeviceRequest) {
     let node = own_node(&app.sight.borrow(), NOTE_TIME_MAX);
     let Ok(answer) = node.note_device(note.clone()).await else { return };

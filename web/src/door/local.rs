@@ -1,4 +1,4 @@
-//! What the door adds to this unit's own HTTPS address: the worker's script, its passes, and its way back.
+//! The gateway's additions to this unit's own HTTPS listener: the service worker's script, its passes, and its failback.
 
 use super::{Browser, Open, Service, browser, devices, number_in, own_node};
 use crate::call::{Answer, Call, Cookie, cookie_in};
@@ -22,14 +22,14 @@ pub(super) const WAITING: &str = "plantao-waiting";
 const SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/door.js"));
 const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// All pages, for the HTTPS listener. `card` has those that the door's visitors never get.
+/// Returns all routes of the HTTPS listener. `card` has the unlock code's routes, which the gateway never serves.
 pub(crate) fn routes(app: &Arc<App>, card: Router<Arc<App>>) -> Router {
     let own = pages::all().merge(card).route("/door.js", get(script)).route("/porta/volta", post(come_back));
     guard::secure(own, app).layer(from_fn_with_state(Arc::clone(app), inform_worker))
 }
 
-/// The script holds the door's address, so a browser takes a new worker when that changes.
-/// Without an address, that worker removes itself. After an error, the browser keeps the one that it has.
+/// Serves the service worker's script. It embeds the gateway's address, so a new address makes browsers install a new worker. A
+/// worker without an address removes itself. After an error, the browser keeps its current worker.
 async fn script(call: Call) -> Answer {
     let door = match call.app.door.is_open() {
         Some(false) => String::new(),
@@ -42,8 +42,8 @@ async fn script(call: Call) -> Answer {
         .into_response())
 }
 
-/// The worker's first call after the door. The cookie still names the desk of whoever sat here when the computer stopped, so
-/// the pass replaces that desk. Without a pass, the browser is locked.
+/// Handles the service worker's first request after it leaves the gateway. The cookie still names the session that was unlocked
+/// when the server stopped, so the pass replaces that session. Without a pass, the browser is locked.
 async fn come_back(call: Call) -> Response {
     let (app, headers) = (&call.app, &call.head.headers);
     let known = app.door.open().filter(|_| !call.is_outside()).zip(Browser::of(headers));
@@ -64,7 +64,7 @@ async fn come_back(call: Call) -> Response {
     (StatusCode::NO_CONTENT, AppendHeaders(cookies)).into_response()
 }
 
-/// Tells a worker inside the clinic how this page is, and renews its pass.
+/// Adds the web app's state and a fresh pass to each response for a service worker inside the clinic.
 async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
     app.address.note_request(guard::authority(request.uri(), request.headers()));
@@ -77,7 +77,7 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
     let (sight, headers) = (app.sight.borrow().clone(), response.headers_mut());
     let service = app.door.service(&sight);
     headers.insert("plantao-desk", HeaderValue::from_static(word(service)));
-    // Without the own node, the page does not know what waits there.
+    // Only this unit's own node knows how many changes wait in its outbox.
     if service != Service::Down && sight.best == 0 {
         headers.insert(WAITING, sight.waiting().into());
     }
@@ -98,7 +98,7 @@ async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next
     response
 }
 
-/// What the browser's worker has found.
+/// Whether the browser's service worker reports that it has reached the gateway.
 pub(crate) fn reaches_the_door(asked: &HeaderMap) -> bool {
     asked.get("plantao-reached").is_some_and(|word| word == "1")
 }
@@ -112,7 +112,7 @@ const fn word(service: Service) -> &'static str {
     }
 }
 
-/// Whether the desk is unlocked.
+/// Adds a pass to `headers` if the session is unlocked, and returns whether it did.
 pub(super) fn add_pass(app: &App, open: &Open, browser: Browser, ticket: &str, headers: &mut HeaderMap) -> bool {
     let pass = app.desks.get(ticket).and_then(|desk| open.passes.seal(browser, ticket, &desk, app.door.now_ms()));
     let Some(pass) = pass.and_then(|pass| HeaderValue::try_from(pass).ok()) else { return false };
@@ -120,7 +120,7 @@ pub(super) fn add_pass(app: &App, open: &Open, browser: Browser, ticket: &str, h
     true
 }
 
-/// Hands the worker the value of [`Cookie::People`], so that a locked page can be unlocked at either address.
+/// Gives the service worker the encrypted [`Cookie::People`], so that a locked page can be unlocked here or at the gateway.
 pub(super) fn add_people(app: &App, open: &Open, browser: Browser, cookie: &str, headers: &mut HeaderMap) {
     let sealed = open.passes.seal_people(browser, cookie, app.door.now_ms());
     if let Some(sealed) = sealed.and_then(|sealed| HeaderValue::try_from(sealed).ok()) {
@@ -128,13 +128,13 @@ pub(super) fn add_people(app: &App, open: &Open, browser: Browser, cookie: &str,
     }
 }
 
-/// Empty unless the worker has brought that value back in time.
+/// Returns the value of `Cookie::People` that the service worker sent back, or an empty string if it is missing or expired.
 pub(super) fn brought_people(app: &App, open: &Open, browser: Browser, asked: &HeaderMap) -> String {
     let opened = |sealed: &HeaderValue| open.passes.open_people(browser, sealed.as_bytes(), app.door.now_ms());
     asked.get(PEOPLE).and_then(opened).unwrap_or_default()
 }
 
-/// Once for each sign-in, so a browser that a manager has ended stays unknown until the next one.
+/// Registers the browser with the node once per sign-in, so a browser that a manager removed stays unknown until the next.
 fn make_known(app: &Arc<App>, mark: [u8; 32], browser: Browser, ticket: &str, asked: &HeaderMap) {
     let Some(desk) = app.desks.get(ticket).filter(|desk| desk.noted != Some(mark)) else { return };
     app.desks.set_noted(ticket, Some(mark));
@@ -143,7 +143,7 @@ fn make_known(app: &Arc<App>, mark: [u8; 32], browser: Browser, ticket: &str, as
     tokio::spawn(async move {
         let node = own_node(&app.sight.borrow(), NOTE_TIME_MAX);
         if node.note_browser(request).await.is_err() {
-            // The next pulse tries again.
+            // The next heartbeat retries.
             app.desks.set_noted(&ticket, None);
         }
     });

@@ -1,10 +1,10 @@
-//! This page's part in the door (`docs/decisions/replication.md`). `door.js` is the worker that browsers run.
+//! The web app's part of the failover gateway (`docs/decisions/replication.md`). `door.js` is the browsers' service worker.
 //!
 //! ```text
 //! own browser      ─► worker ─► `local`: makes the browser known, and gives it a `pass` with each pulse
 //! a dead unit's    ─► worker ─► off-site node ─► own node ─► `visitors`: admits it, and opens its pass as a desk
 //! ```
-//! This file tells the node how the page is, and keeps the door's secrets in memory.
+//! This file reports the web app's state to the node, and keeps the gateway's secrets in memory.
 
 mod browser;
 mod devices;
@@ -37,7 +37,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 const REPORT_EVERY: Duration = Duration::from_secs(1);
-/// Long enough to book once through the door.
+/// A rehearsal lasts long enough to make one booking through the gateway.
 const REHEARSAL: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
@@ -45,14 +45,14 @@ pub(crate) struct Door(Mutex<Known>);
 
 #[derive(Default)]
 struct Known {
-    /// `None` until the node has answered, and `Some(None)` while the door is closed.
+    /// `None` until the node has answered, and `Some(None)` while the gateway is disabled.
     open: Option<Option<Arc<Open>>>,
     rehearsal_ends: Option<Instant>,
-    /// The time of the network's clocks, and when the node said it.
+    /// The last cluster time that the node reported, and when the report arrived.
     time: Option<(i64, Instant)>,
     work: whereabouts::Work,
     devices: devices::Devices,
-    /// Changes with the door's name and with the off-site nodes.
+    /// This value changes with the gateway's name and with the set of off-site nodes.
     mark: u64,
 }
 
@@ -61,19 +61,19 @@ struct Open {
     passes: pass::Key,
 }
 
-/// Of what use this page is to its own staff. The worker reads it from the header `plantao-desk`.
+/// How well this web app can serve its own staff. The service worker reads the value from the header `plantao-desk`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Service {
     Works,
-    /// Provisionally, or only to read. Such a unit keeps its browsers.
+    /// The unit works provisionally or read-only. Its browsers do not switch to the gateway.
     Usable,
-    /// It works, and its browsers are to behave as if it did not.
+    /// The web app works, but its browsers must behave as if it were down.
     Rehearsal,
     Down,
 }
 
 impl Door {
-    /// Whether browsers are to have a worker. `None` while the node has not said.
+    /// Whether the gateway is enabled, so that browsers need a service worker. `None` until the node has answered.
     pub(crate) fn is_open(&self) -> Option<bool> {
         self.known().open.as_ref().map(Option::is_some)
     }
@@ -99,7 +99,7 @@ impl Door {
         self.open().map(|open| open.origin.clone())
     }
 
-    /// The door that a worker must have reached.
+    /// Identifies the gateway configuration that a service worker must have reached.
     fn mark(&self) -> Option<HeaderValue> {
         let origin = self.origin()?;
         format!("{origin} {}", self.known().mark).try_into().ok()
@@ -109,7 +109,7 @@ impl Door {
         self.known().open.clone().flatten()
     }
 
-    /// Two units' own clocks may differ by more than the life of a pass.
+    /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a pass.
     fn now_ms(&self) -> i64 {
         let time = self.known().time;
         time.map_or(0, |(ms, at)| ms.saturating_add(i64::try_from(at.elapsed().as_millis()).unwrap_or(i64::MAX)))
@@ -124,14 +124,14 @@ fn number_in<T: std::str::FromStr>(headers: &HeaderMap, name: &str) -> Option<T>
     headers.get(name)?.to_str().ok()?.parse().ok()
 }
 
-/// One try at the own node. No other node may answer for it.
+/// Returns a client that makes one attempt at this unit's node, and never fails over to another node.
 pub(crate) fn own_node(sight: &Sight, time_max: Duration) -> Cluster {
     let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
     let own = sight.nodes.addresses().first().and_then(|address| sight.nodes.only(address));
     own.unwrap_or_else(|| sight.own_node.clone()).with_policy(once)
 }
 
-/// Reports to the node, and serves the door's visitors while it is open. Never returns.
+/// Reports to the node, and serves the gateway's visitors while the gateway is enabled. Never returns.
 pub(crate) async fn follow(app: &Arc<App>) {
     let (door, port) = (watch::Sender::new(None), watch::Sender::new(0));
     tokio::join!(report(app, &door, &port), serve(app, door.subscribe(), &port));
@@ -148,7 +148,7 @@ async fn report(app: &App, door: &watch::Sender<Option<OpenDoor>>, port: &watch:
             visitor_port: if service == Service::Works { (*port.borrow()).into() } else { 0 },
             revision,
         };
-        // A node that is silent or on another computer leaves all as it was. The monitor reports a silent one.
+        // If the node is silent or runs on another server, the state stays unchanged. The monitor logs a silent node.
         if let Ok(answer) = own_node(&sight, REPORT_EVERY).report_page(request).await {
             let mut known = app.door.known();
             known.time = Some((answer.now_ms, Instant::now()));
@@ -167,7 +167,7 @@ async fn report(app: &App, door: &watch::Sender<Option<OpenDoor>>, port: &watch:
     }
 }
 
-/// The port and its open connections outlast a new certificate.
+/// Runs the gateway's listener. Its port and open connections survive a change of certificate.
 async fn serve(app: &Arc<App>, mut door: watch::Receiver<Option<OpenDoor>>, port: &watch::Sender<u16>) {
     let mut listener = None;
     loop {

@@ -1,9 +1,9 @@
-//! The *pass* carries an unlocked desk from one unit's page to another. The worker keeps it in memory, and cannot read it.
+//! A *pass* carries an unlocked session from one unit's web app to another. The service worker holds it and cannot read it.
 //!
 //! ```text
 //! base64url(nonce[12] | AES-256-GCM([issued_ms, idle_ms, ticket, token, unit] as JSON))     bound to the browser's digest
 //! ```
-//! It grants nothing by itself: the node still checks the session in it on every request.
+//! A pass grants nothing by itself: the node still checks the session in it on every request.
 //! The sessions of the people who share a browser travel in the same way, as `[issued_ms, cookie]`. Each still needs its password.
 //!
 //! If the worker has lost those sessions, the web app asks a manager for an authenticator code, and counts no failed attempt.
@@ -16,7 +16,7 @@ use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::rand::{SystemRandom, generate};
 use std::time::{Duration, Instant};
 
-/// Each pulse brings a new one, so this only has to outlast a switch.
+/// Each heartbeat brings a new pass, so a pass only has to outlast a switch to or from the gateway.
 pub(crate) const PASS_LIFE: Duration = Duration::from_secs(120);
 
 type Content = (i64, u64, String, String, String);
@@ -31,7 +31,7 @@ impl Key {
         Some(Self { key: LessSafeKey::new(UnboundKey::new(&AES_256_GCM, bytes).ok()?), digest: sha256_of(bytes) })
     }
 
-    /// The value of [`Desk::noted`]. A door that is opened again has another key, and has forgotten all browsers.
+    /// Returns the value of [`Desk::noted`]. A gateway that is enabled again has a new key, and has forgotten all browsers.
     pub(super) fn mark(&self, browser: Browser) -> [u8; 32] {
         sha256_of(&[self.digest, browser.0].concat())
     }
@@ -41,7 +41,7 @@ impl Key {
         self.encrypt(browser, serde_json::to_vec(&(now_ms, idle_ms, ticket, &desk.token, &desk.unit)).ok()?)
     }
 
-    /// The ticket and its desk. Bringing a pass is no sign-in inside the clinic, so the desk counts as noted.
+    /// Decrypts a pass into its ticket and session. A pass is no sign-in inside the clinic, so it counts as already reported.
     pub(super) fn open(&self, browser: Browser, pass: &[u8], now_ms: i64) -> Option<(String, Desk)> {
         let (issued_ms, idle_ms, ticket, token, unit): Content =
             serde_json::from_slice(&self.decrypt(browser, pass)?).ok()?;
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_opens_only_for_its_browser_and_door_for_two_minutes_and_keeps_the_idle_time() {
+    fn pass_is_bound_to_browser_and_gateway_expires_and_keeps_idle_time() {
         let [key, rotated] = [7, 8].map(|byte| Key::new(&[byte; 32]).unwrap());
         let pass = pass(&key);
         let (ticket, desk) = key.open(OWN, pass.as_bytes(), 2_000).unwrap();
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn locked_sessions_travel_like_a_pass_and_never_open_a_desk() {
+    fn locked_sessions_are_encrypted_like_a_pass_but_unlock_nothing() {
         let key = Key::new(&[7; 32]).unwrap();
         let people = key.seal_people(OWN, "a.1|b.2", 0).unwrap().into_bytes();
         assert_eq!(key.open_people(OWN, &people, 2_000).unwrap(), "a.1|b.2");
@@ -122,7 +122,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(68), ..ProptestConfig::default() })]
 
         #[test]
-        fn a_changed_or_cut_pass_opens_nothing(at: prop::sample::Index, byte: u8, cuts: bool) {
+        fn modified_or_truncated_pass_is_rejected(at: prop::sample::Index, byte: u8, cuts: bool) {
             let key = Key::new(&[7; 32]).unwrap();
             let (good, mut bad) = (pass(&key).into_bytes(), Vec::new());
             bad.clone_from(&good);

@@ -1,12 +1,11 @@
-//! The listener for the door's visitors. It has no page and no form. Besides `/fhir`, it answers one kind of request:
+//! The listener for browsers that come through the gateway. It has no pages. Besides `/fhir`, it answers one kind of request:
 //!
 //! ```text
 //! POST /   plantao-request: GET /agenda?dia=…   plantao-browser: SECRET   plantao-pass: PASS   and the body, if there is one
 //! ```
-//! If the node admits the browser, the page answers the request in the header as it would inside the clinic, except that a sign-in
-//! from a foreign address may need a code. The pass stands in
-//! for the cookie. One address for all requests costs the browser one preflight, and its origin needs no check: there are no
-//! cookies here that another site could ride on.
+//! If the node admits the browser, the web app answers the request in the header as it would inside the clinic, except that a
+//! sign-in from a foreign address may need a code. The pass replaces the cookie. A single URL for all requests costs the browser
+//! only one CORS preflight. The origin needs no check, because there are no cookies here that another site could abuse.
 
 use super::local::{PASS, add_pass, add_people, brought_people};
 use super::{Browser, LastHeard, Service, own_node, short_code};
@@ -30,11 +29,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tower::ServiceExt as _;
 
-/// Says what became of a request: `served`, or why not. A worker outlives upgrades, so these headers keep their meaning for ever.
+/// The response header that says `served`, or why not. Service workers outlive upgrades, so its values never change meaning.
 const OUTCOME: &str = "plantao-door";
-/// The first admission waits for a write, and so perhaps for an election.
+/// The first admission of a browser waits for a write, and so perhaps for an election.
 const ADMISSION_TIME_MAX: Duration = Duration::from_secs(5);
-/// What a page may need of the visitor's headers.
+/// The only headers of the visitor that are copied into the unwrapped request.
 const PASSED_ON: [&str; 5] = ["content-type", "content-length", "range", "plantao-background", "plantao-upload"];
 const CORS: [(&str, &str); 5] = [
     ("access-control-allow-origin", "*"),
@@ -43,7 +42,7 @@ const CORS: [(&str, &str); 5] = [
     ("access-control-max-age", "7200"),
     ("cache-control", "no-store"),
 ];
-/// A manager who blocks their own unit's computer suspends their own browser, which needs these files to show the outcome.
+/// Assets that a suspended browser may load. Blocking their own unit's server suspends a manager, who must still see the outcome.
 const OF_FRAME: [&str; 12] = [
     "GET /style.css",
     "GET /agenda.css",
@@ -61,14 +60,14 @@ const OF_FRAME: [&str; 12] = [
 /// The host of unwrapped requests. No link may use it.
 const HOST: &str = "door.invalid";
 
-/// The unit of a browser that has come through the door.
+/// Describes a browser that has come through the gateway, and its home unit.
 #[derive(Clone, Default)]
 pub(crate) struct Through {
-    /// Its short name.
+    /// The short name of the browser's home unit.
     pub(crate) unit: String,
-    /// By which a manager tells this browser from others.
+    /// The short code by which a manager tells this browser from others.
     pub(crate) code: String,
-    /// The address of its page, as the browser names it. It serves only for links that this browser is shown.
+    /// The origin of the home unit's web app, as the browser claims it. It is used only in links shown to this browser.
     pub(crate) origin: String,
     pub(crate) last_heard: LastHeard,
     pub(crate) computer: Computer,
@@ -81,25 +80,25 @@ pub(crate) struct Through {
 }
 
 impl Through {
-    /// The warning for a computer that no browser saw stop.
+    /// Returns a warning that offline work may be missing, if no browser saw the home unit's server stop.
     pub(crate) fn doubt(&self) -> Option<&'static str> {
         (!self.last_heard.saw_stop && matches!(self.computer, Computer::Stopped | Computer::Locked))
             .then_some("Se alguém trabalhou sem internet nesta unidade, isso pode faltar aqui.")
     }
 }
 
-/// How a visitor's own computer is.
+/// The state of the server in the visitor's home unit.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Computer {
     #[default]
     Stopped,
     Replaced,
-    /// It works, and the page's address does not lead to it.
+    /// The server works, but the web app's address no longer leads to it.
     Moved,
-    /// It runs, and waits for the card.
+    /// The server runs, and waits for its unlock code.
     Locked,
     Rehearsing,
-    /// It works again, and the worker waits for that to last.
+    /// The server works again, and the service worker waits to see that it stays up.
     Back,
 }
 
@@ -132,13 +131,13 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
     })
 }
 
-/// Nowhere, if a node does not say.
+/// Asks the node where the visitor connects from. Returns an empty location if the node does not answer.
 async fn locate(app: &App, port: Option<RemotePort>) -> Location {
     let node = own_node(&app.sight.borrow(), ADMISSION_TIME_MAX);
     node.locate_visitor(LocateVisitorRequest { port: port.map_or(0, |port| port.0.into()) }).await.unwrap_or_default()
 }
 
-/// Nothing was done.
+/// Builds the response for a request that was not executed.
 fn refusal(outcome: &'static str) -> Response {
     (if outcome == "wait" { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN }, [(OUTCOME, outcome)])
         .into_response()
@@ -166,7 +165,7 @@ async fn answer(app: &App, pages: Router, request: Request, location: &Location)
     let away = through.is_away.then_some((HeaderName::from_static("plantao-away"), HeaderValue::from(1)));
     let Ok(mut response) = pages.oneshot(unwrap(request, browser, cookies.clone(), through).ok_or("unknown")?).await;
     let headers = response.headers_mut();
-    // A sign-in sets new cookies, which come before the old ones.
+    // A sign-in sets new cookies. They are listed first, so that they override the old ones.
     let mut set = HeaderMap::new();
     headers.get_all("set-cookie").iter().for_each(|line| _ = set.append("cookie", line.clone()));
     set.append("cookie", cookies);
@@ -217,7 +216,7 @@ async fn admit(
     }
 }
 
-/// Builds the request anew, so that no header of the visitor's can pose as one of ours.
+/// Builds the inner request from scratch, so that the visitor cannot forge an internal header.
 fn unwrap(request: Request, browser: Browser, cookies: HeaderValue, through: Through) -> Option<Request> {
     let (head, body) = request.into_parts();
     let (method, path) = head
@@ -227,7 +226,7 @@ fn unwrap(request: Request, browser: Browser, cookies: HeaderValue, through: Thr
         .ok()?
         .split_once(' ')
         .filter(|(_, path)| path.starts_with('/'))?;
-    // Each browser has its own attempts at a password, whatever address it shares.
+    // A synthetic address gives each browser its own limit of password attempts, even if browsers share an IP address.
     let address = Ipv6Addr::from(*browser.0.first_chunk::<16>()?).into();
     let mut inner = Request::builder()
         .method(method)

@@ -1,10 +1,10 @@
-//! Where a unit's work is, as far as its browsers know. Only they see both sides of an outage.
+//! Tracks where a unit's latest changes are, from the reports of its browsers. Only browsers see both sides of an outage.
 //!
 //! ```text
 //! provisional work, then the computer stops       the stand-in lacks it     `LastHeard`
 //! work at the door, then a return without line    the computer lacks it     `Elsewhere`
 //! ```
-//! What one browser reports holds for all of its unit. Workers repeat it, so a page that restarts learns it again.
+//! One browser's report applies to its whole unit. Service workers repeat their reports, so a restarted web app relearns them.
 
 use super::local::WAITING;
 use super::{Door, number_in};
@@ -14,34 +14,34 @@ use crate::when;
 use axum::http::HeaderMap;
 use std::collections::BTreeMap;
 
-/// A browser hears from its computer every two seconds, and the other nodes need a few more to miss it.
+/// Times this close count as equal: a browser hears from its server every two seconds, and peers need a few more to miss it.
 const SAME_MOMENT_MS: i64 = 10_000;
 
 #[derive(Default)]
 pub(super) struct Work {
-    /// By the name of the node. Only admitted browsers add one.
+    /// The newest report about each node, by node name. Only admitted browsers add entries.
     last_heard: BTreeMap<String, LastHeard>,
-    /// When a browser of this unit last saved a form through the door.
+    /// When a browser of this unit last saved a form through the gateway.
     saved_elsewhere_ms: i64,
-    /// This page has served its staff ever since its data was last current, so they had no reason to use the door.
+    /// This web app has served its staff ever since its data was last current, so they had no reason to use the gateway.
     has_served_throughout: bool,
 }
 
-/// What the computer of a visitor's unit last said of itself.
+/// The last state that a visitor's own server reported to the browser.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct LastHeard {
     at_ms: i64,
-    /// How many changes it held alone.
+    /// The number of changes that existed only on that server.
     pub(crate) waiting: u32,
-    /// It had contact with the network, and the browser found it out of service right afterwards.
+    /// The server was in contact with the cluster, and the browser found it out of service right afterwards.
     pub(super) saw_stop: bool,
 }
 
-/// Whether this unit's staff have saved work through the door that this computer lacks.
+/// Whether this unit's staff have saved work through the gateway that this server lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Elsewhere {
     Certainly,
-    /// The page was out of service, and the browser that saved may be closed.
+    /// The web app was out of service, and a browser that saved through the gateway may be closed and unable to report.
     Possibly,
 }
 
@@ -62,12 +62,12 @@ impl LastHeard {
         Self { at_ms, waiting, saw_stop: number_in(asked, "plantao-saw-stop") == Some(1) }
     }
 
-    /// A phone that has moved to mobile data also finds its computer silent. Only over the unit's own line does that mean a stop.
+    /// Clears `saw_stop`. A phone on mobile data also finds its server silent, so silence counts only from the unit's address.
     pub(super) fn without_stop(self) -> Self {
         Self { saw_stop: false, ..self }
     }
 
-    /// Whether a browser saw it hold nothing at the moment at which the network lost it.
+    /// Whether a browser saw the server's outbox empty at the moment when the cluster lost the server.
     pub(crate) fn stopped_empty(self, lost_ms: i64) -> bool {
         self.waiting == 0 && self.saw_stop && self.at_ms >= lost_ms.saturating_sub(SAME_MOMENT_MS)
     }
@@ -82,11 +82,11 @@ impl LastHeard {
 }
 
 impl Door {
-    /// The newest of all reports about this node.
+    /// Records `report`, and returns the newest report about this node.
     pub(super) fn last_heard(&self, node: String, report: LastHeard) -> LastHeard {
         let mut known = self.known();
         let newest = known.work.last_heard.entry(node).or_insert(report);
-        // The way through the door blurs the times. At the same moment, a count says most, and a browser that slept least.
+        // Gateway latency blurs the times. Among near-equal times, a report of waiting changes wins, then one that saw the stop.
         let weight = |heard: &LastHeard| match heard {
             LastHeard { waiting: 1.., .. } => heard.at_ms + SAME_MOMENT_MS,
             LastHeard { saw_stop: true, .. } => heard.at_ms + SAME_MOMENT_MS / 2,
@@ -120,14 +120,14 @@ mod tests {
     const ASLEEP: LastHeard = LastHeard { at_ms: LOST_MS - 60_000, ..WITNESS };
 
     #[test]
-    fn only_a_browser_that_saw_the_computer_stop_vouches_that_nothing_waits() {
+    fn only_a_browser_that_saw_the_server_stop_confirms_an_empty_outbox() {
         let others = [ASLEEP, WITNESS.without_stop(), LastHeard { waiting: 1, ..WITNESS }];
         assert!(WITNESS.stopped_empty(LOST_MS) && !others.iter().any(|heard| heard.stopped_empty(LOST_MS)));
         assert!(!LastHeard::of(&HeaderMap::new()).stopped_empty(LOST_MS));
     }
 
     #[test]
-    fn the_newest_report_holds_for_all_browsers_of_that_computer() {
+    fn newest_report_about_a_server_applies_to_all_its_browsers() {
         let door = Door::default();
         let report = |node: &str, heard| door.last_heard(node.to_owned(), heard);
         report("centro", WITNESS);

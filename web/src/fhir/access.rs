@@ -1,6 +1,6 @@
-//! Who is calling, and whose turn it is. Each program has its own queue, so that a flood slows down only its sender.
+//! Identifies the calling program and limits its concurrency. Each program has its own queue, so a flood slows only its sender.
 //!
-//! A remembered token grants nothing. It only chooses the queue and the defaults; the node checks the token in every call.
+//! A cached token grants nothing. It only selects the queue and the defaults; the node checks the token in every call.
 
 use super::issue::Issue;
 use super::program::{Program, Surroundings};
@@ -11,23 +11,23 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Requests of one program that run or wait.
+/// The limit on one program's running and queued requests.
 const UNDER_WAY_MAX: usize = 32;
 const WAIT_MAX: Duration = Duration::from_secs(20);
-/// After this time, the page asks again for a program's unit.
+/// After this time, the web app asks the node again for a program's unit.
 const FRESH: Duration = Duration::from_secs(5);
 const TOKENS_MAX: usize = 1_024;
 
 pub(crate) struct Access {
-    /// By the digest of a token.
+    /// The cached context of each token, by the token's digest.
     known: Mutex<HashMap<[u8; 32], Known>>,
     requests: Lanes,
-    /// Secrets and tokens that the node has yet to judge, by the program that they name.
+    /// Limits requests whose secret or token the node has yet to verify, by the program that they claim to be.
     pub(super) strangers: Lanes,
     pub(super) medium_bodies: Lanes,
-    /// Each takes up to 60 MiB for a moment.
+    /// Limits large request bodies, each of which briefly takes up to 60 MiB.
     pub(super) large_bodies: Lanes,
-    /// Each holds up to 7 MiB.
+    /// Limits downloads, each of which holds up to 7 MiB.
     pub(super) downloads: Lanes,
 }
 
@@ -91,7 +91,7 @@ impl Access {
     }
 }
 
-/// A program waits in its own lane first, so it never holds all the turns that programs share.
+/// A two-level concurrency limit. A program first waits in its own queue, so it never holds all the shared permits.
 pub(super) struct Lanes {
     own: Mutex<HashMap<Vec<u8>, Weak<Semaphore>>>,
     turns_of_each: usize,
@@ -99,7 +99,7 @@ pub(super) struct Lanes {
     advice: &'static str,
 }
 
-/// It ends when it is dropped.
+/// A permit of the program's queue and a shared permit. Dropping the value releases both.
 pub(super) type Turn = [OwnedSemaphorePermit; 2];
 
 impl Lanes {
@@ -111,7 +111,7 @@ impl Lanes {
         let busy =
             || Issue::new(429, "too many of your requests are under way, and this one was not done", self.advice);
         let Some(lane) = self.lane(program) else {
-            // A sender that repeats at once would keep the page busy with refusals.
+            // The refusal is delayed, because a client that retries at once would keep the web app busy.
             tokio::time::sleep(Duration::from_millis(200)).await;
             return Err(busy());
         };
@@ -123,7 +123,7 @@ impl Lanes {
         Ok([own, take(Arc::clone(&self.shared)).await.ok_or_else(others)?])
     }
 
-    /// `None` if it is full. Each request that runs or waits holds one reference.
+    /// Returns the program's semaphore, or `None` if its queue is full. Each running or queued request holds one reference.
     fn lane(&self, program: &[u8]) -> Option<Arc<Semaphore>> {
         let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
         own.retain(|_, lane| lane.strong_count() > 0);

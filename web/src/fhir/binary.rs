@@ -1,4 +1,4 @@
-//! The bytes of a file, one range at a time: plain, or in a `Binary` for a client that asks for FHIR.
+//! Streams a file one range at a time: as raw bytes, or inside a `Binary` for a client that asks for FHIR.
 
 use super::header;
 use super::issue::Issue;

@@ -10,9 +10,9 @@ use plantao_client::import::intake::fhir::Checked;
 use serde_json::json;
 use serde_json::value::RawValue;
 
-/// As many as a node takes in one call.
+/// The most entries that a node accepts in one call.
 const ENTRIES_MAX: usize = 256;
-/// Beyond this, the answer to a batch holds no further resources.
+/// Once the response to a batch exceeds this size, it includes no further resources.
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 
 pub(super) async fn answer(program: &Program, sent: Checked) -> Result<Reply, Issue> {
@@ -54,7 +54,7 @@ async fn batch(program: &Program, entries: Vec<Members>) -> Vec<String> {
     for entry in entries {
         let is_full = bytes > ANSWER_BYTES_MAX;
         let answer = match interaction(program, entry) {
-            // Each further entry would wait for its own timeout.
+            // Once the cluster is unavailable, the remaining entries fail at once. Each would otherwise wait for its own timeout.
             _ if is_network_lost => Err(Issue::unavailable()),
             Ok(asked) if is_full && !asked.is_write() => {
                 Err(Issue::new(413, "the answer is full", "ask for this in another batch"))

@@ -1,4 +1,4 @@
-//! Units, professionals and rooms. They are few, so the page reads a whole list and filters it.
+//! Units, professionals and rooms. They are few, so the web app reads a whole list and filters it.
 
 use super::issue::Issue;
 use super::program::Program;
@@ -38,7 +38,7 @@ pub(super) async fn read(program: &Program, kind: LabelKind, id: Id) -> Result<R
     found.map(|one| Reply::of(one.resource)).ok_or_else(Issue::not_found)
 }
 
-/// A program of one unit lists that unit's entries. It can read the others by id, because its bookings may name a guest.
+/// A program of one unit lists only that unit's entries. It can read others by id, as its bookings may name a guest professional.
 pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query: &Query) -> Result<Found, Issue> {
     let (id, words, page) = (query.id("_id", name, Some(kind))?, fold(&query.text("name")?), query.page()?);
     let mut found = all(program, kind).await?;
@@ -53,7 +53,7 @@ pub(super) async fn search(program: &Program, name: &str, kind: LabelKind, query
     Ok(Found { resources, next, total, ..Found::default() })
 }
 
-/// By id.
+/// Returns all entries of this kind, in the order of their ids.
 async fn all(program: &Program, kind: LabelKind) -> Result<Vec<Entry>, Issue> {
     let (cluster, read) = (&program.cluster, Some(LINEARIZABLE));
     let unit = |one: v1::Unit| {

@@ -1,4 +1,4 @@
-//! Why a request was not done, as an `OperationOutcome`.
+//! The reason why a request failed, rendered as an `OperationOutcome`.
 
 use super::reply::FHIR_JSON;
 use axum::http::{HeaderValue, StatusCode};
@@ -10,7 +10,7 @@ use plantao_message::code;
 use serde_json::{Value, json};
 
 const CODE_SYSTEM: &str = "urn:plantao:error";
-/// The status of each PLT code that has its own. The first code of a status also stands for this module's refusals.
+/// Maps HTTP statuses to PLT codes. The first code of a status is also the code of errors that this module creates.
 const STATUSES: [(u16, &[u32]); 9] = [
     (401, &[code::NO_SESSION]),
     (403, &[code::DENIED]),
@@ -41,7 +41,7 @@ pub(super) struct Issue {
     pub(super) code: u32,
     what: String,
     fix: String,
-    /// The member that it is about, or empty.
+    /// The path of the JSON member that caused the error, or empty.
     path: String,
 }
 
@@ -81,7 +81,7 @@ impl Issue {
         Self::new(422, format!("an update cannot change {member}"), fix)
     }
 
-    /// In a write, 404 would say that its address is wrong.
+    /// Turns 404 into 422 for an object that a write refers to, because 404 would say that the write's URL is wrong.
     pub(super) fn of_reference(self) -> Self {
         Self { status: if self.status == 404 { 422 } else { self.status }, ..self }
     }
@@ -181,7 +181,7 @@ impl IntoResponse for Issue {
         let headers: &[_] = match self.status {
             401 => &[("www-authenticate", "Bearer")],
             429 => &[("retry-after", "1")],
-            // The door leads a new connection to another unit.
+            // Closing the connection lets the gateway route the retry to another unit.
             503 | 504 => &[("retry-after", "1"), ("connection", "close")],
             _ => &[],
         };
@@ -198,7 +198,7 @@ mod tests {
     use plantao_client::error::Refusal;
 
     #[test]
-    fn a_file_that_the_cluster_cannot_take_yet_is_not_called_wrong() {
+    fn file_that_the_cluster_cannot_accept_yet_is_not_a_client_error() {
         let status = |code| {
             let refusal = Refusal {
                 text: Default::default(),

@@ -1,13 +1,13 @@
-//! The types that `/fhir` serves, and what each of them can do. The routes and `/metadata` both read this.
+//! The resource types that `/fhir` serves, and the interactions of each. The routes and `/metadata` both read this module.
 
 use plantao_client::id::LabelKind;
 use plantao_proto::fhir::RECORD_TYPES;
 use serde_json::{Value, json};
 
 const OAUTH_ADDRESSES: &str = "http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris";
-/// When this statement last changed.
+/// The date on which the capability statement last changed.
 const DATE: &str = "2027-01-02";
-/// The reference has the same list, and a test compares the two.
+/// The unsupported parts of FHIR. The reference manual has the same list, and a test compares the two.
 const LEFT_OUT: &str = include_str!("left_out.txt");
 
 #[derive(Clone, Copy)]
@@ -51,7 +51,7 @@ impl Type {
         !matches!(self.family, Family::Directory(_))
     }
 
-    /// The parameters of its search.
+    /// Returns the search parameters of this resource type.
     pub(super) fn filters(self) -> Vec<&'static str> {
         match self.family {
             Family::Patient => vec!["_id", "identifier", "name", "given", "family", "phone", "birthdate"],
@@ -151,7 +151,7 @@ pub(super) fn statement(base: &str) -> Value {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_reference_names_what_the_statement_leaves_out() {
+    fn reference_manual_lists_the_unsupported_fhir_features() {
         assert!(include_str!("../../../docs/integrate/fhir.md").contains(super::LEFT_OUT));
     }
 }

@@ -42,9 +42,9 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 const PATHS: [&str; 3] = ["/fhir", "/fhir/", "/fhir/{*path}"];
-/// Larger bodies wait for a turn.
+/// Larger request bodies must wait for a permit.
 const SMALL_BODY_BYTES_MAX: usize = 256 << 10;
-/// Most reports, which so never wait behind a scan.
+/// Most reports are below this size, so they never wait behind a large scan.
 const MEDIUM_BODY_BYTES_MAX: usize = 2 << 20;
 const FORM_BYTES_MAX: usize = 16 << 10;
 /// The largest file in Base64, with line breaks.
@@ -52,7 +52,7 @@ const BODY_BYTES_MAX: usize = 23 << 20;
 /// Enough for the largest body at 1 Mbit/s.
 const BODY_TIME_MAX: Duration = Duration::from_secs(200);
 const BODY_PAUSE_MAX: Duration = Duration::from_secs(15);
-/// Most clients read a refusal only after they have sent their whole body.
+/// The unread body of a refused request is drained for this long: most clients send it all before they read the response.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(2);
 const HEADERS: [(&str, &str); 3] = [
     ("cache-control", "no-store"),
@@ -145,7 +145,7 @@ fn nodes(app: &App) -> Result<Cluster, Issue> {
     }
 }
 
-/// Empty if it is absent. An unreadable condition must not count as none, so it is one that fits nothing.
+/// Returns a header, or "" if absent. Invalid UTF-8 becomes a value that matches nothing, so a precondition still fails.
 fn header<'a>(head: &'a Parts, name: &str) -> &'a str {
     head.headers.get(name).map_or("", |value| str::from_utf8(value.as_bytes()).unwrap_or("unreadable"))
 }
@@ -184,7 +184,7 @@ async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<
     Ok(tokio::task::block_in_place(|| Checked::new(&bytes))?)
 }
 
-/// Whether the body has ended within the limit.
+/// Reads the body up to `limit`, and returns whether the body ended within the limit.
 async fn read_up_to(body: &mut BodyDataStream, bytes: &mut Vec<u8>, limit: usize) -> Result<bool, Issue> {
     let read = async {
         while bytes.len() <= limit {

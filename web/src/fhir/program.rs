@@ -1,4 +1,4 @@
-//! The program that sent a request, and the questions that many routes ask in its name.
+//! The program that sent a request, and the reads that many routes make on its behalf.
 
 use super::issue::Issue;
 use axum::body::Bytes;
@@ -13,18 +13,18 @@ use plantao_proto::public::v1::selected::Content;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The most that a node gives.
+/// The largest page that a node returns.
 pub(super) const PAGE_MAX: u32 = 500;
 
 pub(super) struct Program {
-    /// Its calls carry the token.
+    /// A client whose calls carry the program's token.
     pub(super) cluster: Cluster,
     pub(super) surroundings: Arc<Surroundings>,
-    /// The address of `/fhir`, as this program names it.
+    /// The base URL of `/fhir`, as this program addresses it.
     pub(super) base: String,
 }
 
-/// What the requests of one token share for a few seconds.
+/// Context that is cached for a few seconds and shared by the requests of one token.
 pub(super) struct Surroundings {
     pub(super) program_id: Bytes,
     grant: v1::ProgramGrant,
@@ -45,11 +45,11 @@ impl Surroundings {
     }
 }
 
-/// An object as it is now.
+/// The current version of a stored object.
 #[derive(Clone)]
 pub(super) struct Stored {
     pub(super) content: Content,
-    /// 0 if it is not known.
+    /// The time of the last change, or 0 if unknown.
     pub(super) changed_ms: i64,
 }
 
@@ -58,7 +58,7 @@ fn largest_page() -> Option<v1::Page> {
 }
 
 impl Program {
-    /// `None` for a program of the whole network.
+    /// Returns the program's unit, or `None` if the program has access to the whole cluster.
     pub(super) fn unit(&self) -> Option<Bytes> {
         Some(self.surroundings.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
     }
@@ -72,14 +72,14 @@ impl Program {
         set.and_then(|zone| Zone::named(&zone.name)).unwrap_or_default()
     }
 
-    /// The clock of a search: that of the program's unit, or the one that most units have.
+    /// Returns the time zone for searches: that of the program's unit, or else the most common zone among the units.
     pub(super) fn own_zone(&self) -> Zone {
         let zones = &self.surroundings.zones;
         let commonest = || zones.iter().max_by_key(|one| zones.iter().filter(|other| other.name == one.name).count());
         self.zone(&self.unit().or_else(|| Some(commonest()?.unit_id.clone())).unwrap_or_default())
     }
 
-    /// The first page, for selections that are short.
+    /// Returns only the first page, so it suits only short selections.
     pub(super) async fn select(&self, selection: Selection) -> Result<Vec<v1::Selected>, Issue> {
         let request = v1::SelectRequest { selection: Some(selection), page: largest_page(), only_count: false };
         Ok(self.cluster.select(request).await?.objects)

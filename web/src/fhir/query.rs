@@ -1,4 +1,4 @@
-//! The parameters of a search. What this server does not understand it refuses, because an ignored filter returns too much.
+//! The parameters of a search. Unknown parameters are refused, because an ignored filter would return too much.
 
 use super::issue::Issue;
 use super::program::PAGE_MAX;
@@ -65,7 +65,7 @@ impl Query {
         self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
-    /// A size of 0 asks only for the total.
+    /// Returns the requested page. A size of 0 asks only for the total.
     pub(super) fn page(&self) -> Result<v1::Page, Issue> {
         let size = match (self.get("_summary"), self.get("_count")) {
             (Some("count"), _) => 0,
@@ -80,7 +80,7 @@ impl Query {
         Ok(v1::Page { size: size.min(PAGE_MAX), token: token.into() })
     }
 
-    /// This search at another page.
+    /// Returns the URL of another page of this search.
     pub(super) fn link(&self, address: &str, page: &[u8]) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.extend_pairs(self.0.iter().filter(|(name, _)| name != "_page"));
@@ -88,7 +88,7 @@ impl Query {
         format!("{address}?{}", query.finish()).trim_end_matches('?').to_owned()
     }
 
-    /// `SYSTEM|VALUE,VALUE`, where a backslash takes the meaning from the next character.
+    /// Parses `SYSTEM|VALUE,VALUE`, where a backslash escapes the next character.
     pub(super) fn tokens(&self, name: &str) -> Vec<v1::SearchToken> {
         let Some(mut rest) = self.get(name).map(str::chars) else { return Vec::new() };
         let (mut all, mut token) = (Vec::new(), v1::SearchToken::default());
@@ -112,7 +112,7 @@ impl Query {
         Ok(all.pop())
     }
 
-    /// Empty if it is absent.
+    /// Returns a text parameter, or an empty string if it is absent.
     pub(super) fn text(&self, name: &str) -> Result<String, Issue> {
         match self.token(name)?.unwrap_or_default() {
             v1::SearchToken { system: None, value } => Ok(value),
@@ -120,7 +120,7 @@ impl Query {
         }
     }
 
-    /// The id in a reference; empty if it is absent. Entries of the directory may be named by their `label`.
+    /// Returns the id in a reference parameter, or empty if absent. A unit, professional or room may also be named by its label.
     pub(super) fn id(&self, name: &str, kind: &str, label: Option<LabelKind>) -> Result<Bytes, Issue> {
         let text = self.text(name)?;
         match (referenced_id(&text, kind).unwrap_or(&text), label) {
@@ -132,7 +132,7 @@ impl Query {
         }
     }
 
-    /// Empty if the search names none.
+    /// Returns the id of the patient that the search names, or an empty id.
     pub(super) fn patient(&self) -> Result<Bytes, Issue> {
         match [self.id("patient", "Patient", None)?, self.id("subject", "Patient", None)?] {
             [one, other] | [other, one] if other.is_empty() || one == other => Ok(one),
@@ -148,7 +148,7 @@ impl Query {
         }
     }
 
-    /// The time that fits all values of a parameter.
+    /// Returns the time range that satisfies all values of a date parameter.
     pub(super) fn range(&self, name: &str, zone: &Zone) -> Result<Option<v1::TimeRange>, Issue> {
         let no_date = || {
             invalid(name, "is no date", "give 2027-03-01 or 2027-03-01T09:00:00-03:00, perhaps after ge, gt, le or lt")
@@ -205,7 +205,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn dates_narrow_each_other_on_the_clinics_clock() {
+    fn date_filters_intersect_in_the_clinics_time_zone() {
         let range =
             Query::parse("date=gt2027-02&date=le2027-03-02").unwrap().range("date", &Zone::default()).unwrap().unwrap();
         let expected =
@@ -217,7 +217,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(73), ..ProptestConfig::default() })]
 
         #[test]
-        fn no_filter_becomes_a_list_of_everybody(text in r"(name|given|family|phone|identifier|birthdate)=(ge|cpf|1980|-02|%20|[|,\\ é7]){0,5}") {
+        fn malformed_filter_never_selects_all_patients(text in r"(name|given|family|phone|identifier|birthdate)=(ge|cpf|1980|-02|%20|[|,\\ é7]){0,5}") {
             if let Ok(asked) = Query::parse(&text).and_then(|query| query.patients()) {
                 prop_assert_ne!(asked, v1::PatientSelection::default());
             }

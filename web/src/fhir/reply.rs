@@ -1,4 +1,4 @@
-//! A successful answer, alone or as an entry of a Bundle. Resources travel as text, so that decimals keep their digits.
+//! A successful response, alone or as an entry of a Bundle. Resources stay JSON text, so that decimals keep their digits.
 
 use super::program::{Program, Stored};
 use axum::body::{Body, Bytes};
@@ -18,7 +18,7 @@ pub(super) struct Reply {
     pub(super) resource: String,
     /// `TYPE/ID` and the version, if the resource is a stored one.
     stored: Option<(String, u32)>,
-    /// 0 if it is not known.
+    /// The time of the last change, or 0 if unknown.
     pub(super) changed_ms: i64,
 }
 
@@ -44,7 +44,7 @@ impl Reply {
         }
     }
 
-    /// Keeps `turn` until a large answer has left, so that a slow reader cannot pile them up.
+    /// Holds the permit `turn` until a large response is sent, so that a slow client cannot pile up responses in memory.
     pub(super) fn respond(self, base: &str, turn: impl Send + 'static) -> Response {
         let mut headers =
             vec![("content-type", FHIR_JSON.to_owned()), ("content-length", self.resource.len().to_string())];
@@ -69,7 +69,7 @@ impl Reply {
         jiff::Timestamp::from_millisecond(self.changed_ms).ok().filter(|_| self.changed_ms != 0)
     }
 
-    /// In the answer to a batch or a transaction.
+    /// Renders this reply as an entry in the response to a batch or a transaction.
     pub(super) fn entry(&self) -> String {
         let mut response = json!({ "status": self.status.to_string() });
         if let Some((path, version)) = &self.stored {
@@ -101,7 +101,7 @@ pub(super) fn bundle(mut members: Value, entries: &[String]) -> Reply {
     })
 }
 
-/// `object` has at least one member.
+/// Appends a member that is already JSON text. `object` must have at least one member.
 fn with_member(object: &Value, name: &str, json: &str) -> String {
     let mut text = object.to_string();
     text.pop();

@@ -1,4 +1,4 @@
-//! What a method and an address ask for, in a request or in an entry of a Bundle.
+//! Maps an HTTP method and a URL to a FHIR interaction, for a request or for an entry of a Bundle.
 
 use super::issue::Issue;
 use super::metadata::{Family, Type};
@@ -23,12 +23,12 @@ pub(super) struct Interaction {
 
 #[derive(Clone, Copy)]
 enum Route {
-    /// Clients follow a `Location`, which names a version.
+    /// A read may name a version, because clients follow the versioned URL in `Location`.
     Read(Type, Id, Option<u32>),
     Search(Type),
     Everything(Id),
     History,
-    /// Without an id, a POST.
+    /// A PUT if there is an id, and a POST otherwise.
     Write(Type, Option<Id>),
     Bundle,
 }
@@ -110,7 +110,7 @@ impl Interaction {
                 "give it a resource; send reads in a batch",
             ));
         };
-        // Some clients put the condition into the address, and some repeat the type before it.
+        // Some clients put the condition into the URL's query, and some prefix it with the resource type.
         let condition = if self.if_none_exist.is_empty() {
             self.query
         } else {

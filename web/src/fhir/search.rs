@@ -18,13 +18,13 @@ use plantao_proto::public::v1::select_request::Selection;
 use plantao_text::Lang;
 use serde_json::json;
 
-/// Clients take an empty page for the end, so the page skips so many of them.
+/// Clients take an empty page for the end of the results, so the web app skips up to this many empty pages.
 const EMPTY_PAGES_MAX: usize = 100;
 
-/// One page of an answer.
+/// One page of search results.
 #[derive(Default)]
 pub(super) struct Found {
-    /// `TYPE/ID` and the resource, which is empty if it is gone.
+    /// Each resource's `TYPE/ID` and JSON. The JSON is empty if the resource is gone.
     pub(super) resources: Vec<(String, String)>,
     pub(super) next: Bytes,
     pub(super) total: Option<u32>,
@@ -142,7 +142,7 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
         program.cluster.select(v1::SelectRequest { selection: Some(selection.clone()), page, only_count: size == 0 })
     };
     let mut page = ask(token).await?;
-    // A later time would skip what changed behind the cursor meanwhile.
+    // Use the first page's time. With a later time, a client would miss changes made behind the cursor meanwhile.
     let time = format_rfc3339(page.time_ms);
     for _ in 0..EMPTY_PAGES_MAX {
         if page.objects.is_empty() && page.incomplete_patient_ids.is_empty() && !page.next_page_token.is_empty() {
@@ -213,7 +213,7 @@ impl Found {
         if let Some(time) = &self.time {
             members["meta"] = json!({ "lastUpdated": time });
         }
-        // A follower applies every entry to its copy, so a warning must be none.
+        // A client that syncs from the history applies every entry to its copy, so warnings go into `meta` and not into an entry.
         if kind == "history" && !self.warnings.is_empty() {
             let gaps = self.warnings.iter().map(|text| json!({ "url": "urn:plantao:incomplete", "valueString": text }));
             members["meta"]["extension"] = gaps.collect();

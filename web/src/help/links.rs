@@ -5,7 +5,7 @@ use plantao_manual::CODES_PAGE;
 use plantao_text::codes;
 use std::fmt::Display;
 
-/// Each route and its section. A route that is not listed takes the section of the route above it.
+/// Maps each route to its section of the manual. An unlisted route takes the section of its parent path.
 const SECTIONS: &[(&str, &str)] = &[
     ("/", "equipe/posso-atender.html"),
     ("/acessos", "equipe/encarregado.html#ver-quem-acessou-os-dados-de-um-paciente"),
@@ -73,12 +73,12 @@ pub(crate) fn section_of(path: &str) -> String {
     format!("{ROOT}{}", nearest.map_or("", |(_, section)| *section))
 }
 
-/// `None` for a code that only a newer node knows.
+/// Returns the manual's URL for an error code, or `None` for a code that only a newer node knows.
 pub(crate) fn code_address(number: u32) -> Option<String> {
     codes::find(number).map(|_| format!("{ROOT}{CODES_PAGE}#plt-{number}"))
 }
 
-/// `PLT-nnnn` as HTML.
+/// Renders the error code `PLT-nnnn` as HTML.
 pub(crate) fn code_link(number: impl Display) -> String {
     with_code_links(format!("PLT-{number}"))
 }

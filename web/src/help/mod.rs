@@ -1,4 +1,4 @@
-//! The manual at `/ajuda` (`docs/contributing.md`). It needs no session, node or key, so a locked computer serves it too.
+//! The manual at `/ajuda` (`docs/contributing.md`). It needs no session, node or key, so a locked server serves it too.
 
 mod links;
 
@@ -22,7 +22,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 pub(crate) const ROOT: &str = "/ajuda/";
-/// Below [`ROOT`] like all that the help loads, because a locked computer and `door.js` treat only that path apart.
+/// The manual's assets are all below [`ROOT`], because a locked server and `door.js` exempt only that path.
 const ASSETS: [(&str, &[u8]); 3] = [
     ("style.css", include_bytes!("../../assets/style.css")),
     ("help.css", include_bytes!("../../assets/help.css")),
@@ -34,7 +34,7 @@ const TURN_TIME_MAX: Duration = Duration::from_secs(15);
 static FILES: OnceLock<Embedded> = OnceLock::new();
 static MANUAL: LazyLock<Manual> =
     LazyLock::new(|| manual_of(files().iter().map(|&(path, bytes)| (path.to_owned(), Cow::Borrowed(bytes))).collect()));
-/// Readers need no password, so together they get one thread, and none that the agenda uses.
+/// Readers need no password, so all of them share one thread, and never take a thread from the agenda.
 static TURN: Semaphore = Semaphore::const_new(1);
 
 #[derive(Template)]
@@ -64,14 +64,14 @@ async fn show(uri: Uri) -> Answer {
     let fields = Fields::parse(b"", uri.query().unwrap_or_default());
     let query: String = fields.get("busca").chars().take(QUERY_CHARS_MAX).collect();
     let Ok(Ok(turn)) = timeout(TURN_TIME_MAX, TURN.acquire()).await else { return Err(busy()) };
-    // The turn goes with the work, which continues if the browser hangs up.
+    // The blocking task holds the permit, because the task continues if the browser disconnects.
     let screen = spawn_blocking(move || (Screen::of(&path, query), turn).0).await.map_err(|_| busy())?;
     let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
     Ok((status, Html(screen.render()?)).into_response())
 }
 
 impl Screen {
-    /// The hits for staff, and the others.
+    /// Splits the search hits into those in the staff's pages and all others.
     fn groups(&self) -> (&[Hit], &[Hit]) {
         self.hits.split_at(self.hits.partition_point(|hit| hit.is_for_staff))
     }

@@ -1,4 +1,4 @@
-//! What a person decided about a file. The preview and the import itself run with the same choices.
+//! A person's decisions about an uploaded file. The preview and the import itself run with the same choices.
 
 use plantao_client::import::intake::{Corrections, Limits, MarkAnswer, Meaning, Options, Status, TableKind};
 use plantao_client::import::{Decision, HeldPatient, ImportOptions, MissingBookings};
@@ -6,34 +6,34 @@ use std::collections::BTreeMap;
 
 #[derive(Clone, PartialEq, Default)]
 pub(crate) struct Choices {
-    /// The short name of the unit that gets the rows which name none.
+    /// The short name of the unit that receives the rows that name no unit.
     pub(crate) unit: String,
-    /// Empty for a source without a name.
+    /// The name of the source, or empty if it has none.
     pub(crate) source: String,
     pub(crate) is_update: bool,
     pub(crate) allows_encaixes: bool,
     pub(crate) trusts_export: bool,
     pub(crate) missing: MissingBookings,
-    /// By the name of the table; `None` leaves it out.
+    /// The kind of each table, by table name. `None` skips the table.
     pub(crate) kinds: BTreeMap<String, Option<TableKind>>,
-    /// By the name of the table, like the next.
+    /// The answer about notes on cells, by table name. `struck` has the answer about struck-through rows.
     pub(crate) notes: BTreeMap<String, MarkAnswer>,
     pub(crate) struck: BTreeMap<String, MarkAnswer>,
-    /// By the name of the table and the source's word.
+    /// The meaning of each status word, by table name and the source's word.
     pub(crate) statuses: BTreeMap<(String, String), Status>,
-    /// By the name of the table and the index of the column.
+    /// The meaning of each column, by table name and column index.
     pub(crate) meanings: BTreeMap<(String, usize), Option<Meaning>>,
-    /// A report no longer lists a patient who is decided, so the pair is kept here to be shown again.
+    /// The decisions about held patients. A new report omits a decided patient, so the patient is kept here to be shown again.
     pub(crate) decided: Vec<(HeldPatient, Decision)>,
 }
 
 impl Choices {
-    /// Whether both lead to the same patients under the same ids.
+    /// Whether both sets of choices produce the same patients with the same ids.
     pub(crate) fn reads_like(&self, other: &Self) -> bool {
         (&self.source, &self.kinds, &self.meanings) == (&other.source, &other.kinds, &other.meanings)
     }
 
-    /// `earlier` is what the network remembers of the source.
+    /// Returns the options for reading the file. `earlier` has the corrections that the cluster has stored for the source.
     pub(super) fn reading(&self, earlier: Corrections) -> Options {
         let mut corrections = Corrections::default().over(earlier);
         for (table, kind) in &self.kinds {

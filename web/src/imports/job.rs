@@ -1,4 +1,4 @@
-//! One uploaded file on its way into the network.
+//! The import of one uploaded file into the cluster.
 //!
 //! ```text
 //! Preview ─► Previewed ─ confirm ─► Recheck ─ the same ─► Write ─► Done
@@ -31,7 +31,7 @@ pub(crate) struct Job {
 
 #[derive(Clone)]
 pub(crate) struct State {
-    /// Grows whenever work begins or is stopped. A form or a thread that has an older one changes nothing.
+    /// The revision grows whenever work starts or is stopped. A form or a thread with an older revision changes nothing.
     pub(crate) revision: u32,
     pub(crate) choices: Arc<Choices>,
     pub(crate) stage: Stage,
@@ -41,7 +41,7 @@ pub(crate) struct State {
 #[derive(Clone)]
 pub(crate) enum Stage {
     Working(Step, Advance),
-    /// With `has_changed`, the person had confirmed another preview, and nothing was written.
+    /// The preview is ready. With `has_changed`, the person had confirmed a different preview, and nothing was written.
     Previewed {
         report: Arc<ImportReport>,
         has_changed: bool,
@@ -53,14 +53,14 @@ pub(crate) enum Stage {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Step {
     Preview,
-    /// The dry run once more, because the network may have changed since the preview.
+    /// A second dry run, because the cluster's data may have changed since the preview.
     Recheck,
     Write,
 }
 
 #[derive(Clone, Copy)]
 pub(crate) enum Advance {
-    /// Other jobs have all turns.
+    /// The job is queued, because other jobs hold all permits.
     Waiting,
     Reading,
     Rows {
@@ -81,7 +81,7 @@ impl Job {
         self.state.borrow().clone()
     }
 
-    /// Waits a moment for the work to end, so that a small file needs no page of progress.
+    /// Waits up to `patience` for the work to end, so that a small file needs no progress page.
     pub(crate) async fn state_within(&self, patience: Duration) -> State {
         let mut changes = self.state.subscribe();
         drop(tokio::time::timeout(patience, changes.wait_for(|state| !state.stage.is_working())).await);
@@ -93,7 +93,7 @@ impl Job {
         self.begin(seen_revision, Work { choices: Arc::new(choices), cluster, confirmed: None });
     }
 
-    /// Imports what the preview of this revision showed. A second click finds a newer revision, and does nothing.
+    /// Imports the data that this revision's preview showed. A second click finds a newer revision, and does nothing.
     pub(crate) fn confirm(self: &Arc<Self>, seen_revision: u32, cluster: Cluster) {
         if let State { choices, stage: Stage::Previewed { report, .. }, .. } = self.state() {
             self.begin(seen_revision, Work { choices, cluster, confirmed: Some(report) });
@@ -109,7 +109,7 @@ impl Job {
         });
     }
 
-    /// The rows of one table that did not go in, as a CSV file. `rows` has their lines and reasons.
+    /// Returns the refused rows of one table as a CSV file. `rows` has their line numbers and reasons.
     pub(crate) async fn refused_rows(
         &self,
         cluster: &Cluster,
@@ -186,7 +186,7 @@ impl Run {
                 return false;
             }
             (state.stage, state.used) = (stage, Instant::now());
-            // Nobody waits for each row.
+            // Wake waiters only when the work ends, and not for each row's progress.
             !state.stage.is_working()
         });
     }
@@ -205,7 +205,7 @@ impl Stage {
         matches!(self, Self::Working(..))
     }
 
-    /// Whether it is writing, or about to.
+    /// Whether the job is writing, or about to write.
     pub(crate) const fn is_confirmed(&self) -> bool {
         matches!(self, Self::Working(Step::Recheck | Step::Write, _))
     }

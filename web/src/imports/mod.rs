@@ -1,7 +1,7 @@
 //! The files that people are importing. Each is a [`Job`], which belongs to one session and lives only in this process.
 //!
-//! A restart forgets all jobs and loses nothing: the network lists what an import wrote, and the same file imported again
-//! adds only the rest.
+//! A restart forgets all jobs and loses nothing: the cluster records the items that an import wrote, and importing the same file
+//! again adds only the rest.
 
 mod choices;
 mod job;
@@ -20,7 +20,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// A file is in memory while it is read, and the service may use 256 MiB in all.
 pub(crate) const FILE_BYTES_MAX: u64 = 16 << 20;
-/// One long import leaves room for another person's preview.
+/// Two jobs run at once, so that one long import leaves room for another person's preview.
 const WORKING_AT_ONCE: usize = 2;
 const JOBS_MAX: usize = 8;
 /// A job that nobody has looked at for this long is forgotten, unless it is working.
@@ -28,7 +28,7 @@ const LIFETIME: Duration = Duration::from_secs(60 * 60);
 const SWEEP_PAUSE: Duration = Duration::from_secs(60);
 
 pub(crate) struct Imports {
-    /// The oldest first, and at most one for each session.
+    /// The jobs, oldest first. Each session has at most one.
     jobs: Mutex<Vec<Arc<Job>>>,
     /// Reading a file and undoing an import each take one permit.
     turns: Arc<Semaphore>,
@@ -45,7 +45,7 @@ impl Imports {
         self.turns.available_permits() < WORKING_AT_ONCE
     }
 
-    /// For work that a request waits for, and that therefore cannot queue.
+    /// Takes a permit or fails at once, for work that cannot queue because a request waits for it.
     pub(crate) fn try_turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
         Arc::clone(&self.turns).try_acquire_owned().map_err(|_| {
             let what = "Este computador está ocupado com outras importações.";
@@ -86,7 +86,7 @@ impl Imports {
         self.jobs().iter().find(|job| job.session == session).cloned()
     }
 
-    /// Only for the session that sent the file.
+    /// Returns the job only to the session that uploaded its file.
     pub(crate) fn get(&self, id: Id, session: &str) -> Option<Arc<Job>> {
         self.of_session(session).filter(|job| job.id == id).inspect(|job| job.touch())
     }
@@ -100,12 +100,12 @@ impl Imports {
         self.forget(|job| matches!(job.state().stage, Stage::Done(report) if report.id == Some(import)));
     }
 
-    /// Before the process ends, which would otherwise wait for the threads that read files.
+    /// Discards all jobs at shutdown. The process would otherwise wait for the threads that read files.
     pub(crate) fn discard_all(&self) {
         self.forget(|_| true);
     }
 
-    /// Never returns.
+    /// Periodically drops idle jobs. Never returns.
     pub(crate) async fn sweep(&self) {
         loop {
             tokio::time::sleep(SWEEP_PAUSE).await;

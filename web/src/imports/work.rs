@@ -20,7 +20,7 @@ type OnAdvance<'a> = &'a (dyn Fn(Step, Advance) + Send + Sync);
 pub(super) struct Work {
     pub(super) choices: Arc<Choices>,
     pub(super) cluster: Cluster,
-    /// The preview that the person confirmed. Without one, nothing is written.
+    /// The preview that the person confirmed. If it is `None`, nothing is written.
     pub(super) confirmed: Option<Arc<ImportReport>>,
 }
 
@@ -71,7 +71,7 @@ impl Work {
     }
 }
 
-/// What people have said about the tables of this source before.
+/// Returns the corrections that people made to this source's tables in earlier imports.
 pub(super) async fn remembered(cluster: &Cluster, choices: &Choices) -> Result<Corrections, Problem> {
     Ok(Importer::new(cluster).with(choices.writing()).remembered_corrections().await?)
 }
@@ -87,7 +87,7 @@ pub(super) fn write_refused(
     Ok(table)
 }
 
-/// Whether two dry runs promise the same: the same counts, and the same doubts about who is who.
+/// Whether two dry runs have the same counts and the same doubts about patients' identities.
 fn is_same(one: &ImportReport, other: &ImportReport) -> bool {
     let tallies = |it: &ImportReport| {
         let places = [it.organizations, it.practitioners, it.locations];
@@ -103,7 +103,7 @@ fn open(file: &Received, choices: &Choices, earlier: Corrections) -> Result<Expo
     })
 }
 
-/// The readers need a plain file, and the disk must hold only the encrypted spool.
+/// Copies the upload to an in-memory file. The readers need a plaintext file, and the disk must hold only the encrypted spool.
 fn in_memory(file: &Received) -> io::Result<File> {
     let mut plain = File::from(memfd_create("import", MemfdFlags::CLOEXEC)?);
     let bytes = file.source.bytes();

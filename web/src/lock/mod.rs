@@ -1,10 +1,10 @@
-//! The page of a locked computer (`docs/decisions/security.md`). Its own key is in the box, so it can call no node until that opens.
+//! The web app on a locked server (`docs/decisions/security.md`). Its key is in the locked key store, so it can call no node.
 //!
 //! ```text
 //! Closed ── the key appears ─► Opening ── a node answers ─► Open
 //! └───── `screen` answers every request with 503 ─────┘     the usual pages, and `screen` checks a card
 //! ```
-//! The help opens in every phase.
+//! The manual is available in every phase.
 
 mod screen;
 
@@ -30,14 +30,14 @@ use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 use tower::ServiceExt as _;
 
-/// `door.js` sends nothing at or below this path through the door.
+/// `door.js` never sends a request at or below this path through the gateway.
 pub(crate) const CARD_PATH: &str = "/cartao";
-/// On each answer of a locked computer: nothing was done. A worker passes it on to the stand-in, for the banner.
+/// A locked server sets this header: it executed nothing. The service worker forwards it for the serving unit's banner.
 pub(crate) const LOCKED: &str = "plantao-locked";
 const ASK_EVERY: Duration = Duration::from_millis(500);
-/// The node starts after the box has opened. For this long, that is no reason to call IT.
+/// The node starts after the key store is unlocked. For this long, a silent node is no reason to call IT.
 const NODE_START_MAX: Duration = Duration::from_secs(30);
-/// The service tries one card at a time.
+/// The longest wait for the permit to try an unlock code. The service tries one code at a time.
 const TURN_TIME_MAX: Duration = Duration::from_secs(15);
 const CSS: &str = "text/css; charset=utf-8";
 const STYLE: &str = include_str!("../../assets/style.css");
@@ -45,7 +45,7 @@ const STYLE: &str = include_str!("../../assets/style.css");
 pub(crate) struct Lock {
     options: Arc<Options>,
     phase: watch::Sender<Phase>,
-    /// The usual pages, by [`Scheme`].
+    /// The routers of the unlocked web app, indexed by [`Scheme`].
     pages: OnceLock<[Router; 2]>,
     attempts: Attempts,
     turn: Arc<Semaphore>,
@@ -53,10 +53,10 @@ pub(crate) struct Lock {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// `None` if `plantaod unlock` does not answer.
+    /// The server is locked for this reason. `None` if `plantaod unlock` does not answer.
     Closed(Option<Closure>),
     Opening,
-    /// Also of a computer without a lock.
+    /// The server is unlocked, or has no lock.
     Open,
 }
 
@@ -80,7 +80,7 @@ impl Lock {
         matches!(self.phase(), Phase::Closed(_))
     }
 
-    /// Follows the reason until the page's key is there.
+    /// Waits until the web app's key appears, and meanwhile polls the reason why the server is locked.
     pub(crate) async fn wait_for_key(&self) {
         crate::log(format_args!(
             "this server is locked; type its unlock code at {}{CARD_PATH}",
@@ -98,7 +98,7 @@ impl Lock {
         crate::log(format_args!("this server is unlocked"));
     }
 
-    /// From its return on, these routers answer.
+    /// Installs the routers of the unlocked web app. They answer all requests once this function returns.
     pub(crate) async fn hand_over(&self, mut sight: watch::Receiver<Sight>, plain: Router, secure: Router) {
         if self.phase() != Phase::Open {
             drop(timeout(NODE_START_MAX, sight.wait_for(|sight| sight.standing != Standing::Down)).await);
@@ -107,7 +107,7 @@ impl Lock {
         self.phase.send_replace(Phase::Open);
     }
 
-    /// What a listener serves. It chooses for each request, because a browser keeps its connection when the box opens.
+    /// Returns a listener's router. It checks the phase on each request, because a browser's connection outlasts the unlocking.
     pub(crate) fn front(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
         let (lock, closed) = (Arc::clone(self), self.closed_routes(scheme, root_pem));
         Router::new().fallback(async move |request: Request| {
@@ -117,7 +117,7 @@ impl Lock {
         })
     }
 
-    /// The form with all that it loads.
+    /// Returns the routes of the unlock code's form and of its assets.
     pub(crate) fn card_routes<S: Clone + Send + Sync + 'static>(self: &Arc<Self>, scheme: Scheme) -> Router<S> {
         Router::new()
             .route(CARD_PATH, get(screen::show).post(screen::take_card))
@@ -128,11 +128,11 @@ impl Lock {
     }
 
     fn closed_routes(self: &Arc<Self>, scheme: Scheme, root_pem: Option<String>) -> Router {
-        // A browser keeps its worker when `/door.js` fails, as it does here.
+        // `/door.js` fails on a locked server, so a browser keeps its current service worker.
         let mut pages = self.card_routes(scheme).route("/style.css", asset(CSS, STYLE)).fallback(screen::show);
         pages = pages.merge(help::routes::<(Arc<Self>, Scheme)>());
         if let Some(pem) = root_pem {
-            // The card may have to be typed on a device that is new here.
+            // Offer the root certificate, because the unlock code may have to be typed on a device that does not trust it yet.
             let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];
             pages = pages.route("/raiz.crt", get((headers, pem)));
         }
@@ -150,7 +150,7 @@ impl Lock {
             .with_state((Arc::clone(self), scheme))
     }
 
-    /// The turn goes with the work, which continues if the browser hangs up.
+    /// Tries an unlock code. The blocking task holds the permit, because the task continues if the browser disconnects.
     async fn try_card(&self, folder: KeyFolder, typed: String) -> io::Result<CardVerdict> {
         let turn = timeout(TURN_TIME_MAX, Arc::clone(&self.turn).acquire_owned()).await?;
         spawn_blocking(move || (folder.try_card(&typed), turn).0).await?
@@ -160,7 +160,7 @@ impl Lock {
         *self.phase.borrow()
     }
 
-    /// Read each time, because `plantaod lock` may change it under a running page.
+    /// Reads the key folder on each call, because `plantaod lock` may change it while the web app runs.
     fn folder(&self) -> Option<KeyFolder> {
         KeyFolder::of(&self.options.credentials().key)
     }

@@ -1,4 +1,4 @@
-//! *Computador trancado*, and the form that takes the unit's card. No answer and no line of the log repeats what was typed.
+//! *Computador trancado*, and the form for the unit's unlock code. The typed code appears in no response and in no log line.
 
 use super::{CARD_PATH, Lock, Phase, Scheme};
 use crate::call::{Answer, FORM_MAX};
@@ -20,9 +20,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
-/// Several times a card with all its spaces.
+/// Several times the length of an unlock code with all its spaces.
 const TYPED_BYTES_MAX: usize = 256;
-/// [`Lock::wait_for_key`] sees an opening well within this time.
+/// [`Lock::wait_for_key`] notices an unlocked key store well within this time.
 const NOTICE_TIME_MAX: Duration = Duration::from_secs(3);
 
 #[derive(Template)]
@@ -32,13 +32,13 @@ struct Screen {
     has_lock: bool,
     is_inside: bool,
     is_secure: bool,
-    /// Of the form.
+    /// The URL of the unlock code's form.
     address: String,
     name: String,
     contact: String,
     problem: Option<Problem>,
     is_right: bool,
-    /// The page does not move on by itself, because somebody has to read that a form was not saved.
+    /// The page does not reload by itself, because somebody has to read that a form was not saved.
     stays: bool,
 }
 
@@ -66,7 +66,7 @@ pub(super) async fn take_card(State((lock, scheme)): State<(Arc<Lock>, Scheme)>,
         Ok(CardVerdict::Opened | CardVerdict::Right) => {
             let mut phase = lock.phase.subscribe();
             drop(timeout(NOTICE_TIME_MAX, phase.wait_for(|phase| !matches!(phase, Phase::Closed(_)))).await);
-            // After a redirect, the browser's history cannot send the card again.
+            // After a redirect, the browser's history cannot submit the unlock code again.
             return Ok(Redirect::to(&format!("{CARD_PATH}?aberto")).into_response());
         }
         Ok(CardVerdict::Mistyped) => {
@@ -96,7 +96,7 @@ async fn judge(lock: &Lock, screen: &Screen, head: &Parts, body: Body) -> Result
     let Ok(Ok(body)) = timeout(FORM_MAX.1, to_bytes(body, FORM_MAX.0)).await else {
         return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
     };
-    // A card in the address does not count: it would stay in the browser's history.
+    // An unlock code in the URL is ignored, because it would stay in the browser's history.
     let typed = Fields::parse(&body, "").get("cartao").to_owned();
     if !(1..=TYPED_BYTES_MAX).contains(&typed.len()) {
         return Ok(CardVerdict::Mistyped);
@@ -131,7 +131,7 @@ impl Screen {
         Ok((self.problem.as_ref().map_or(usual, |problem| problem.status), Html(self.render()?)).into_response())
     }
 
-    /// Tone and title.
+    /// Returns the heading's CSS class and title.
     const fn heading(&self) -> (&'static str, &'static str) {
         match self.phase {
             Phase::Closed(_) => ("bad", "Computador trancado"),
@@ -141,7 +141,7 @@ impl Screen {
         }
     }
 
-    /// Why, and what to do. The internet learns neither the reason nor whether an open computer has a lock.
+    /// Returns the cause and the next step. Outside clients learn neither the cause nor whether an unlocked server has a lock.
     fn sentences(&self) -> [String; 2] {
         match self.phase {
             Phase::Opening => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],

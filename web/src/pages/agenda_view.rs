@@ -1,4 +1,4 @@
-//! Which part of the agenda a page shows, and the way back to it after a change.
+//! The part of the agenda that a page shows, and the URL that returns to it after a change.
 
 use crate::fields::Fields;
 use crate::problem::Problem;
@@ -14,7 +14,7 @@ pub(super) struct View {
     pub(super) day: Date,
     pub(super) is_week: bool,
     pub(super) by_room: bool,
-    /// One professional or room alone.
+    /// If set, the agenda shows only this professional or room.
     pub(super) only: Option<Id>,
 }
 
@@ -34,7 +34,7 @@ impl View {
         Self { day, is_week, by_room, only: fields.get("de").parse().ok() }
     }
 
-    /// The value of `vista`.
+    /// Encodes the view as the value of the field `vista`.
     pub(super) fn token(self) -> String {
         format!("{}_{}_{}", self.span(), self.by(), self.only_text())
     }
@@ -43,7 +43,7 @@ impl View {
         self.href_of(&self.day.to_string())
     }
 
-    /// Without a day, the address opens today, also tomorrow.
+    /// Returns the view's URL for `day`. With an empty `day`, the URL always opens the current day.
     pub(super) fn href_of(self, day: &str) -> String {
         let mut href = format!("/agenda?dia={day}");
         if self.is_week {
@@ -56,7 +56,7 @@ impl View {
         href
     }
 
-    /// Keeps the receipt, and returns the address at which this view shows it.
+    /// Stores the receipt, and returns the URL at which this view shows it.
     pub(super) fn confirm(self, visit: &Visit, receipt: Receipt) -> Result<String, Problem> {
         Ok(format!("{}&feito={}", self.href(), keep_receipt(visit, receipt)?))
     }
@@ -81,7 +81,7 @@ impl View {
         Self { is_week: true, ..self }
     }
 
-    /// Rooms for professionals, and the other way round.
+    /// Switches the view between professionals and rooms.
     pub(super) const fn turned(self) -> Self {
         Self { by_room: !self.by_room, only: None, ..self }
     }
@@ -103,7 +103,7 @@ impl View {
     }
 }
 
-/// Returns the value of the field `feito` that shows it.
+/// Stores the receipt, and returns the value of the field `feito` that shows it.
 pub(super) fn keep_receipt(visit: &Visit, receipt: Receipt) -> Result<Id, Problem> {
     let id = Id::random().map_err(Error::Randomness)?;
     let receipt = Receipt { is_provisional: visit.is_change_provisional(), ..receipt };
@@ -111,7 +111,7 @@ pub(super) fn keep_receipt(visit: &Visit, receipt: Receipt) -> Result<Id, Proble
     Ok(id)
 }
 
-/// The receipt that the field `feito` names, unless it has expired. That of a provisional change ends with its delivery.
+/// Returns the receipt that the field `feito` names, unless expired. A provisional change's receipt expires on delivery.
 pub(super) fn receipt(visit: &Visit) -> Option<Arc<Receipt>> {
     let receipt = visit.call.app.receipts.get(visit.call.fields.get("feito").parse().ok()?, &visit.person.id);
     receipt.filter(|receipt| !(receipt.is_provisional && visit.call.sight.is_settled()))
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_view_survives_its_address_and_its_token() {
+    fn view_round_trips_through_its_url_and_its_token() {
         let day = Date::constant(2026, 12, 22);
         let plain = View { day, is_week: false, by_room: false, only: None };
         for view in [plain, View { only: Some(Id::from_bytes([7; 16])), ..plain.turned().as_week() }] {

@@ -1,4 +1,4 @@
-//! *O que foi feito aqui*: all that people changed in this unit since a time, as a list to print and to copy back into the
+//! *O que foi feito aqui*: all changes made in this unit since a given time, as a list to print and to copy back into the
 //! clinic's own software.
 //!
 //! `ListUnitChanges` names the objects from the audit trail, and gives no content. This page opens them with the usual audited
@@ -23,7 +23,7 @@ use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// In the order in which they must be copied: a booking needs its patient.
+/// The sections are in the order in which staff must copy them, because a booking needs its patient.
 const SECTIONS: [&str; 3] = ["Cadastros", "Agenda", "Prontuários"];
 
 #[derive(Template)]
@@ -36,7 +36,7 @@ struct Page<'a> {
 
 struct List {
     since: String,
-    /// Only those that have something.
+    /// The non-empty sections, each with its title.
     sections: Vec<(&'static str, Vec<Row>)>,
     hidden: u32,
 }
@@ -47,7 +47,7 @@ struct Row {
     href: String,
     deed: String,
     details: Vec<String>,
-    /// When, and by whom.
+    /// The time and the author of the change.
     signature: String,
     is_provisional: bool,
 }
@@ -83,7 +83,7 @@ async fn read(visit: &Visit) -> Result<List, Problem> {
     let mut sections = SECTIONS.map(|title| (title, Vec::new()));
     for (change, last) in found.changes.iter().zip(&lasts) {
         let patient = patients.get(&last.patient_id);
-        // The trail has a merge once for each of its registrations.
+        // The audit trail lists a merge once for each of its registrations.
         if last.action == "merge" && !merges.insert(last.at_ms) {
             continue;
         }
@@ -108,7 +108,7 @@ async fn read(visit: &Visit) -> Result<List, Problem> {
     Ok(List { since: visit.zone.moment(since_ms), sections, hidden: found.hidden })
 }
 
-/// Leaves out a booking that went to a unit which this person cannot read.
+/// Reads the histories of the changed bookings. Omits a booking that moved to a unit which this person cannot read.
 pub(super) async fn histories_of(visit: &Visit, changes: &[v1::Change]) -> Result<BTreeMap<Bytes, History>, Problem> {
     let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
     let (ids, mut found) = (Vec::from_iter(of_bookings.map(|one| one.object_id.clone())), BTreeMap::new());

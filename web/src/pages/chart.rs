@@ -31,9 +31,9 @@ use plantao_message::code;
 use plantao_proto::public::v1;
 
 const VISITS: Wanted = Wanted { coming: 4, past: 0, has_cancelled: false };
-/// The clocks of a browser's user and of this computer may differ by this much.
+/// A note's time may lie this far in the future, because the user's clock and this server's may differ.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
-/// For how long a note that is sent again keeps the time of its first sending.
+/// For this long, a resubmitted note keeps the time of its first submission.
 const SENT_MS_MAX: i64 = 60 * 60_000;
 
 #[derive(Template)]
@@ -47,7 +47,7 @@ struct Chart<'a> {
     top: Top,
     warns_of_merge: bool,
     version: String,
-    /// The id of the record that a denial would be.
+    /// The record id to use if the person records "no known allergy".
     new_denial: String,
     held: Held,
     other_data: InChart,
@@ -65,7 +65,7 @@ struct Closed<'a> {
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
-    // A second address of the photographs, which `expected.pages` of the released sets promises.
+    // This alternative URL for the photographs must keep working, because `expected.pages` of the released sets lists it.
     if visit.call.fields.get("ver") == "imagens" {
         return super::photos::show(visit).await;
     }
@@ -122,7 +122,7 @@ async fn open(visit: &Visit) -> Answer {
     visit.page("Pacientes", &page)
 }
 
-/// The open chart sends a note or a denial of allergies, and the closed one the reason of an emergency.
+/// Saves a note or a denial of allergies from an open chart, or the reason for emergency access from a closed chart.
 pub(super) async fn save(mut visit: Visit) -> Answer {
     let is_note = visit.call.fields.all("texto").next().is_some() || visit.call.fields.has("nega");
     let changed = if is_note { visit.change(write(&visit)).await } else { visit.change(declare(&visit)).await };
@@ -145,7 +145,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     if fields.has("nega") {
         add_denial(visit).await?;
     } else if fields.has("texto") || !fields.has("concluir") {
-        // A visit whose note was saved earlier ends without another one.
+        // No note is added if the form only finishes an appointment, whose note may have been saved earlier.
         add_note(visit).await?;
     }
     if fields.has("concluir") {
@@ -158,7 +158,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(next)
 }
 
-/// `document` gets the patient's id and the time.
+/// Builds a new record. The callback `document` receives the patient's id and the record's time.
 fn new_record(
     visit: &Visit,
     record_id: Bytes,
@@ -202,7 +202,7 @@ async fn add_note(visit: &Visit) -> Result<(), Problem> {
         Err(error) if error.code() != Some(code::ALREADY_EXISTS) => return Err(error.into()),
         _ => {}
     }
-    // The form was sent before. That is a success only if the chart has this very text.
+    // The form was submitted before. The retry counts as a success only if the stored note has exactly this text.
     visit.catch_up().await;
     let first = visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version: 1 }).await?;
     let is_same_kind = first.head.is_some_and(|head| head.kind == note.kind() && head.patient_id == patient.to_wire());
@@ -212,11 +212,11 @@ async fn add_note(visit: &Visit) -> Result<(), Problem> {
     Err(Problem::id_in_use())
 }
 
-/// Now, or the earlier time of a note that is copied in from paper.
+/// Returns the note's time: the current time, or the earlier time typed for a note that is copied in from paper.
 fn authored_ms(visit: &Visit) -> Result<i64, Problem> {
     let (fields, now) = (&visit.call.fields, when::now_ms());
     if !fields.has("data") && !fields.has("horario") {
-        // The worker may send a note to two units. With the time of the click, both store the same one.
+        // The service worker may send a note to two units. Using the time of the click makes both store an identical record.
         return Ok(fields
             .parsed::<i64>("enviado")
             .ok()

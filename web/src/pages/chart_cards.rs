@@ -13,7 +13,7 @@ use plantao_proto::public::v1::list_files_request::Of;
 use plantao_proto::public::v1::{self, Purpose};
 
 const SHOWN: usize = 3;
-/// A page leaves withdrawn files out after counting them.
+/// More files are requested than shown, because the node drops withdrawn files only after it has filled the page.
 const ASKED: u32 = 8;
 const PURPOSES: [(Purpose, &str); 3] = [
     (Purpose::ClinicalImages, "Fotos para tratamento"),
@@ -34,7 +34,7 @@ pub(super) struct Cards<'a> {
 }
 
 struct Newest {
-    /// Each with whether it may be opened.
+    /// The files, each with whether this person may open it.
     files: Vec<(v1::Image, bool)>,
     has_more: bool,
 }
@@ -70,7 +70,7 @@ impl<'a> Cards<'a> {
         sharing.max_by_key(|one| (one.valid_from_ms, !one.revoked)).is_some_and(|newest| newest.revoked)
     }
 
-    /// Label, state and tone. `None` if the consents could not be read.
+    /// Returns the label, state and CSS class for each purpose of consent. `None` if the consents could not be read.
     fn terms(&self) -> Option<Vec<(&'static str, &'static str, &'static str)>> {
         let (consents, now) = (self.consents.as_ref()?, when::now_ms());
         let holds = |one: &v1::Consent| {

@@ -1,4 +1,4 @@
-//! The top of a chart: the answer about allergies, what the chart may lack, and the medicines in one line.
+//! The top of a chart: the allergy status, warnings that the chart may be incomplete, and the medicines in one line.
 
 use super::held::Held;
 use super::other_data::{InChart, is_mark};
@@ -16,18 +16,18 @@ use plantao_proto::fhir::ALLERGY;
 use plantao_proto::public::v1::{self, GapKind};
 use std::collections::BTreeSet;
 
-/// The kinds of records that stand at the top whatever their age, each with its word. If a chart has too many, the last kinds are cut.
+/// The record kinds that stay at the top whatever their age, with their labels. If a chart has too many, the last kinds are cut.
 pub(super) const PINNED: [(&str, &str); 4] =
     [(ALLERGY, "Alergia"), ("Flag", "Atenção"), MEDICINE_KINDS[0], MEDICINE_KINDS[1]];
 const HEADS_PER_PAGE: u32 = 500;
 
 #[derive(Default)]
 pub(super) struct Top {
-    /// Allergies and warnings, each with its word.
+    /// Allergies and warnings, each with its label.
     pub(super) alerts: Vec<(&'static str, Entry)>,
-    /// The text of each, with the part of the page that has it.
+    /// Texts that may describe an allergy, each with the section of the page that contains it.
     pub(super) possible_allergies: Vec<(String, &'static str)>,
-    /// `None` if an allergy is listed.
+    /// The allergy status to show. `None` if an allergy is listed.
     pub(super) answer: Option<AllergyAnswer>,
     pub(super) denial_id: String,
     pub(super) offers_denial: bool,
@@ -39,7 +39,7 @@ pub(super) struct Top {
     /// The other reasons why the chart may be incomplete.
     pub(super) gaps: Vec<String>,
     pub(super) medicines: Vec<Medicine<Entry>>,
-    /// Those that their newest record has stopped, while an older one still has them in use.
+    /// Medicines that their newest record has stopped, while an older record still lists them as in use.
     pub(super) stopped: Vec<Medicine<Entry>>,
     pub(super) possible_medicines: Vec<String>,
     pub(super) is_whole: bool,
@@ -50,7 +50,7 @@ pub(super) struct Top {
 pub(super) struct Duplicate {
     pub(super) id: String,
     pub(super) has_same_cpf: bool,
-    /// `None` if its chart is closed to the reader.
+    /// Whether the duplicate's chart lists an allergy. `None` if the reader may not open that chart.
     pub(super) has_allergy: Option<bool>,
 }
 
@@ -61,7 +61,7 @@ impl Top {
         pinned: Vec<Entry>,
         (held, kept): (&Held, &InChart),
     ) -> Self {
-        // These have sentences with links.
+        // These kinds of gap get their own sentences, with links.
         let has_own_line =
             |gap: &v1::Gap| matches!(gap.kind(), GapKind::Pending | GapKind::SameCpf | GapKind::Duplicate);
         let gaps =
@@ -113,7 +113,7 @@ impl Top {
         }
     }
 
-    /// What held records and kept columns say that the records do not.
+    /// Adds possible allergies and medicines that appear only in held records or imported columns.
     fn add_possible(&mut self, held: &Held, kept: &InChart) {
         let summaries = held.items.iter().filter_map(|item| item.summary.as_ref());
         let allergies = summaries.filter(|summary| summary.allergy == Some(Allergy::Present));
@@ -135,7 +135,7 @@ impl Top {
     }
 }
 
-/// Changes with the pinned records, and when records begin or cease to wait outside the chart. An outage alone leaves it as it is.
+/// The digest changes with the pinned records, and when records start or stop waiting outside the chart, but not on an outage.
 fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap]) -> String {
     use GapKind::{AwaitsClinician, HeldImport, Pending, SameCpf};
     let pinned = heads.filter(|head| PINNED.iter().any(|(kind, _)| *kind == head.kind));
@@ -146,7 +146,7 @@ fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap])
     HEXLOWER.encode(&sha256_of(String::from_iter(parts).as_bytes()))
 }
 
-/// For the pulse of an open chart. It opens no record, but the list is an audited read.
+/// Returns the digest for an open chart's heartbeat. This opens no record, but listing the records is an audited read.
 pub(super) async fn current_digest(visit: &Visit) -> Result<String, Problem> {
     let patient_id = visit.call.fields.id("prontuario")?;
     let mut all = v1::ListRecordsResponse::default();
@@ -164,7 +164,7 @@ pub(super) async fn current_digest(visit: &Visit) -> Result<String, Problem> {
     }
 }
 
-/// What the record of an allergy says besides its substance and its danger. With eight allergies, it would fill the screen.
+/// Whether a fact of an allergy is routine, unlike its substance and danger. With eight allergies, such facts fill the screen.
 pub(super) fn is_routine(entry: &Entry, fact: &Fact) -> bool {
     let is_named = entry.summary.allergy == Some(Allergy::Present) && !entry.summary.title.is_empty();
     is_named && matches!((&*fact.label, &*fact.value), ("Tipo", "alergia") | ("Categoria" | "Início" | "Registro", _))

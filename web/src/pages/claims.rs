@@ -1,4 +1,4 @@
-//! A claim as *Proteção* and *Posso atender?* show it. The node has judged it. Pure.
+//! Formats a claim that the node has already evaluated, for *Proteção* and *Posso atender?*. This module does no I/O.
 
 use plantao_proto::public::v1;
 use plantao_text::claims::{self, Claim, causes};
@@ -10,12 +10,12 @@ pub(super) struct Shown {
     pub(super) title: &'static str,
     /// The answer with its age, and with its cause if the claim does not hold.
     pub(super) answer: String,
-    /// The same for a narrow column, without the cause.
+    /// The answer without its cause, for a narrow column.
     pub(super) brief: String,
 }
 
 impl Shown {
-    /// `None` for a claim of a later version.
+    /// Returns `None` for a kind of claim that only a newer release knows.
     pub(super) fn of(claim: &v1::Claim) -> Option<Self> {
         let (kind, why) = (Claim::named(&claim.kind)?, causes::lines(Lang::PtBr, &claim.cause, &claim.values).0);
         let (tone, brief) = match claim.standing() {

@@ -1,5 +1,5 @@
-//! *Termos*: a patient's consents with their signed terms. Professionals take them, and the officer reads them.
-//! Whoever the patient may tell can revoke one, and sees for that only its purposes and dates.
+//! *Termos*: a patient's consents with their signed forms. Professionals record them, and the data protection officer reads them.
+//! Any staff member whom the patient may ask can revoke a consent, and sees only its purposes and dates to do so.
 
 use super::files::{self, Shown};
 use super::patient_header::{Header, Tab};
@@ -27,7 +27,7 @@ use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
 use std::collections::BTreeSet;
 
-/// Purpose, its value in forms, and its caption.
+/// Each purpose with its form value and its caption.
 const PURPOSES: [(Purpose, &str, &str); 7] = [
     (Purpose::Treatment, "tratamento", "Tratamento"),
     (Purpose::ClinicalImages, "fotos", "Fotos para o tratamento"),
@@ -47,9 +47,9 @@ struct Row {
     state: &'static str,
     tone: &'static str,
     terms: Vec<Shown>,
-    /// The titles of the files inside its document.
+    /// The titles of the files that are embedded in the consent's document.
     inline_terms: Vec<String>,
-    /// Only the unit that keeps a consent adds its term. The patient may withdraw it in any unit.
+    /// Only the unit that owns a consent can attach its signed form. The patient may revoke the consent in any unit.
     may_attach: bool,
     may_revoke: bool,
 }
@@ -72,25 +72,25 @@ impl Page<'_> {
         !self.is_brief && self.visit.is_clinician() && self.visit.can_write()
     }
 
-    /// Any one of them keeps all photographs open.
+    /// Counts the valid consents for images. Any one of them keeps all photographs accessible.
     fn terms_for_images(&self) -> usize {
         self.rows.iter().filter(|row| row.allows_images()).count()
     }
 
-    /// Whether the person has just revoked a consent, and photographs are open although one for them is revoked.
+    /// Whether the person has just revoked a consent, and another consent keeps the photographs accessible despite a revoked one.
     fn is_revoked_in_part(&self) -> bool {
         let is_withdrawn = |row: &Row| row.consent.revoked && names_images(&row.consent);
         self.fields.get("feito") == "revogar" && self.terms_for_images() > 0 && self.rows.iter().any(is_withdrawn)
     }
 
-    /// Value, caption, and whether it is ticked.
+    /// Returns each purpose's form value, its caption, and whether it is ticked.
     fn choices(&self) -> Vec<(&'static str, &'static str, bool)> {
         let ticked = ticked(self.fields);
         PURPOSES.iter().map(|(purpose, value, caption)| (*value, *caption, ticked.contains(purpose))).collect()
     }
 }
 
-/// Word and tone.
+/// Returns the label and CSS class of the consent's state.
 fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
     match now_ms() {
         _ if consent.revoked => ("Revogado", "bad"),
@@ -178,8 +178,8 @@ pub(super) async fn for_images(visit: &Visit, patient_id: Bytes) -> Result<Optio
         let all = list(visit, patient_id.clone(), read, false).await?;
         Ok(all.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
     };
-    // The rules refuse a consent that was revoked meanwhile. But the form before this one may have granted one a moment ago,
-    // through a node that has failed since.
+    // A stale read is safe, because the rules refuse a consent that was revoked meanwhile. But it may miss a consent that the
+    // previous form granted a moment ago, through a node that has failed since.
     match find(LOCAL).await? {
         None if !visit.call.head.method.is_safe() && visit.can_write() => find(FRESHEST).await,
         found => Ok(found),
@@ -191,7 +191,7 @@ pub(super) fn ticked(fields: &Fields) -> BTreeSet<Purpose> {
     PURPOSES.iter().filter(|(_, value, _)| is_ticked(value)).map(|(purpose, ..)| *purpose).collect()
 }
 
-/// The same form grants one consent. After each revocation, the form beside the photographs can grant another.
+/// Derives a consent's id, so that a resubmitted form grants one consent. After a revocation, the same form can grant another.
 pub(super) fn id_of_form(fields: &Fields, revoked: usize) -> Result<Id, Problem> {
     Ok(id_for_label(LabelKind::Consent, &format!("{} {revoked}", fields.parsed::<Id>("novo")?)))
 }
@@ -201,7 +201,7 @@ pub(super) async fn revoked_count(visit: &Visit) -> Result<usize, Problem> {
     Ok(list(visit, visit.call.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
 }
 
-/// Adds to the failure of a form that its consent holds nevertheless.
+/// Adds to a form's error that its consent was saved nevertheless, if it was.
 pub(super) async fn with_what_was_saved(visit: &Visit, consent: Id, problem: Problem) -> Problem {
     visit.catch_up().await;
     let request = v1::GetConsentRequest { read: Some(LOCAL), consent_id: consent.to_wire() };
@@ -240,7 +240,7 @@ pub(super) async fn grant(
     Ok(id)
 }
 
-/// Stores scans or photographs of a signed term.
+/// Stores scans or photographs of a signed consent form.
 pub(super) async fn attach(visit: &Visit, consent: Id, terms: &[&Received], date_ms: i64) -> Result<(), Problem> {
     for term in terms {
         let document = NewDocument {
@@ -289,7 +289,7 @@ async fn with_documents(visit: &Visit, patient_id: &Bytes) -> Result<(Vec<v1::Co
     let mut consents = list(visit, patient_id.clone(), LOCAL, false).await?;
     for consent in &mut consents {
         match document(visit, consent.id.clone()).await {
-            // Another unit keeps it.
+            // Another unit owns the consent, so its document is left out.
             Err(problem) if problem.status == StatusCode::FORBIDDEN => {}
             found => consent.document = found?,
         }
@@ -308,7 +308,7 @@ pub(super) async fn inline_term(visit: Visit) -> Answer {
     super::record::download(&visit, &document(&visit, visit.call.fields.id("id")?).await?)
 }
 
-/// Takes a new consent or, if the form names one, adds its signed term.
+/// Records a new consent or, if the form names an existing consent, attaches its signed form.
 pub(super) async fn add(Upload(mut visit, body): Upload) -> Answer {
     if !visit.is_clinician() {
         return Err(Problem::denied());

@@ -1,4 +1,4 @@
-//! Recording a patient's death, and taking it back. It is a new version of the registration, and changes nothing else.
+//! Records a patient's death, or reverts that. Either is a new version of the registration, and changes nothing else.
 
 use super::{patients, registration};
 use crate::call::Answer;

@@ -1,4 +1,4 @@
-//! The professionals and rooms of the visit's unit.
+//! The professionals and rooms of the request's unit.
 
 use crate::fields::id_text;
 use crate::visit::Visit;
@@ -21,7 +21,7 @@ impl Entry {
     }
 }
 
-/// Each by name.
+/// Each list is sorted by name.
 #[derive(Default)]
 pub(super) struct Directory {
     pub(super) professionals: Vec<Entry>,

@@ -1,4 +1,4 @@
-//! *Documentos*: those of a patient or, without a patient in the address, those of the unit itself.
+//! *Documentos*: a patient's documents or, if the URL names no patient, the unit's own.
 
 use super::files::{self, List};
 use super::patient_header::{Header, Tab};
@@ -17,7 +17,7 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::ListFilesRequest;
 use plantao_proto::public::v1::list_files_request::Of;
 
-/// Key and caption. The first is the default, under which the node refuses a photograph of a patient.
+/// The key and caption of each document kind. The first is the default, under which the node refuses a photograph of a patient.
 const KINDS: [(&str, &str); 4] =
     [("other", "Outro"), ("report", "Laudo ou relatório"), (KIND_OF_TERM, "Termo assinado"), ("contract", "Contrato")];
 
@@ -26,11 +26,11 @@ const KINDS: [(&str, &str); 4] =
 struct Page<'a> {
     visit: &'a Visit,
     fields: &'a Fields,
-    /// Empty for the unit's documents.
+    /// The patient header as HTML. Empty for the unit's documents.
     header: String,
     address: String,
     duplicates: String,
-    /// `None` while the form is shown.
+    /// The list of documents. `None` while the upload form is shown.
     list: Option<List>,
 }
 
@@ -46,7 +46,7 @@ impl Page<'_> {
         may_add(self.visit) && self.visit.can_write()
     }
 
-    /// Key, caption, and whether it is chosen. A unit signs no terms.
+    /// Returns each kind's key, its caption, and whether it is selected. A unit's own documents cannot be consent forms.
     fn kinds(&self) -> Vec<(&'static str, &'static str, bool)> {
         let offered = KINDS.into_iter().filter(|(key, _)| *key != KIND_OF_TERM || !self.header.is_empty());
         offered.map(|(key, caption)| (key, caption, key == self.fields.get("tipo"))).collect()
@@ -111,7 +111,7 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     for (saved, (paper, header)) in papers.iter().zip(headers).enumerate() {
         let id_as = paper.id_by_description(visit).await?;
         let id_as = |kind| id_as(&format!("{kind} {date_ms}"));
-        // The person changes the kind after a later file was refused, and sends all again.
+        // Skip a file that is stored under another kind. After a later file is refused, people change the kind and resend all.
         if KINDS.into_iter().any(|(other, _)| other != kind && stored.contains(&id_as(other).to_wire())) {
             continue;
         }

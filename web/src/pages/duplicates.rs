@@ -1,4 +1,4 @@
-//! *Cadastros parecidos*: the probable duplicates of one patient or of the network, and the answer that two are two people.
+//! *Cadastros parecidos*: the probable duplicates of one patient or of the cluster, and the decision that a pair is two people.
 
 use super::merge::Comparison;
 use super::patient_list::PatientList;
@@ -16,9 +16,9 @@ use plantao_proto::public::v1;
 #[template(path = "duplicates.html")]
 struct Page<'a> {
     visit: &'a Visit,
-    /// Empty for the whole network.
+    /// The patient's id. Empty when the page lists the whole cluster.
     patient: String,
-    /// Each with whether somebody has called them two people.
+    /// The pairs, each with whether somebody has declared it to be two people.
     pairs: Vec<(Comparison, bool)>,
     /// How many pairs the next page skips.
     next: Option<usize>,

@@ -1,4 +1,4 @@
-//! A manager extends provisional work. It takes no session, so it works at any desk, and with one code.
+//! A manager extends provisional work. The form needs no session, so it works in any browser, with a single authenticator code.
 
 use crate::call::{Answer, Call};
 use crate::problem::Problem;

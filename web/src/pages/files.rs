@@ -1,4 +1,4 @@
-//! What the pages of photographs, documents and consents share: lists of files, their withdrawal, and the line that confirms it.
+//! Code shared by the pages of photographs, documents and consents: file lists, withdrawals, and the confirmation line.
 
 use super::words;
 use crate::call::Answer;
@@ -19,7 +19,7 @@ use plantao_message::code;
 use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
 use plantao_text::Lang;
 
-/// Two photographs can be compared only if one page shows both, and thumbnails load when they come into view.
+/// Pages are large, because two photographs can be compared only on one page. Thumbnails load when they come into view.
 const PAGE_SIZE: u32 = 200;
 
 /// A file as the templates show it.
@@ -27,7 +27,7 @@ pub(super) struct Shown {
     pub(super) id: String,
     pub(super) stored: v1::Image,
     pub(super) kind: String,
-    /// Its date, and who added it.
+    /// The file's date, and who added the file.
     pub(super) date: String,
     pub(super) sender: String,
     pub(super) size: String,
@@ -72,12 +72,12 @@ impl Shown {
         self.stored.media_type() == MediaType::Document
     }
 
-    /// An import stored it without a consent.
+    /// Whether an import stored the file without a consent.
     pub(super) fn is_for_treatment_only(&self) -> bool {
         !self.is_document() && self.stored.consent_id.is_empty()
     }
 
-    /// An image in a format that the page lets no browser decode.
+    /// Whether the file is an image in a format that the web app lets no browser decode.
     pub(super) fn is_only_for_download(&self) -> bool {
         matches!(self.stored.media_type(), MediaType::Tiff | MediaType::Bmp | MediaType::Dicom)
     }
@@ -90,14 +90,14 @@ impl Shown {
         if self.stored.name.is_empty() { &self.kind } else { &self.stored.name }
     }
 
-    /// The address of its picture; `None` if it can only be downloaded.
+    /// Returns the URL of the file's picture, or `None` if the file can only be downloaded.
     pub(super) fn picture(&self) -> Option<String> {
         let variant = match self.stored.media_type() {
             MediaType::Document if !matches!(document_ending(&self.stored.name), "jpg" | "jpeg" | "png") => {
                 return None;
             }
             _ if self.is_only_for_download() => return None,
-            // Few browsers decode it.
+            // Show the thumbnail, because few browsers decode HEIC.
             MediaType::Heic if self.stored.thumbnail => "miniatura",
             _ => "tela",
         };
@@ -123,18 +123,18 @@ pub(super) fn day(visit: &Visit, ms: i64) -> String {
     visit.zone.day(ms).strftime("%d/%m/%Y").to_string()
 }
 
-/// The unit that keeps what the person adds.
+/// Returns the unit that will own the files that this person adds.
 pub(super) fn own_unit(visit: &Visit) -> Result<Id, Problem> {
     Id::from_wire(&visit.unit.id).map_err(|_| Problem::denied())
 }
 
-/// Only the unit that keeps a file changes it.
+/// Whether this person may change the files of `unit`. Only the unit that owns a file can change it.
 pub(super) fn may_write_in(visit: &Visit, unit: &[u8]) -> bool {
     let is_writable = matches!(visit.call.sight.standing_in(unit), Standing::Works | Standing::Provisional);
     is_writable && visit.can_write() && visit.units.iter().any(|own| own.id == unit)
 }
 
-/// The person's calls in the unit that the form's field `dona` names.
+/// Returns a client that acts for this person in the file's owning unit, which the field `dona` names.
 pub(super) fn cluster_of_keeper(visit: &Visit) -> Result<Cluster, Problem> {
     let keeper = visit.call.fields.id("dona")?;
     let unit = visit.units.iter().find(|unit| unit.id == keeper).ok_or_else(Problem::denied)?;
@@ -145,7 +145,7 @@ pub(super) fn cluster_of_keeper(visit: &Visit) -> Result<Cluster, Problem> {
 pub(super) struct List {
     pub(super) files: Vec<Shown>,
     pub(super) are_withdrawn: bool,
-    /// What the address of the next page adds to that of the first; empty on the last page.
+    /// The suffix that turns the first page's URL into the next page's. Empty on the last page.
     pub(super) older: String,
 }
 
@@ -175,7 +175,7 @@ pub(super) fn or_closed_chart(visit: &Visit, answer: Answer) -> Answer {
     }
 }
 
-/// Fills in what a form with files needs so that sending it twice stores them once.
+/// Prefills the fields that let an upload form be submitted twice without storing its files twice.
 pub(super) fn suggest_upload(visit: &mut Visit) -> Result<(), Problem> {
     let today = visit.zone.today();
     visit.call.fields.suggest("agora", now_ms());
@@ -192,7 +192,7 @@ pub(super) fn typed_date(visit: &Visit) -> Result<i64, Problem> {
     if day == visit.zone.day(opened_ms) { Ok(opened_ms) } else { visit.zone.instant(day, time(12, 0, 0, 0)) }
 }
 
-/// The one line that says what was done; empty if nothing was.
+/// Returns the line that confirms the last change, or an empty string if there was none.
 pub(super) fn confirmation(visit: &Visit) -> String {
     let fields = &visit.call.fields;
     let count = fields.parsed::<u8>("quantos").unwrap_or(1);
@@ -218,7 +218,7 @@ pub(super) fn confirmation(visit: &Visit) -> String {
     line.to_owned()
 }
 
-/// A file that waits is on one disk, so the person must keep the original.
+/// Returns the confirmation for provisional files. They are on only one disk, so the person must keep the originals.
 fn provisional_line(deed: &str, count: u8) -> String {
     let (saved, advice) = match (deed, count) {
         ("foto", ..=1) => ("Foto salva".to_owned(), "Não a apague do aparelho ainda."),

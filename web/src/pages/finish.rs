@@ -12,12 +12,12 @@ use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
 
 const OTHER_PATIENT: &str = "Este agendamento é de outro paciente.";
 
-/// Returns the next address. The form's note, if it has one, is saved by now, so no failure here may refuse it.
+/// Finishes the booking and returns the next URL. Any note is already saved, so no failure here may report the note as refused.
 pub(super) async fn finish(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let receipt = match (close(visit).await, fields.has("texto")) {
         (Ok(receipt), true) => Receipt { detail: format!("{}. Evolução salva", receipt.detail), ..receipt },
-        // The agenda would name the booking's patient, who did not get the note.
+        // Return to the chart, because the agenda's receipt would name the booking's patient, who did not get the note.
         (Err(problem), true) if problem.what == OTHER_PATIENT => {
             return Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?));
         }
@@ -33,7 +33,7 @@ pub(super) async fn finish(visit: &Visit) -> Result<String, Problem> {
     View::of(fields, visit.zone.today()).confirm(visit, receipt)
 }
 
-/// Starts from the booking as it is now: reception may have checked the patient in while the chart was open.
+/// Closes the booking from its current version, because reception may have checked the patient in while the chart was open.
 async fn close(visit: &Visit) -> Result<Receipt, Problem> {
     let (id, patient) = (visit.call.fields.id("concluir")?, visit.call.fields.id("paciente")?);
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };

@@ -1,4 +1,4 @@
-//! Where the cards of one column stand, and which time they leave free. Cards that overlap share the column's width.
+//! Lays out the cards of one agenda column, and finds the free time between them. Cards that overlap share the column's width.
 
 use crate::when::{self, Zone};
 use jiff::civil::Date;
@@ -6,9 +6,9 @@ use std::ops::Range;
 
 /// The grid shows at least these hours, and free times lie within them.
 pub(super) const HOURS: Range<i64> = 8..19;
-/// A shorter card has room for one line.
+/// A card shorter than this has room for only one line of text.
 pub(super) const TWO_LINES_MINUTES: i64 = 30;
-/// A shorter card could not be read or hit.
+/// A card shorter than this could not be read or clicked.
 const CARD_MINUTES_MIN: i64 = 15;
 
 #[derive(PartialEq, Eq, Debug)]
@@ -43,7 +43,7 @@ pub(super) fn hours_left(zone: &Zone, day: Date) -> Range<i64> {
     (HOURS.start * 60).max(now - now % CARD_MINUTES_MIN)..HOURS.end * 60
 }
 
-/// The parts of `open` that nothing of `busy` touches, and that are long enough for a card.
+/// Returns the parts of `open` that overlap nothing in `busy` and are long enough for a card.
 pub(super) fn gaps(open: Range<i64>, mut busy: Vec<Range<i64>>) -> Vec<Range<i64>> {
     busy.sort_by_key(|minutes| minutes.start);
     let (mut gaps, mut free_from) = (Vec::new(), open.start);
@@ -59,7 +59,7 @@ pub(super) fn gaps(open: Range<i64>, mut busy: Vec<Range<i64>>) -> Vec<Range<i64
 #[cfg(test)]
 mod tests {
     #[test]
-    fn gaps_lie_between_all_that_is_busy() {
+    fn gaps_are_the_free_ranges_between_busy_ranges() {
         let busy = vec![200..300, 0..70, 100..160, 110..120, 165..170];
         assert_eq!(super::gaps(60..240, busy), [70..100, 170..200]);
     }

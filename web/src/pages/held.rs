@@ -1,4 +1,4 @@
-//! What imports have held back for a chart, and a clinician's decision about each item.
+//! The items that imports have held back from a chart, and a clinician's decision about each.
 
 use super::places::Places;
 use crate::call::Answer;
@@ -23,12 +23,12 @@ pub(super) struct Held {
 
 pub(super) struct Item {
     id: String,
-    /// The registration that it waits in, which may be a merged one.
+    /// The registration that the item belongs to, which may be a merged one.
     owner: String,
     why: &'static str,
     /// "origem iclinic · 4 dez"
     about: String,
-    /// Of its record.
+    /// The summary of the item's record, if it has a record.
     pub(super) summary: Option<Summary>,
 }
 

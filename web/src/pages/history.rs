@@ -1,4 +1,4 @@
-//! The versions of one booking, and the words for them.
+//! The versions of one booking, and their descriptions.
 
 use super::directory::Directory;
 use super::words;
@@ -12,7 +12,7 @@ use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Cancelled, Cl
 pub(super) struct History {
     pub(super) patient_id: Bytes,
     pub(super) now: v1::AppointmentVersion,
-    /// The newest first, without `now`.
+    /// The earlier versions, newest first. `now` is not among them.
     pub(super) earlier: Vec<v1::AppointmentVersion>,
 }
 
@@ -29,7 +29,7 @@ pub(super) struct Line {
 }
 
 impl History {
-    /// One audited read.
+    /// Reads all versions of a booking in one audited read.
     pub(super) async fn read(visit: &Visit, appointment_id: Bytes, read: v1::ReadOptions) -> Result<Self, Error> {
         let request = v1::ListAppointmentVersionsRequest { read: Some(read), appointment_id };
         let found = visit.cluster.list_appointment_versions(request).await?;
@@ -56,7 +56,7 @@ impl History {
         since_arrival.last().map(|version| version.at_ms).filter(|_| self.now.state() == Arrived)
     }
 
-    /// The changes before the last one, back to this time, each with its words.
+    /// Returns the earlier versions back to `since_ms`, each with a description of its change.
     pub(super) fn earlier_deeds(&self, since_ms: i64) -> impl Iterator<Item = (&v1::AppointmentVersion, &'static str)> {
         let recent = self.earlier.iter().enumerate().take_while(move |(_, version)| version.at_ms >= since_ms);
         recent.map(|(at, version)| (version, deed(version, self.earlier.get(at + 1))))
@@ -127,7 +127,7 @@ pub(super) fn time(visit: &Visit, slot: &v1::Slot) -> String {
     format!("{}, {}", visit.zone.spoken(visit.zone.day(slot.start_ms)), visit.zone.span(slot.start_ms, slot.end_ms))
 }
 
-/// Leaves out the empty parts.
+/// Joins the non-empty parts.
 pub(super) fn joined(parts: &[&str]) -> String {
     parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
 }

@@ -1,7 +1,7 @@
-//! Passes the bytes of an image or a document on, one range at a time, so that a slow browser holds little memory.
+//! Streams an image or a document one range at a time, so that a slow browser holds little memory.
 //!
-//! An uploaded file never runs as a page. The browser may show only what begins like a JPEG, PNG or WebP of a sane size.
-//! Everything else is a download whose type says nothing, whatever its name or its sender claimed.
+//! An uploaded file never runs as a page. The browser may display only a file that begins like a JPEG, PNG or WebP of a sane
+//! size. Any other file is a download with a generic media type, whatever its name or its sender claimed.
 
 use crate::call::Answer;
 use crate::problem::Problem;
@@ -15,9 +15,9 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{ImageVariant, MediaType};
 
-/// Most photos are one range, and so one entry of the trail.
+/// Most photographs fit into one range, and so cost one audit trail entry.
 const RANGE_BYTES: u32 = 4 << 20;
-/// Above the photographs of phones. A browser needs four bytes for each pixel.
+/// This limit is above the resolution of phone cameras. A browser needs four bytes for each pixel.
 const PIXELS_MAX: u64 = 110_000_000;
 
 /// A file whose first range has arrived.
@@ -28,14 +28,14 @@ struct Opened {
     first: Bytes,
 }
 
-/// `/imagem`: for an `<img>`. With `tela`, a file that the browser must not decode is replaced by a picture that says so.
+/// Serves `/imagem` for an `<img>`. With `tela`, a file that the browser must not decode is replaced by a placeholder.
 pub(super) async fn send(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
     let variant = if fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
     let opened = Opened::of(&visit, variant).await?;
     Ok(match harmless_picture(&opened.first) {
         Some(media_type) => {
-            // A picture that somebody opens in a tab of its own has no script to lock it.
+            // A picture opened in its own tab has no script to lock it, so a `Refresh` header does that after the idle timeout.
             let lock = format!("{}; url=/entrar", visit.call.app.options.idle_seconds);
             ([("refresh", lock)], opened.respond(images::name(media_type), "inline")).into_response()
         }

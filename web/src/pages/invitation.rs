@@ -33,7 +33,7 @@ struct Enrolled<'a> {
 pub(super) async fn form(call: Call) -> Answer {
     let invitation = call.sight.cluster().get_invitation(v1::GetInvitationRequest { token: token(&call) }).await?;
     let person = invitation.person.unwrap_or_default();
-    // After a mistake or a reload the app keeps its key. A link never chooses one.
+    // Reuse the key after a mistake or a reload, because the authenticator app already has it. A URL can never supply the key.
     let sent = if call.problem.is_some() { call.fields.get("chave") } else { "" };
     let is_key = |text: &&str| BASE32_NOPAD.decode(text.as_bytes()).is_ok_and(|key| key.len() == KEY_BYTES);
     let key = match [sent, call.cookie(Cookie::Key)].into_iter().find(is_key) {

@@ -33,7 +33,7 @@ impl Comparison {
         self.other.stored.merged_into_id == self.main.stored.id
     }
 
-    /// A label, and what each registration says.
+    /// Returns each field's label and its value in each of the two registrations.
     pub(super) fn rows(&self) -> Vec<(&'static str, String, String)> {
         let (main, other) = (self.main.own(), self.other.own());
         let row = |label, value: fn(&v1::Demographics) -> String| (label, value(&main), value(&other));

@@ -65,7 +65,7 @@ use std::sync::Arc;
 
 const SUPPORT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/support.js"));
 
-/// Without personal data, and so also by plain HTTP.
+/// Returns the routes without personal data, which are also served over plain HTTP.
 pub(crate) fn public() -> Router<Arc<App>> {
     Router::new()
         .route("/", get(status::show))

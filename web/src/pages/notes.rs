@@ -1,4 +1,4 @@
-//! What professionals write on the page, as FHIR resources that other programs can read. Pure.
+//! Converts professionals' notes to and from FHIR resources that other programs can read. This module does no I/O.
 //!
 //! A correction replaces single fields, so whatever else another program stored in the resource stays as it was written.
 
@@ -20,7 +20,7 @@ pub(super) enum Note {
 }
 
 impl Note {
-    /// By the value of the form's field `tipo`.
+    /// Returns the kind of note that the form's field `tipo` selects.
     pub(super) fn chosen(value: &str) -> Self {
         match value {
             "alergia" => Self::Allergy,
@@ -55,7 +55,7 @@ impl Note {
         [Self::Progress, Self::Allergy, Self::Medicine].into_iter().find(|note| resource["resourceType"] == note.kind())
     }
 
-    /// The fields of the first line and of the other lines.
+    /// Returns the names of the FHIR fields for the note's first line and for its other lines.
     const fn parts(self) -> Option<(&'static str, &'static str)> {
         match self {
             Self::Progress => None,
@@ -64,7 +64,7 @@ impl Note {
         }
     }
 
-    /// Null stands for a field that is absent.
+    /// Returns the FHIR fields that hold `text`. Null stands for a field that is absent.
     fn text_fields(self, text: &str) -> Vec<(&'static str, Value)> {
         let Some((first_field, rest_field)) = self.parts() else { return vec![("summary", text.into())] };
         let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
@@ -120,7 +120,7 @@ fn allergy_state(code: &str) -> Value {
     json!({ "coding": [{ "system": ALLERGY_STATES, "code": code }] })
 }
 
-/// The other fields keep their very text: in FHIR, 1.50 says more than 1.5.
+/// Replaces `fields`. The other fields keep their exact JSON text, because in FHIR 1.50 is more precise than 1.5.
 pub(super) fn replace(document: &[u8], fields: Vec<(&str, Value)>) -> Vec<u8> {
     let mut resource: BTreeMap<String, Box<RawValue>> = serde_json::from_slice(document).unwrap_or_default();
     for (field, value) in fields {
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_page_wrote_can_be_corrected() {
+    fn notes_written_by_the_web_app_can_be_corrected() {
         for note in [Note::Progress, Note::Allergy, Note::Medicine] {
             let written = note.document("7", "2026-12-04T13:00:00Z", "Látex \"<b>\"\nurticária\n\ngrave");
             assert_eq!(text_of(&written).unwrap(), "Látex \"<b>\"\nurticária\n\ngrave", "{note:?}");

@@ -1,4 +1,4 @@
-//! What occupies the unit's time, and the words for a conflict with it.
+//! Reads the unit's bookings and blocks, and words a conflict with them.
 
 use super::directory::Directory;
 use super::{history, patients};
@@ -12,12 +12,12 @@ use plantao_client::services::{FRESHEST, LOCAL};
 use plantao_proto::public::v1;
 use std::ops::Range;
 
-/// Months of a busy unit. Beyond them, the node still refuses a conflict.
+/// This covers months of a busy unit's bookings. The node still refuses a conflict with a booking beyond the limit.
 const BOOKINGS_MAX: usize = 20_000;
-/// The form of a booking replaces this with what is free.
+/// The default advice after a conflict. A booking's form replaces it with the free times and rooms.
 pub(super) const OTHER_TIME: &str = "Nada foi alterado. Escolha outro horário.";
 
-/// A conflict names what holds the slot, as far as this person may see it. `during` is the time that was asked for.
+/// Words an error. A conflict names the slot's holder, as far as this person may see it. `during` is the requested time.
 pub(super) async fn explain(visit: &Visit, error: Error, during: Range<i64>) -> Problem {
     let Some(held) = (if let Error::Refused(refusal) = &error { refusal.held } else { None }) else {
         return error.into();
@@ -57,14 +57,14 @@ pub(super) async fn holder(visit: &Visit, appointment_id: Bytes, blocks: &[v1::B
     described.await.unwrap_or_else(|_| "outro compromisso ou um bloqueio, talvez em outra unidade".to_owned())
 }
 
-/// The unit's blocks that share an instant with `during`.
+/// Returns the unit's blocks that overlap `during`.
 pub(super) async fn blocks(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
     let unit_id = visit.unit.id.clone();
     let request = v1::ListBlocksRequest { read: Some(LOCAL), unit_id, from_ms: during.start, to_ms: during.end };
     Ok(visit.cluster.list_blocks(request).await?.blocks)
 }
 
-/// The unit's bookings that share an instant with `during`, without names, also those that have freed their time.
+/// Returns the unit's bookings that overlap `during`, without names. Bookings that have released their slot are included.
 pub(super) async fn all_bookings(visit: &Visit, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),

@@ -1,4 +1,4 @@
-//! A day that is past or far ahead is probably a slip in the year, so a form asks before it takes one.
+//! A day that is past or far ahead probably has a mistyped year, so a form asks for confirmation of such an *odd* day.
 
 use crate::problem::Problem;
 use crate::visit::Visit;
@@ -7,10 +7,10 @@ use axum::http::StatusCode;
 use jiff::Span;
 use jiff::civil::Date;
 
-/// The network takes no earlier time.
+/// The cluster accepts no earlier time.
 const YEAR_MIN: i16 = 1900;
 
-/// What a form adds for an odd day: the button that confirms it, or the confirmation that was given already.
+/// The form's addition for an odd day: the button that confirms the day, or the confirmation that was already given.
 pub(super) struct OddDay {
     pub(super) value: String,
     pub(super) spoken: String,

@@ -1,5 +1,5 @@
-//! *Outros dados*: the columns that an import kept with a registration. Nobody knows what an unknown one holds, so it shows only
-//! in the chart until somebody says that it is not clinical. That answer holds for the column in all patients of its source.
+//! *Outros dados*: the extra columns that an import stored with a registration. An unknown column may be clinical, so it appears
+//! only in the chart until somebody declares that it is not. That decision covers the column in all patients of its source.
 
 use super::patient_visits::Visits;
 use super::patients::{self, Found};
@@ -13,13 +13,13 @@ use plantao_client::readable::{self, Fact};
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 
-/// What the importer adds to the kept columns of every booking.
+/// The columns that the importer adds to the extra columns of every booking.
 const OF_THE_SLOT: [&str; 3] = ["Início", "Fim", "Confirmado"];
 
 /// A column that is not known to be administrative.
 pub(super) struct Column {
     pub(super) fact: Fact,
-    /// The registration that has it.
+    /// The id of the registration that has the column.
     owner: String,
     is_open: bool,
 }
@@ -29,7 +29,7 @@ pub(super) struct Column {
 pub(super) struct InChart {
     patient: String,
     pub(super) columns: Vec<Column>,
-    /// Those of the coming bookings, each with the booking's time.
+    /// The extra columns of the patient's future bookings, each with the booking's time.
     of_bookings: Vec<(String, Fact)>,
     may_decide: bool,
 }
@@ -44,19 +44,19 @@ pub(super) async fn for_the_desk(visit: &Visit, registration: &Found) -> (Vec<Fa
 }
 
 impl InChart {
-    /// No list of words finds every allergy, so the top of the chart points at what nobody has looked at.
+    /// Whether any column may be clinical. No word list finds every allergy, so the chart points to unreviewed columns.
     pub(super) fn may_be_clinical(&self) -> bool {
         !self.of_bookings.is_empty() || self.columns.iter().any(|column| !column.is_open)
     }
 
-    /// The titles of those columns in which this patient has a mark. "APLV" with an X is an allergy that no list knows.
+    /// Returns the titles of unreviewed columns that hold a mark. "APLV" with an X is an allergy that no word list knows.
     pub(super) fn marked(&self) -> String {
         let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
         let unknown = facts.filter(|fact| is_mark(&fact.value) && !values::may_name_allergy(&fact.label, &fact.value));
         Vec::from_iter(unknown.map(|fact| fact.label.as_str())).join(", ")
     }
 
-    /// The other unexplained columns, for a chart that lists no allergy. "RAM: Dipirona" must stand beside a denial.
+    /// Returns the other unreviewed columns, for a chart that lists no allergy. "RAM: Dipirona" must appear beside a denial.
     pub(super) fn unexplained(&self) -> String {
         let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
         let texts = facts.filter(|fact| !is_mark(&fact.value) && !values::denies_allergy(&fact.value));
@@ -84,7 +84,7 @@ impl InChart {
     }
 }
 
-/// Beside "X" or "sim", only the title says what it is about.
+/// Whether a value is a mere mark, such as "X" or "sim", whose meaning lies in the column's title.
 pub(super) fn is_mark(value: &str) -> bool {
     matches!(values::key(value).as_str(), "" | "x" | "s" | "sim" | "1")
 }
@@ -97,7 +97,7 @@ fn is_open(fact: &Fact, open: &[String]) -> bool {
     open.contains(&readable::column_key(&fact.label)) && !values::may_name_allergy("", &fact.value)
 }
 
-/// Without an answer of the node, none is open.
+/// Returns the titles of the columns that were declared not clinical. Returns none if the node does not answer.
 async fn open_titles(visit: &Visit, registration: &Found, facts: &[Fact]) -> Vec<String> {
     if facts.iter().all(is_plain) {
         return Vec::new();

@@ -17,7 +17,7 @@ pub(super) enum Tab {
     Registration,
 }
 
-/// Each with its address up to the patient's id, its caption, and the roles that it is offered to.
+/// Each tab with its URL up to the patient's id, its caption, and the roles that see it.
 const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
     (Tab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
     (Tab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
@@ -44,7 +44,7 @@ impl<'a> Header<'a> {
         Self { today, ..self }
     }
 
-    /// Address, caption, and whether it is the open one.
+    /// Returns each tab's URL, its caption, and whether it is the current tab.
     fn tabs(&self) -> Vec<(String, &'static str, bool)> {
         let offered = TABS.iter().filter(|(.., roles)| self.visit.has_any_role(roles));
         offered

@@ -1,4 +1,4 @@
-//! The patients that a list names, read together.
+//! Reads all patients that a list names, concurrently.
 
 use super::patients::{self, Found};
 use crate::problem::Problem;
@@ -7,7 +7,7 @@ use axum::body::Bytes;
 use futures_util::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Each audited read waits for a disk, and those that wait together are written together.
+/// Each audited read waits for a disk write, and concurrent reads share one write.
 pub(super) const READS_AT_ONCE: usize = 32;
 
 pub(super) struct PatientList(BTreeMap<Bytes, Found>);

@@ -30,18 +30,18 @@ pub(super) struct Wanted {
 
 #[derive(Default)]
 pub(super) struct Visits {
-    /// From today on, the nearest first.
+    /// The bookings from today on, nearest first.
     pub(super) coming: Vec<Row>,
-    /// The newest first.
+    /// The past bookings, newest first.
     pub(super) past: Vec<Row>,
-    /// Coming bookings beyond the wanted number.
+    /// The number of future bookings beyond those shown.
     pub(super) more_coming: usize,
-    /// Names the person's units, if the network has others.
+    /// The names of the person's units, if the cluster has other units too.
     pub(super) only_in: String,
-    /// Why some may be missing.
+    /// The reason why some bookings may be missing.
     pub(super) gaps: Option<String>,
     pub(super) undecided: Vec<pending::Undecided>,
-    /// The page that cancels several of them.
+    /// The URL of the page that cancels several bookings.
     pub(super) cancelling: Option<String>,
 }
 
@@ -59,10 +59,10 @@ pub(super) struct Row {
     pub(super) slot: v1::Slot,
     pub(super) address: String,
     pub(super) time: String,
-    /// With its year, for paper.
+    /// The booking's time with its year, for printouts.
     pub(super) full_time: String,
     pub(super) service: String,
-    /// The columns that an import kept with it. Only the chart shows them.
+    /// The extra columns that an import stored with the booking. Only the chart shows them.
     pub(super) kept: Vec<Fact>,
     /// Professional and unit.
     pub(super) place: String,
@@ -107,7 +107,7 @@ impl Visits {
         self.coming.iter().any(|row| row.overlaps)
     }
 
-    /// Takes today's booking in this unit out of the coming ones. Of several, it prefers the one that the address names.
+    /// Removes and returns today's booking in this unit from `coming`. Of several, prefers the booking that the URL names.
     pub(super) async fn take_today(&mut self, visit: &Visit) -> Option<Today> {
         let is_today =
             |row: &Row| row.slot.unit_id == visit.unit.id && visit.zone.day(row.slot.start_ms) == visit.zone.today();
@@ -213,7 +213,7 @@ async fn with_content(cluster: &Cluster, booking: &v1::Appointment) -> Result<v1
     Ok(cluster.get_appointment(request).await?.appointment.unwrap_or_default())
 }
 
-/// "há 6 min". It is a courtesy, so a failure leaves it empty.
+/// Returns the waiting time, such as "há 6 min". The text is optional, so a failure leaves it empty.
 async fn waiting(visit: &Visit, booking: &v1::Appointment) -> String {
     let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
     let mut versions = visit.cluster.list_appointment_versions(request).await.unwrap_or_default().versions;

@@ -1,4 +1,4 @@
-//! Finding patients, and a patient as every other page gets one. `registration` has the form.
+//! The patient search, and the lookup of one patient for all other pages. `registration` has the form.
 
 use super::words;
 use crate::call::Answer;
@@ -21,7 +21,7 @@ pub(super) struct Found {
     pub(super) id: String,
     /// The social name, or else the civil one.
     pub(super) name: String,
-    /// After a merge, with the identifiers of all registrations.
+    /// The demographics. After a merge, they include the identifiers of all merged registrations.
     pub(super) who: v1::Demographics,
     /// This registration as the node has it.
     pub(super) stored: v1::Patient,
@@ -50,7 +50,7 @@ struct Answers<'a> {
 }
 
 impl Search<'_> {
-    /// "terça, 22 de dezembro, às 11:00", on the way from a free slot.
+    /// Returns the time of the free slot that led to this search, such as "terça, 22 de dezembro, às 11:00".
     fn chosen_time(&self) -> Option<String> {
         let zone = &self.visit.zone;
         let ms = zone.typed(self.fields, "dia", "hora").ok()?;
@@ -69,11 +69,11 @@ pub(super) async fn search(mut visit: Visit) -> Answer {
     visit.page("Pacientes", &Search { visit: &visit, fields, answers: Answers { fields, matches } })
 }
 
-/// Only the list, for `search.js`.
+/// Renders only the list of matches, for `search.js`.
 async fn suggest(visit: &Visit) -> Answer {
     let fields = &visit.call.fields;
     let list = match find(visit, By::Typing(fields.get("busca").into())).await {
-        // Half a date is no mistake yet.
+        // A partly typed date is not reported as an error.
         Err(Error::Invalid(_)) => "<p>Continue digitando, ou tecle Enter para buscar.</p>".to_owned(),
         matches => Answers { fields, matches: matches? }.render()?,
     };
@@ -101,7 +101,7 @@ pub(super) async fn find(visit: &Visit, by: By) -> Result<Matches, Error> {
     Ok(Matches { found, has_more: answer.more, is_approximate: answer.approximate })
 }
 
-/// Of two merged registrations, the main one.
+/// Reads a patient. The id of a merged registration resolves to the main registration.
 pub(super) async fn get(visit: &Visit, id: Bytes) -> Result<Found, Problem> {
     let patient = registration(visit, id, 0).await?;
     if patient.stored.merged_into_id.is_empty() {
@@ -110,13 +110,13 @@ pub(super) async fn get(visit: &Visit, id: Bytes) -> Result<Found, Problem> {
     registration(visit, patient.stored.merged_into_id, 0).await
 }
 
-/// This very registration, also if it was merged into another. Version 0 is the current one.
+/// Reads exactly this registration, even if it was merged into another. Version 0 is the current version.
 pub(super) async fn registration(visit: &Visit, patient_id: Bytes, version: u32) -> Result<Found, Problem> {
     let answer = visit.cluster.get_patient(v1::GetPatientRequest { read: Some(LOCAL), patient_id, version }).await?;
     answer.patient.map(Found::from).ok_or_else(Problem::not_found)
 }
 
-/// On the way from a free slot, a patient leads on to the booking.
+/// Returns the link for a found patient. If the search started from a free slot, the link continues to the booking.
 pub(super) fn href(fields: &Fields, id: &str) -> String {
     if fields.has("dia") {
         format!("/agendamento?paciente={id}&{}", fields.slot_query())
@@ -140,7 +140,7 @@ impl Found {
         plantao_client::readable::death(&self.who)
     }
 
-    /// What this registration says by itself.
+    /// Returns this registration's own demographics, without those of merged registrations.
     pub(super) fn own(&self) -> v1::Demographics {
         self.stored.demographics.clone().unwrap_or_default()
     }

@@ -21,7 +21,7 @@ use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{PersonChange, PersonState};
 
-/// More appear as these are reviewed.
+/// At most this many emergency accesses are listed. More appear as these are reviewed.
 const EMERGENCIES_MAX: usize = 20;
 
 #[derive(Template)]
@@ -31,13 +31,13 @@ struct People<'a> {
     fields: &'a Fields,
     people: Vec<v1::Person>,
     ended: Vec<v1::Person>,
-    /// Each with the patient's name.
+    /// The emergency accesses to review, each with the patient's name.
     emergencies: Vec<(v1::Emergency, String)>,
     /// The people whose authenticator is older than the last key rotation.
     exposed: Vec<Bytes>,
     /// The names of the programs whose secret a former manager may know.
     exposed_programs: Vec<String>,
-    /// The choices of an invitation; `None` for those who cannot invite.
+    /// The choices of the invitation form. `None` if this person cannot invite.
     invitation: Option<(DutiesForm, Columns)>,
 }
 
@@ -48,7 +48,7 @@ struct Link<'a> {
     link: String,
     /// The person keeps working as before until a second person confirms their new role.
     is_promotion: bool,
-    /// Why the person got no column.
+    /// The reason why the invited person got no column in the agenda.
     column_problem: Option<Problem>,
 }
 
@@ -100,7 +100,7 @@ async fn everybody(visit: &Visit) -> Result<Vec<v1::Person>, Error> {
     Ok(visit.cluster.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people)
 }
 
-/// The page is also of use without them.
+/// Returns the people whose authenticator predates the last key rotation. Errors are ignored: the page is useful without them.
 async fn exposed(visit: &Visit) -> Vec<Bytes> {
     let privacy = visit.cluster.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await;
     privacy.unwrap_or_default().keys.unwrap_or_default().exposed_person_ids
@@ -110,7 +110,7 @@ fn manages(visit: &Visit) -> bool {
     visit.has_any_role(&[Kind::Manager, Kind::Operator]) && visit.works_fully()
 }
 
-/// A dismissal must not wait for the internet.
+/// Whether this person can end somebody's access. A dismissal must not wait for the internet link.
 fn ends_access(visit: &Visit) -> bool {
     manages(visit) || (visit.has_role(Kind::Manager) && visit.can_write())
 }
@@ -119,7 +119,7 @@ async fn invite(visit: &Visit) -> Answer {
     visit.check_network()?;
     let fields = &visit.call.fields;
     let (login, name) = (fields.get("usuario").to_lowercase(), fields.get("nome").to_owned());
-    // The node would bring that person back, and with them the authorship of everything that they wrote.
+    // Inviting a former login would reactivate that person, and give the newcomer the authorship of all that they wrote.
     let people = everybody(visit).await?;
     if let Some(former) = people.iter().find(|one| one.login == login && one.state() == PersonState::Ended) {
         return Err(Problem::new(
@@ -139,7 +139,7 @@ async fn invite(visit: &Visit) -> Answer {
         Some(code::ALREADY_EXISTS) => Problem::invalid("Este usuário já é, ou já foi, de outra pessoa."),
         _ => error.into(),
     })?;
-    // The link is shown only once, so it must appear even if this fails.
+    // The invitation link is shown only once, so it must appear even if linking the column fails.
     let column_problem = column::link_invited(visit, &invited.person).await.err();
     visit.page("Pessoas", &Link { column_problem, ..Link::new(visit, &invited.person, &invited.token) })
 }
@@ -226,7 +226,7 @@ impl People<'_> {
     }
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the person's state.
 fn state(person: &v1::Person) -> (&'static str, &'static str) {
     match person.state() {
         PersonState::Ended => ("Encerrado", "mute"),

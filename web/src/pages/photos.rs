@@ -1,4 +1,4 @@
-//! *Fotos*: a patient's images by visit, and the form that adds some. Without a valid consent, the same form takes one.
+//! *Fotos*: a patient's images by visit, and the upload form. If there is no valid consent, the same form records one.
 
 use super::files::{self, List, Shown};
 use super::patient_header::{Header, Tab};
@@ -16,7 +16,7 @@ use plantao_client::images::{NewImage, upload_id};
 use plantao_proto::public::v1::{MediaType, Purpose, list_files_request::Of};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Key and caption.
+/// The key and caption of each kind of photograph.
 const KINDS: [(&str, &str); 3] = [("before", "Antes"), ("after", "Depois"), ("exam", "Exame")];
 
 #[derive(Template)]
@@ -28,7 +28,7 @@ struct Gallery<'a> {
     address: String,
     list: List,
     form: Form<'a>,
-    /// What the patient came for, on the days of the photographs.
+    /// The services that the patient came for, on the days of the photographs.
     services: Vec<(Date, String)>,
 }
 
@@ -39,7 +39,7 @@ struct Group<'a> {
     files: Vec<&'a Shown>,
 }
 
-/// Part of the gallery and of the chart. `camera.js` works it.
+/// The upload form, which is part of the gallery and of the chart. `camera.js` drives it.
 #[derive(Template)]
 #[template(path = "photos_add.html")]
 pub(super) struct Form<'a> {
@@ -47,13 +47,13 @@ pub(super) struct Form<'a> {
     pub(super) fields: &'a Fields,
     pub(super) patient: &'a str,
     pub(super) duplicates: String,
-    /// The path of the page that has it.
+    /// The path of the page that contains the form.
     pub(super) page: &'static str,
     pub(super) has_consent: bool,
 }
 
 impl Group<'_> {
-    /// The address that compares the first photograph before with the first one after.
+    /// Returns the URL that compares the first "before" photograph with the first "after" photograph.
     fn comparison(&self) -> Option<String> {
         let first = |kind: &str| self.files.iter().find(|file| file.may_open && file.stored.kind == kind);
         Some(format!("/foto?id={}&id={}", first("before")?.id, first("after")?.id))
@@ -61,7 +61,7 @@ impl Group<'_> {
 }
 
 impl Gallery<'_> {
-    /// The newest first.
+    /// Groups the photographs by day, newest first.
     fn groups(&self) -> Vec<Group<'_>> {
         let mut days = BTreeMap::<Date, Vec<&Shown>>::new();
         for file in self.list.files.iter().rev() {
@@ -107,7 +107,7 @@ async fn page(visit: &Visit) -> Answer {
     let address = format!("/fotos?paciente={}", patient.id);
     let list = List::read(visit, Of::ImagesOfPatientId(patient_id.clone())).await?;
     let days: Vec<Date> = list.files.iter().map(|file| visit.zone.day(file.stored.taken_ms)).collect();
-    // They only complete the headings, so the photographs open without them.
+    // The services only complete the headings, so the gallery opens even if this read fails.
     let services = Box::pin(patient_visits::services_on(visit, &patient_id, &days)).await.unwrap_or_default();
     let has_consent = consents::for_images(visit, patient_id).await?.is_some();
     let form =
@@ -162,7 +162,7 @@ async fn store(visit: &Visit, sent: &Files) -> Result<String, Problem> {
     };
     let mut saved = 0;
     let saving = async {
-        // After a refused photograph the term comes again with the next, so it cannot take a photograph's time.
+        // After a refused photograph, the consent form is resent with the next one, so its time must not depend on a photograph.
         let signed_ms = visit.zone.instant(visit.zone.today(), Time::midnight())?;
         consents::attach(visit, consent_id, &sent.of("termo"), signed_ms).await?;
         for (photo, header) in photos.iter().zip(headers) {

@@ -8,7 +8,7 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use std::collections::HashMap;
 
-/// The largest page that a node gives, and ten times the units of the largest network.
+/// The largest page that a node returns, and ten times the units of the largest cluster.
 const UNITS_MAX: u32 = 500;
 
 pub(super) struct Places {

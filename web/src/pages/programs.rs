@@ -22,7 +22,7 @@ struct Programs<'a> {
     visit: &'a Visit,
     fields: &'a Fields,
     programs: Vec<v1::RegisteredProgram>,
-    /// What the form for a new program shows.
+    /// The default grant in the form for a new program.
     usual: v1::ProgramGrant,
 }
 
@@ -140,7 +140,7 @@ fn reads_charts_of_a_unit(grant: &v1::ProgramGrant) -> bool {
     grant.role == ROLES[1].0 && !grant.unit_id.is_empty()
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the program's state.
 const fn state(program: &v1::RegisteredProgram) -> (&'static str, &'static str) {
     match program {
         v1::RegisteredProgram { ended: true, .. } => ("Encerrado", "mute"),

@@ -20,18 +20,18 @@ use plantao_message::code;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 
-/// What a node accepts as the document of a record.
+/// The largest record document that a node accepts.
 const DOCUMENT_BYTES_MAX: usize = 48 << 10;
-/// The first version is shown besides these.
+/// The page shows this many recent versions, plus the first version.
 const VERSIONS_SHOWN: u32 = 20;
-/// A record that reached the network this much after its own time says so.
+/// A record that was written this long after its own time is marked as a late entry.
 const LATE_MS: i64 = 3_600_000;
 
 /// One version of a record, as a page shows it.
 pub(super) struct Entry {
     pub(super) id: String,
     pub(super) head: v1::RecordHead,
-    /// Its place among the versions, from 1.
+    /// The version's position in the record's history, counted from 1.
     pub(super) number: u32,
     pub(super) summary: Summary,
     pub(super) day: String,
@@ -39,7 +39,7 @@ pub(super) struct Entry {
     pub(super) byline: String,
     /// When, by whom and why this version was written.
     pub(super) change: String,
-    /// The unit that keeps the record, if the person works there. Only that unit may change it.
+    /// The unit that owns the record, if the person works there. Only that unit may change the record.
     own_unit: Option<v1::SessionUnit>,
     document: Bytes,
 }
@@ -51,17 +51,17 @@ impl Entry {
         // An import gives this time to records whose source has no date.
         let (day, time) = match head.authored_ms {
             TIME_MS_MIN => ("sem data".to_owned(), "sem data".to_owned()),
-            // And midnight to those that have only a day.
+            // An import gives midnight to records that have a date but no time.
             ms if ms % 60_000 == 0 && zone.clock(ms) == "00:00" => (zone.date(ms), zone.date(ms)),
             ms => (zone.date(ms), zone.moment(ms)),
         };
         let summary = Summary::of(&head.kind, &record.document, head.authored_ms, &zone);
         let (writer, unit) = (author(&record.first_author_name), places.name(&head.unit_id));
         let is_by_person = writer == record.first_author_name;
-        // A version from a unit that was cut off reached the network later than it was written.
+        // A version from a unit that was cut off reached the cluster later than it was written.
         let written_ms = if head.made_ms == 0 { head.written_ms } else { head.made_ms };
         let is_late = is_by_person && number(&head) == 1 && written_ms > head.authored_ms + LATE_MS;
-        // The document's author is only the source's word, so the byline also names who brought it.
+        // The document's author is only the source's claim, so the byline also names who imported the record.
         let byline = match (summary.author.as_str(), is_late) {
             ("", false) => format!("{time} · {writer} · {unit}"),
             ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.date(written_ms)),
@@ -88,7 +88,7 @@ impl Entry {
         is_provisional(self.head.version)
     }
 
-    /// The caption of the link to its page.
+    /// Returns the caption of the link to the record's page.
     pub(super) fn action(&self) -> &'static str {
         if self.own_unit.is_some() && !self.head.withdrawn { "Corrigir" } else { "Ver" }
     }
@@ -116,7 +116,7 @@ struct Page<'a> {
     fields: &'a Fields,
     header: Header<'a>,
     current: Entry,
-    /// Newest first.
+    /// The earlier versions, newest first.
     earlier: Vec<Entry>,
 }
 
@@ -139,7 +139,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page("Pacientes", &Page { fields: &visit.call.fields, header, current, earlier })
 }
 
-/// A write failed, and the page of its form cannot be read either. This one keeps the text and can send it again.
+/// Renders a fallback page that keeps the text for resubmission, when a write failed and the form's page cannot be read either.
 pub(super) fn unsaved(visit: &Visit) -> Answer {
     visit.page("Pacientes", &Unsaved { fields: &visit.call.fields })
 }
@@ -159,7 +159,7 @@ async fn read(visit: &Visit) -> Result<(patients::Found, Entry, Vec<Entry>), Pro
     Ok((patient, entry(current), earlier.into_iter().map(entry).collect()))
 }
 
-/// By its number; 0 is the current one.
+/// Reads one version of the record. Version 0 is the current version.
 async fn version(visit: &Visit, version: u32) -> Result<v1::GetRecordResponse, Problem> {
     let record_id = visit.call.fields.id("id")?;
     Ok(visit.cluster.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version }).await?)
@@ -186,7 +186,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     let unit = visit.units.iter().find(|unit| unit.id == head.unit_id).ok_or_else(Problem::denied)?;
     let (cluster, record_id) = (visit.acting_in(unit)?, head.id.clone());
     let next = format!("/prontuario?paciente={}&salvo=1", id_text(&head.patient_id));
-    // A form that is sent twice finds its own change, and is done.
+    // A resubmitted form finds that its change is already made, and succeeds.
     if fields.has("acao") {
         let (undo, reason) = (fields.get("acao") == "devolver", typed_reason(fields, "porque")?);
         if head.withdrawn == undo || head.version == seen_version {
@@ -221,7 +221,7 @@ fn corrected(visit: &Visit, head: &v1::RecordHead, document: &[u8]) -> Result<By
     let shall_end = fields.get("situacao") == "encerrado";
     if fields.has("situacao") && shall_end != has_ended(&corrected) {
         corrected = notes::with_end(&corrected, shall_end).unwrap_or(corrected);
-        // Another field, such as a last day, may end it too.
+        // The status may not take effect, because another field, such as an end date, can also end the record.
         if shall_end != has_ended(&corrected) {
             return Err(Problem::invalid("Este registro não pode voltar a valer. Escreva um novo no prontuário."));
         }
@@ -250,7 +250,7 @@ pub(super) async fn file(visit: Visit) -> Answer {
     download(&visit, &version(&visit, visit.call.fields.parsed("versao")?).await?.document)
 }
 
-/// One attachment of a document. Always a download: nothing that a sender has stored may run as a page.
+/// Serves one attachment of a document, always as a download: nothing that a sender has stored may run as a page.
 pub(super) fn download(visit: &Visit, document: &[u8]) -> Answer {
     let (fields, files) = (&visit.call.fields, Summary::of("", document, 0, &visit.zone).files);
     let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;

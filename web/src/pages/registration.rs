@@ -51,9 +51,9 @@ struct Known<'a> {
     duplicates: &'a [Found],
     /// The registration that the form corrects: the main one, or a duplicate.
     edited: &'a Found,
-    /// What another program stored with that registration.
+    /// The extra data that another program stored with the edited registration.
     other_data: Vec<Fact>,
-    /// It has more, which may be clinical.
+    /// The registration has further extra data, which is hidden because it may be clinical.
     has_closed_data: bool,
     visits: Option<Visits>,
     /// Whether a similar registration waits for a decision. `None` if there is none at all.
@@ -122,7 +122,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
         return form(visit).await;
     }
     if !fields.has("outra") {
-        // Registering reports a wrong field.
+        // A failed search is ignored, because the registration below reports an invalid field.
         let mut matches = patients::find(&visit, By::Like(typed(fields))).await.unwrap_or_default();
         matches.found.retain(|one| one.id != fields.get("novo"));
         if !matches.found.is_empty() {
@@ -136,7 +136,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
     }
 }
 
-/// Only the person knows whether the changed form corrects that patient or describes the next one.
+/// Asks whether a changed, resubmitted form corrects the registered patient or describes a new one. Only the person knows.
 async fn already_registered(mut visit: Visit) -> Answer {
     visit.catch_up().await;
     let found = vec![patients::get(&visit, visit.call.fields.id("novo")?).await?];
@@ -155,7 +155,7 @@ async fn register(visit: &Visit) -> Result<String, Problem> {
     let (unit_id, sent) = (visit.unit.id.clone(), values(&who));
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
     if !visit.note(visit.cluster.register_patient(request).await?).changed {
-        // The rules cannot read a sealed name, so they would take the next patient on this form for a repetition.
+        // The name is encrypted, so the rules would treat a different patient on the same form as a retry.
         visit.catch_up().await;
         if values(&patients::registration(visit, fields.id("novo")?, 0).await?.own()) != sent {
             return Err(Problem::id_in_use());
@@ -184,7 +184,7 @@ async fn amend(visit: &Visit) -> Result<String, Problem> {
         who.social_name.get_or_insert_default();
     }
     let is_as_stored = values(&who) == values(&stored);
-    // What other programs stored with the patient stays.
+    // Keep the document that other programs stored with the patient.
     let demographics = Some(v1::Demographics { document: stored.document, ..who });
     let request =
         v1::AmendPatientRequest { header: None, patient_id, seen_version: fields.parsed("versao")?, demographics };
@@ -196,14 +196,14 @@ async fn amend(visit: &Visit) -> Result<String, Problem> {
     Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
 }
 
-/// Somebody saved the registration meanwhile. The form takes their changes, except in the fields that this person
-/// changed too, and it can then be saved again.
+/// Merges a concurrent change of the registration into the form, which can then be saved again. In fields that both people
+/// changed, this person's input stays.
 async fn take_in_other_change(visit: &mut Visit) -> Result<Problem, Problem> {
     let (id, seen_version) = (edited_id(&visit.call.fields)?, visit.call.fields.parsed("versao")?);
     visit.catch_up().await;
     let current = patients::registration(visit, id.clone(), 0).await?;
     let seen = match patients::registration(visit, id, seen_version).await {
-        // The node may no longer have a provisional version. The person then hears of every difference.
+        // The node may no longer have a provisional version. The person is then shown every difference.
         Err(_) if is_provisional(seen_version) => None,
         seen => Some(values(&seen?.own())),
     };
@@ -250,7 +250,7 @@ fn typed(fields: &Fields) -> v1::Demographics {
     v1::Demographics { name, social_name, cpf, phones, email, birth_date, ..Default::default() }
 }
 
-/// Catches slips that the node accepts, because imports have them. A value that is stored already may stay.
+/// Refuses typos that the node accepts because imports contain them. A value that is already stored may stay.
 fn check(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Result<(), Problem> {
     if who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today) {
         return Err(Problem::invalid("A data de nascimento está no futuro."));
@@ -270,7 +270,7 @@ fn is_email(text: &str) -> bool {
     !mailbox.is_empty() && is_domain && !text.contains(char::is_whitespace)
 }
 
-/// Where the text of a search belongs in the form. Bare digits may be a CPF or part of a phone number, so they go nowhere.
+/// Chooses the form field to prefill with a search text. Bare digits may be a CPF or part of a phone number, so they fill none.
 fn field_of_search(text: &str) -> Option<(&'static str, String)> {
     let digits = text.matches(|c: char| c.is_ascii_digit()).count();
     if text.contains('@') {
@@ -289,7 +289,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_slip_is_refused_and_an_old_one_does_not_block_a_correction() {
+    fn new_typo_is_refused_and_stored_typo_does_not_block_a_correction() {
         let who = |born: &str, email: &str| v1::Demographics {
             birth_date: born.into(),
             email: email.into(),

@@ -1,5 +1,5 @@
-//! Turns the function of a page into a route. axum compiles its handler, service and futures again for each function that it is
-//! given, so these functions give it one boxed type for each kind of input.
+//! Turns a page's handler into a route. axum instantiates its handler, service and futures again for each function that it is
+//! given, so this module gives it one boxed type for each kind of input.
 
 use crate::App;
 use axum::extract::FromRequest;
@@ -12,12 +12,12 @@ use std::sync::Arc;
 
 type Route = MethodRouter<Arc<App>>;
 
-/// What a page takes from the request, such as a [`crate::visit::Visit`].
+/// The extractor that a page's handler takes, such as a [`crate::visit::Visit`].
 pub(super) trait Input: FromRequest<Arc<App>> + Send + 'static {}
 
 impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}
 
-/// The function of a page.
+/// A page's handler.
 pub(super) trait Page<In>: Send + Sync + 'static {
     fn answer(&self, input: In) -> BoxFuture<'static, Response>;
 }
@@ -40,12 +40,12 @@ pub(super) fn post<In: Input>(page: impl Page<In>) -> Route {
     on(MethodFilter::POST, Arc::new(page))
 }
 
-/// An address that `show` answers for GET, and `save` for POST.
+/// Returns a route that `show` answers for GET, and `save` for POST.
 pub(super) fn get_post<Get: Input, Post: Input>(show: impl Page<Get>, save: impl Page<Post>) -> Route {
     get(show).merge(post(save))
 }
 
-/// For a page that writes several times. It does not stop halfway if the person opens another page meanwhile.
+/// Wraps a handler that writes several times, so that it is not cancelled halfway if the person navigates away.
 pub(super) fn to_the_end<In: Input>(page: impl Page<In>) -> impl Page<In> {
     move |input: In| tokio::spawn(page.answer(input)).map(|ended| ended.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR))
 }

@@ -1,8 +1,7 @@
 //! Stops a form that was opened before two registrations were separated. Only the person knows whom it is about.
 //!
 //! A form lists in `juntos` the duplicates that its page included, and has `avisado` if the person has checked the chart after a
-//! wrong merge.
-//! The refused form comes back with current values, so the second attempt saves.
+//! wrong merge. The refused form comes back with current values, so the second attempt saves.
 
 use super::patients;
 use crate::problem::Problem;
@@ -37,7 +36,7 @@ pub(super) async fn check_warning_seen(visit: &Visit) -> Result<(), Problem> {
     }
     let (patient_id, page) = (fields.id("paciente")?, Some(v1::Page { size: 1, ..Default::default() }));
     let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
-    // A chart that cannot be read may still take the note.
+    // A failed read does not block the note, because a chart that cannot be read may still accept writes.
     if visit.cluster.list_records(request).await.is_ok_and(|found| has_warning(&found.gaps)) {
         let main = who(&patients::get(visit, fields.id("paciente")?).await?);
         let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de outra pessoa.");
@@ -51,7 +50,7 @@ pub(super) fn has_warning(gaps: &[v1::Gap]) -> bool {
     gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated)
 }
 
-/// People who were merged by mistake often have the same name.
+/// Describes a patient by more than the name, because people who were merged by mistake often have the same name.
 fn who(patient: &patients::Found) -> String {
     let v1::Demographics { birth_date, phones, .. } = &patient.who;
     let born = (!birth_date.is_empty()).then(|| format!("nascimento {}", readable::day(birth_date)));
@@ -59,7 +58,7 @@ fn who(patient: &patients::Found) -> String {
     if facts.is_empty() { patient.name.clone() } else { format!("{} [{}]", patient.name, facts.join(", ")) }
 }
 
-/// `upload.js` recognizes it by its status.
+/// Builds the error that asks which patient is meant. `upload.js` recognizes this error by its HTTP status.
 fn question(main: &str, other: &str) -> Problem {
     let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de {other}.");
     let fix = format!(

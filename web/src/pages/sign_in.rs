@@ -1,4 +1,4 @@
-//! Signing in, unlocking, switching and leaving.
+//! Signing in, unlocking a session, switching users and signing out.
 
 use super::words;
 use crate::call::{Answer, Call, Cookie};
@@ -51,7 +51,7 @@ pub(super) async fn home(visit: Visit) -> Redirect {
     if visit.call.sight.staff_await_readmission && visit.has_any_role(&[Kind::Manager]) {
         return visit.redirect("/pessoas");
     }
-    // The officer's day begins with what is due.
+    // A data protection officer starts on the page of due duties.
     if visit.offers("/privacidade") && !visit.offers("/agenda") {
         return visit.redirect("/privacidade");
     }
@@ -78,7 +78,7 @@ async fn open_desk(call: &Call) -> Answer {
     call.count_attempt()?;
     let (fields, login) = (&call.fields, call.fields.get("usuario").to_lowercase());
     let (own, others): (Vec<_>, Vec<_>) = known(call).await.into_iter().partition(|(_, person)| person.login == login);
-    // The form under a name has no field for the code. A right password must not count as a wrong attempt for that.
+    // The unlock form has no field for the code. Refuse early, so that a correct password does not count as a failed attempt.
     if own.is_empty() && fields.has("sessao") {
         let fix = "Entre com o usuário, a senha e o código do aplicativo.";
         return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "Desta vez, é preciso também o código.", fix));
@@ -105,7 +105,7 @@ async fn open_desk(call: &Call) -> Answer {
     };
     let (token, ticket) = (call.sight.cluster().sign_in(request).await?, secret()?);
     if let Some((replaced, _)) = own.first().filter(|(old, _)| *old != token) {
-        // Nobody waits for this, because the browser forgets that token, and it is useless without the password.
+        // Sign out in the background: the browser forgets the old token, which is useless without the password anyway.
         let (cluster, token) = (call.sight.cluster().for_new_task(), (*replaced).to_owned());
         tokio::spawn(async move { cluster.sign_out(v1::SignOutRequest { header: None, token }).await });
     }
@@ -115,7 +115,7 @@ async fn open_desk(call: &Call) -> Answer {
     let cookies = [call.set_cookie(Cookie::Desk, &ticket), call.set_cookie(Cookie::People, &people.join("|"))];
     call.app.desks.close(call.cookie(Cookie::Desk));
     call.app.desks.open(ticket, token);
-    // Only to the agenda: the next person must not land in the last one's chart.
+    // Return only to the agenda, because the next person must not land in a chart that the previous person had open.
     let back = Some(fields.get("volta")).filter(|path| path.starts_with("/agenda?") && path.is_ascii());
     Ok((AppendHeaders(cookies), Redirect::to(back.unwrap_or("/inicio"))).into_response())
 }
@@ -126,14 +126,14 @@ fn needs_code(call: &Call, person: &v1::Person) -> bool {
         || !matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance))
 }
 
-/// The cookie with which this browser knows these sessions too, in front of the others. Each person keeps the first.
+/// Returns the cookie that lists the `brought` sessions before the browser's others. Only each person's first session is kept.
 pub(crate) fn remember_sessions<'a>(call: &'a Call, brought: impl Iterator<Item = &'a str>) -> (&'static str, String) {
     let mut people = BTreeSet::new();
     let kept = brought.chain(tokens(call)).filter(|token| people.insert(token.split('.').next()));
     call.set_cookie(Cookie::People, &Vec::from_iter(kept.take(PEOPLE_MAX)).join("|"))
 }
 
-/// Those of this browser who need only their password, last first.
+/// Returns this browser's sessions that a password alone can unlock, most recent first.
 async fn known(call: &Call) -> Vec<(&str, v1::Person)> {
     let mut known = Vec::new();
     for token in tokens(call) {

@@ -1,4 +1,4 @@
-//! A unit that is cut off may have given a time away, so a form warns before it books there. It never refuses.
+//! A unit that is cut off may have booked a slot provisionally, so the booking form warns about that. It never refuses.
 //!
 //! The field `ciente` names the professional about whom the form has warned. A sender that leaves the field out is a script,
 //! which could not answer a question.
@@ -20,20 +20,20 @@ impl Warning {
         if !visit.works_fully() {
             return None;
         }
-        // No failure of this question may stand in the way of a booking.
+        // A failure of this query must not prevent a booking.
         let silent = visit.cluster.find_silent_units(v1::FindSilentUnitsRequest { slot: Some(slot) }).await.ok()?;
         let line = |unit: &v1::SilentUnit| match unit.since_ms {
             0 => format!("{} está sem contato.", unit.name),
             since_ms => format!("{} está sem contato desde {}.", unit.name, visit.zone.short_moment(since_ms)),
         };
-        // At the door, the person is the one who would have given the time away, unless their unit's computer has kept work.
+        // At the gateway, the silent unit's staff book here, so skip their unit unless its server holds undelivered work.
         let skips_own = visit.call.through().is_some_and(|through| through.last_heard.waiting == 0);
         let others = silent.units.iter().filter(|silent| !(skips_own && visit.is_home(&silent.unit_id)));
         let lines: Vec<String> = others.map(line).collect();
         (!lines.is_empty()).then_some(Self { lines })
     }
 
-    /// About the professional that the form has now.
+    /// Returns the warning for the professional that is selected in the form.
     pub(super) async fn about_form(visit: &Visit) -> Option<Self> {
         let fields = &visit.call.fields;
         // The answer does not depend on the time or the room, which a new form does not have yet.

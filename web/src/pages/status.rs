@@ -1,4 +1,4 @@
-//! *Posso atender?*, and the pulse that keeps open pages true.
+//! The status page *Posso atender?*, and the heartbeat that keeps open pages up to date.
 
 use super::chart_top::current_digest;
 use super::claims::Shown;
@@ -17,9 +17,9 @@ use plantao_text::Lang;
 use plantao_text::claims::Claim;
 use std::time::Duration;
 
-/// `live.js` takes ten seconds without an answer for silence.
+/// The longest wait of a heartbeat request. `live.js` treats ten seconds without a response as an outage.
 const PULSE: Duration = Duration::from_secs(2);
-/// With [`PULSE`], less than `live.js` waits for an answer.
+/// This timeout plus [`PULSE`] must stay below the time that `live.js` waits for a response.
 const CHART_WAIT_MAX: Duration = Duration::from_secs(3);
 
 #[derive(Template)]
@@ -27,19 +27,19 @@ const CHART_WAIT_MAX: Duration = Duration::from_secs(3);
 struct Status<'a> {
     call: &'a Call,
     sight: &'a Sight,
-    /// Whether this browser would go on without this computer. Empty while that is not known.
+    /// A sentence on whether this browser could keep working without this server. Empty while that is unknown.
     readiness: String,
 }
 
 impl Status<'_> {
-    /// Whether this computer saves, and whether its staff reach it. In any other standing, the headline is newer and says more.
+    /// Returns the claims that this server saves and that staff reach it. In an outage, the headline is newer and replaces them.
     fn claims(&self) -> Vec<Shown> {
         let is_shown = self.sight.works_fully() && self.call.through().is_none() && !self.call.is_outside();
         let all = self.call.app.address.claims();
         all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(Shown::of).collect()
     }
 
-    /// How far the running backup has come.
+    /// Describes the progress of the running backup.
     fn progress(&self) -> Option<String> {
         let step = match self.sight.progress.step() {
             Step::Unspecified => return None,
@@ -51,7 +51,7 @@ impl Status<'_> {
         Some(format!("{step}: {} %.", self.sight.progress.percent))
     }
 
-    /// Tone, state and advice.
+    /// Returns the CSS class, the state and the advice for the backup disk.
     fn disk(&self) -> Option<(&'static str, &'static str, &'static str)> {
         Some(match self.sight.disk {
             _ if self.call.through().is_some() => return None,
@@ -80,7 +80,7 @@ pub(super) async fn show(call: Call) -> Answer {
     call.page(None, "Posso atender?", &Status { call: &call, sight: &call.sight, readiness: readiness(&call).await })
 }
 
-/// A navigation cannot carry the worker's secret, so `live.js` asks for the page again once a worker runs.
+/// Says whether this browser could fail over. A navigation lacks the service worker's secret, so `live.js` refetches the page.
 async fn readiness(call: &Call) -> String {
     const NOT_READY: &str = "Se o computador do Plantão parar, este navegador não continua";
     if let Some(through) = call.through() {
@@ -123,7 +123,7 @@ pub(super) async fn pulse(call: Call) -> Answer {
     Ok(json(&beat(&call, &sight.version(None), sight.standing)))
 }
 
-/// A page whose person has left, or changed, must empty itself.
+/// Answers the heartbeat of a signed-in page. The page must clear itself if its user has left or changed.
 pub(super) async fn pulse_of_person(call: Call) -> Answer {
     // No node can check the session now, and the open page may be the only agenda left.
     if call.sight.standing == Standing::Down && call.app.desks.get(call.cookie(Cookie::Desk)).is_some() {
@@ -156,7 +156,7 @@ pub(super) async fn pulse_of_person(call: Call) -> Answer {
     Ok(json(&beat))
 }
 
-/// Returns as soon as the page's version is outdated.
+/// Waits for the cluster's next state, and returns as soon as the open page's version is outdated.
 async fn next_sight(call: &Call, unit: Option<&[u8]>) -> Sight {
     let (mut sight, seen) = (call.app.sight.clone(), call.fields.get("versao"));
     drop(tokio::time::timeout(PULSE, sight.wait_for(|sight| sight.version_like(unit, seen) != seen)).await);

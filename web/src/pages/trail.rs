@@ -19,9 +19,9 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1;
 use summary::Day;
 
-/// Single accesses on one page. The spreadsheet has all.
+/// The most single accesses on one page. The spreadsheet has all of them.
 const ROWS_MAX: usize = 200;
-/// Days of the summary on one page. A period shows earlier ones.
+/// The most days in the summary. Choosing a period shows earlier days.
 const DAYS_MAX: usize = 60;
 
 type Row = [String; COLUMNS.len()];
@@ -32,9 +32,9 @@ struct Trail<'a> {
     fields: &'a Fields,
     name: String,
     is_detailed: bool,
-    /// Newest first; empty unless the page is detailed.
+    /// The single accesses, newest first. Empty unless the page is detailed.
     rows: Vec<Row>,
-    /// Newest first; empty if the page is detailed.
+    /// The summary by day, newest first. Empty if the page is detailed.
     days: Vec<Day>,
     /// Why the list may be incomplete.
     gaps: Vec<String>,
@@ -58,7 +58,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     }
     if visit.offers("/pacientes") {
         page.name = match patients::get(&visit, fields.id("paciente")?).await {
-            // The trail outlives the patient's data.
+            // The audit trail outlives the patient's data.
             Err(problem) if problem.is_erased() => "um paciente eliminado ou oculto".to_owned(),
             other => other?.name,
         };
@@ -66,7 +66,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     visit.page("Acessos", &page)
 }
 
-/// With a byte order mark and semicolons, as spreadsheets in Brazil expect.
+/// Downloads the accesses as CSV, with a byte order mark and semicolons, as spreadsheets in Brazil expect.
 pub(super) async fn export(visit: Visit) -> Answer {
     let (accesses, gaps) = accesses(&visit).await?;
     let warning = |gap: String| {
@@ -83,7 +83,7 @@ pub(super) async fn export(visit: Visit) -> Answer {
     Ok((headers, ["\u{feff}".to_owned()].into_iter().chain(lines).collect::<String>()).into_response())
 }
 
-/// Those of the period and the person that the address names, oldest first, and why some may be missing.
+/// Returns the accesses for the period and person in the URL, oldest first, and the reasons why some may be missing.
 async fn accesses(visit: &Visit) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
     let fields = &visit.call.fields;
     let day = |name| fields.has(name).then(|| fields.parsed::<Date>(name)).transpose();

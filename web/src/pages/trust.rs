@@ -1,4 +1,4 @@
-//! The steps by which a phone or a computer comes to trust this page. They must open before it does, so also by plain HTTP.
+//! The steps that make a device trust the web app's certificate. They must open before it does, so plain HTTP serves them too.
 
 use crate::call::{Answer, Call};
 use crate::problem::Problem;

@@ -1,4 +1,4 @@
-//! Taking one change back: the button *Desfazer* of a receipt, and *Voltar a esta versão* in a booking's history.
+//! Undoes one change: the button *Desfazer* of a receipt, and *Voltar a esta versão* in a booking's history.
 
 use super::agenda_view::{self, View};
 use super::history::{self, History};
@@ -42,7 +42,7 @@ pub(super) async fn last_change(visit: &Visit) -> Result<String, Problem> {
     view.confirm(visit, Receipt { deed, detail, undo: Some(undo), ..Receipt::default() })
 }
 
-/// Takes each step that is still possible. The receipt names those that were not.
+/// Applies each undo step that is still possible. The receipt names the steps that were not.
 pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Problem> {
     let (mut done, mut refusals) = (Vec::new(), Vec::new());
     for step in steps {
@@ -88,7 +88,7 @@ pub(super) async fn bookings(visit: &Visit, steps: &[Step]) -> Result<String, Pr
     View::of(&visit.call.fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
 }
 
-/// Returns the booking as it is afterwards.
+/// Applies one undo step, and returns the resulting booking.
 async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Problem> {
     let found = History::read(visit, step.booking.clone(), FRESHEST).await?;
     if found.now.version != step.seen {
@@ -113,7 +113,7 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
     let plan = visit.cluster.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
     check_nothing_stays(visit, &plan, &slot).await?;
     match plan.items.first() {
-        // It is as it was already.
+        // The booking already matches the target version.
         None => return Ok(found.now),
         Some(item) if (item.seen_version, item.to_version) != (step.seen, step.to) => return Err(other_plan()),
         Some(_) => {}
@@ -126,22 +126,22 @@ async fn take(visit: &Visit, step: &Step) -> Result<v1::AppointmentVersion, Prob
     Ok(v1::AppointmentVersion { version: step.seen + 1, ..then })
 }
 
-/// A second click finds the work of the first.
+/// Whether the current version results from this same undo step, as after a double click.
 fn is_repetition(visit: &Visit, now: &v1::AppointmentVersion, step: &Step) -> bool {
-    // Provisional versions count the changes of the whole unit.
+    // Provisional version numbers count the whole unit's changes, so they need not be consecutive.
     (now.version.checked_sub(1) == Some(step.seen) || is_provisional(now.version))
         && now.author_id == visit.person.id
         && now.restored_version == step.to
         && now.reason == REASON
 }
 
-/// Returns how many bookings went back, and what is left.
+/// Applies a restore. Returns the number of restored bookings, and the remaining plan.
 pub(super) async fn apply(visit: &Visit, request: v1::ApplyRestoreRequest) -> Result<(usize, RestorePlan), Problem> {
     let mut count = 0;
     match visit.cluster.apply_restore(request, |done| count += done.ids.len()).await {
         Ok(left) => Ok((count, left)),
         Err(error) if error.code() == Some(code::OTHER_PLAN) => Err(other_plan()),
-        // The stream may have broken after a write.
+        // The outcome is unknown, because the stream may have broken after a write.
         Err(Error::Unavailable(_)) => Err(Problem::new(
             StatusCode::GATEWAY_TIMEOUT,
             "A confirmação não chegou.",
@@ -165,7 +165,7 @@ async fn check_nothing_stays(visit: &Visit, plan: &RestorePlan, slot: &v1::Slot)
     Err(Problem::new(StatusCode::CONFLICT, &what, "Nada foi alterado. Se precisar, agende em outro horário."))
 }
 
-/// Why a booking stays as it is.
+/// Explains why a booking cannot be restored.
 pub(super) fn obstacle(item: &v1::RestoreItem) -> &'static str {
     match item.obstacle() {
         RestoreObstacle::SlotTaken | RestoreObstacle::WaitsForAnother => "o horário antigo está ocupado",

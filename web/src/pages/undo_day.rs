@@ -19,7 +19,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::RestoreAction;
 use std::cmp::Reverse;
 
-/// Most mistakes are noticed within the hour, so the page opens with that plan.
+/// Most mistakes are noticed within the hour, so the page opens with the plan for one hour ago.
 const LOOK_BACK_MINUTES: i64 = 60;
 /// The page offers the changes of the last 24 hours as times to go back to.
 const LATEST_MS: i64 = 86_400_000;
@@ -32,7 +32,7 @@ struct Page<'a> {
     fields: &'a Fields,
     day: Date,
     at_ms: i64,
-    /// `None` if the time cannot be used.
+    /// The restore plan. `None` if the chosen time cannot be used.
     plan: Option<Plan>,
     latest: Vec<Latest>,
 }
@@ -40,7 +40,7 @@ struct Page<'a> {
 /// A change of one booking.
 struct Latest {
     text: String,
-    /// The instant before it.
+    /// The instant just before the change.
     before_ms: i64,
 }
 
@@ -55,7 +55,7 @@ struct Item {
     id: String,
     patient: String,
     now: String,
-    /// What it goes back to, or why it stays.
+    /// The version that the booking returns to, or the reason why it stays.
     outcome: String,
     stays: bool,
     changed: String,
@@ -78,7 +78,7 @@ pub(super) async fn plan(mut visit: Visit) -> Answer {
         visit.call.fields.suggest("quando", visit.zone.day(at_ms));
         visit.call.fields.suggest("momento", visit.zone.clock(at_ms));
     }
-    // The person can still type a time, also when there are too many changes to list.
+    // Errors are ignored, because the person can still type a time, for example when there are too many changes to list.
     let latest = latest(&visit, day).await.unwrap_or_default();
     visit.page("Agenda", &Page { visit: &visit, fields: &visit.call.fields, day, at_ms, plan, latest })
 }
@@ -141,7 +141,7 @@ async fn read_plan(visit: &Visit, day: Date) -> Result<(i64, Plan), Problem> {
     Ok((at_ms, plan))
 }
 
-/// The newest first. Few people know the minute of a mistake, but they recognise it in this list.
+/// Returns the recent changes, newest first. Few people know the minute of a mistake, but they recognise it in this list.
 async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
     let (unit_id, since_ms) = (visit.unit.id.clone(), when::now_ms() - LATEST_MS);
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
@@ -176,7 +176,7 @@ async fn latest(visit: &Visit, day: Date) -> Result<Vec<Latest>, Problem> {
             before_ms: at_ms - 1,
         };
         latest.push(line(last.at_ms, state, author));
-        // The first of two wrong changes is the one to go back to.
+        // List earlier changes too: after two wrong changes, the person must go back to before the first.
         let earlier = histories.get(&last.object_id).into_iter().flat_map(|found| found.earlier_deeds(since_ms));
         latest.extend(earlier.map(|(version, deed)| line(version.at_ms, deed, history::author(version))));
     }

@@ -75,7 +75,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page("Unidade", &Page { visit: &visit, fields: &visit.call.fields, sections, can_write })
 }
 
-/// The unit's professionals or rooms by name, those in use first.
+/// Returns the unit's professionals or rooms by name, with the retired ones last.
 async fn entries(visit: &Visit, kind: EntryKind) -> Result<Vec<Entry>, Problem> {
     let (read, unit_id) = (Some(LOCAL), visit.unit.id.clone());
     let entry = |id: &[u8], name, former_names, retired_ms| Entry { id: id_text(id), name, former_names, retired_ms };
@@ -96,7 +96,7 @@ impl Page<'_> {
         self.fields.get("acao") == action && self.fields.get("tipo") == kind
     }
 
-    /// What the person typed into the form for a new entry of this kind, if that was refused.
+    /// Returns the name that was typed into a refused form for a new entry of this kind.
     fn typed_name(&self, kind: &str) -> &str {
         if self.was_sent("adicionar", kind) { self.fields.get("nome") } else { "" }
     }
@@ -118,7 +118,7 @@ impl Page<'_> {
         if self.visit.unit.time_zone.is_empty() { ZONE_DEFAULT } else { &self.visit.unit.time_zone }
     }
 
-    /// Name, caption, and whether it is the unit's.
+    /// Returns each time zone's name, its caption, and whether it is the unit's zone.
     fn zones(&self) -> Vec<(&str, &str, bool)> {
         let mut zones = Vec::from(ZONES.map(|(name, caption)| (name, caption, name == self.zone())));
         if !zones.iter().any(|(.., is_own)| *is_own) {

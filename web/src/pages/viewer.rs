@@ -17,11 +17,11 @@ use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
 #[template(path = "viewer.html")]
 struct Viewer {
     header: String,
-    /// The full screen hides the header.
+    /// The patient's name is repeated, because full-screen mode hides the header.
     patient_name: String,
     /// The address of the list that these files are in.
     list: String,
-    /// Oldest first.
+    /// The files shown, oldest first.
     files: Vec<Shown>,
     /// Ids of the neighbours of a single photograph.
     earlier: Option<String>,
@@ -38,7 +38,7 @@ impl Viewer {
 pub(super) async fn show(visit: Visit) -> Answer {
     let fields = &visit.call.fields;
     let ids = fields.all("id").map(str::parse).collect::<Result<Vec<Id>, _>>().map_err(|_| Problem::not_found())?;
-    // The form "Comparar" names the patient.
+    // A request that names the patient comes from the form "Comparar", which needs exactly two photographs.
     if fields.has("paciente") && ids.len() != 2 {
         let gallery = format!("/fotos?paciente={}&marque=2", fields.parsed::<Id>("paciente")?);
         return Ok(visit.redirect(&gallery).into_response());

@@ -1,10 +1,10 @@
-//! Values as the pages write them.
+//! Formats values for display in Portuguese.
 
 pub(super) use plantao_client::readable::{cpf, phone};
 use plantao_proto::public::v1::{AppointmentState, Demographics, Person};
 use plantao_text::{Lang, say};
 
-/// A role, an action or a kind of thing.
+/// Translates the audit key of a role, an action or a kind of object.
 pub(crate) fn told(key: &str) -> String {
     say!(Lang::PtBr, "audit-key", key)
 }
@@ -20,7 +20,7 @@ pub(crate) fn roles_of(person: &Person) -> String {
     roles(plantao_client::services::roles_of(person))
 }
 
-/// Word and class.
+/// Returns the label and CSS class of a booking's state.
 pub(super) const fn state(state: AppointmentState) -> (&'static str, &'static str) {
     match state {
         AppointmentState::Unspecified | AppointmentState::Booked => ("Agendado", "booked"),
@@ -39,7 +39,7 @@ pub(super) fn phones(numbers: &[String]) -> String {
     numbers.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ")
 }
 
-/// For a `tel:` link. With the country's code, a phone dials it from any area.
+/// Formats a number for a `tel:` link. With the country code, a phone can dial it from any area.
 pub(super) fn dialled(digits: &str) -> String {
     match digits.len() {
         10 | 11 if !digits.starts_with('0') => format!("+55{digits}"),
@@ -52,7 +52,7 @@ pub(super) fn birth_date(who: &Demographics) -> String {
     plantao_client::readable::day(&who.birth_date)
 }
 
-/// What tells namesakes apart.
+/// Returns the details that tell namesakes apart.
 pub(super) fn about(who: &Demographics) -> String {
     let mut parts =
         vec![plantao_client::readable::death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
@@ -60,7 +60,7 @@ pub(super) fn about(who: &Demographics) -> String {
     parts.join(" · ")
 }
 
-/// A name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.
+/// Marks a deceased patient's name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.
 pub(super) fn with_death(name: &str, has_died: bool) -> String {
     if has_died { format!("(Óbito) {name}") } else { name.to_owned() }
 }

@@ -1,4 +1,4 @@
-//! Gives restic its lists and files. An error in the middle breaks the answer off, so restic never takes a part for the whole.
+//! Serves restic's lists and files. An error midway aborts the response, so restic never takes a part for the whole.
 
 use super::request::Wanted;
 use super::{Refusal, Repository};
@@ -14,7 +14,7 @@ const VERSION_1: &str = "application/vnd.x.restic.rest.v1";
 const VERSION_2: &str = "application/vnd.x.restic.rest.v2";
 const BINARY: &str = "application/octet-stream";
 const CHUNK_BYTES: u64 = 1 << 20;
-/// Chunks that are asked for ahead. restic reads several files at a time.
+/// The number of chunks that are prefetched for each file. restic reads several files at a time.
 const AHEAD: usize = 2;
 
 impl Repository {

@@ -5,8 +5,8 @@
 //! POST ─► the node admits it ─► memory is reserved ─► the whole body ─► the node stores it ─► 200
 //! GET  ─► one call for each MiB, a few ahead ─► 200 or 206
 //! ```
-//! The body is read before the node is called, so a slow computer holds nothing of the node. Only the page's own node is
-//! used: another one would send the backup over the internet, past `links.bulk`.
+//! The body is read before the node is called, so a slow client holds none of the node's resources. Only this unit's node is
+//! used, because another node would receive the backup over the internet, bypassing the limit `links.bulk`.
 
 mod download;
 mod offer;
@@ -31,7 +31,7 @@ use request::Target;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// About what restic sends as one pack.
+/// The approximate size of one restic pack.
 const PACK_BYTES: u64 = 16 << 20;
 
 /// These routes take no cookie, so they need no check of the origin.
@@ -101,7 +101,7 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
 }
 
 impl Repository {
-    /// restic prints only the status of a refusal. So this answer tells the script's log why a pack would be refused.
+    /// Records a failed backup. restic prints only a refusal's status, so this tells the script why a pack would be refused.
     async fn report_failure(&self, headers: &HeaderMap) -> Result<Response, Refusal> {
         self.node.report_failed_backup(v1::ReportFailedBackupRequest { access: Some(self.access.clone()) }).await?;
         let pack = v1::RepositoryFile { kind: v1::RepositoryFileKind::Pack.into(), name: vec![0; 32].into() };

@@ -1,16 +1,15 @@
-//! Tells the network this page's address and root certificate, which `plantao computer add` puts into each script.
+//! Publishes the web app's address and root certificate to the cluster. `plantao computer add` puts them into each backup script.
 
 use crate::App;
 use plantao_proto::public::v1::OfferRepositoriesRequest;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The node may have been replaced or restored meanwhile. It writes only what has changed.
+/// The offer is repeated, because the node may have been replaced or restored. The node writes only values that changed.
 const REPEAT_EVERY: Duration = Duration::from_secs(15);
-/// The pause after an offer that failed.
 const RETRY_EVERY: Duration = Duration::from_secs(3);
 
-/// For as long as the page runs.
+/// Repeats the offer for as long as the web app runs.
 pub(crate) async fn offer(app: &App) {
     let request = OfferRepositoriesRequest {
         address: app.options.origin("").trim_start_matches("https://").to_owned(),

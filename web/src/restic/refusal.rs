@@ -6,7 +6,7 @@ use plantao_client::Error;
 use plantao_message::code;
 use std::borrow::Cow;
 
-/// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and repeats a request after any other status.
+/// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and retries after any other status.
 pub(super) struct Refusal(StatusCode, Cow<'static, str>);
 
 impl Refusal {
@@ -14,7 +14,7 @@ impl Refusal {
         StatusCode::NOT_FOUND,
         "a restic repository has no such path; use the address that `plantao computer add` printed",
     );
-    /// It asks for no scheme, so that no browser offers to remember the password.
+    /// The response names no authentication scheme, so that no browser offers to remember the password.
     pub(super) const NO_LOGIN: Self = Self::new(
         StatusCode::UNAUTHORIZED,
         "the request has no user and password; use the address that `plantao computer add` printed",
@@ -47,7 +47,7 @@ impl Refusal {
 
 impl From<Error> for Refusal {
     fn from(error: Error) -> Self {
-        // Only the node's word makes a 404: restic takes it to mean that the file, or the repository, does not exist.
+        // Send 404 only if the node says so, because restic takes it to mean that the file or the repository does not exist.
         let status = match error.code() {
             Some(code::WRONG_PASSWORD | code::ACCOUNT_EXPIRED) => StatusCode::UNAUTHORIZED,
             Some(

@@ -6,21 +6,21 @@ use plantao_proto::public::v1::{RepositoryFile, RepositoryFileKind as Kind};
 use std::borrow::Cow;
 use std::ops::Range;
 
-/// What a path names within its repository.
+/// The object that a path names within its repository.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) enum Target {
     Root,
-    /// Our own addition, for the scripts.
+    /// An extension of restic's protocol: the backup script reports a failed backup.
     Failure,
-    /// Ours too.
+    /// An extension of restic's protocol: the backup script reports its installation.
     Installation,
-    /// Ours too. It has the start of a snapshot's id.
+    /// An extension of restic's protocol: the script reports a complete backup, with a prefix of the snapshot's id.
     Complete(Vec<u8>),
     List(Kind),
     File(RepositoryFile),
 }
 
-/// Takes `/at/MILLISECONDS` out of a path, and gives that time, or 0.
+/// Strips `/at/MILLISECONDS` from a path. Returns the remaining path and that time, or 0.
 pub(super) fn without_time(path: &str) -> (Cow<'_, str>, i64) {
     let split = || {
         let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
@@ -30,7 +30,7 @@ pub(super) fn without_time(path: &str) -> (Cow<'_, str>, i64) {
     split().unwrap_or((path.into(), 0))
 }
 
-/// Takes `/reported` out of a path, and says whether it was there.
+/// Strips `/reported` from a path. Returns the remaining path and whether the segment was there.
 pub(super) fn without_promise(path: &str) -> (Cow<'_, str>, bool) {
     let split = || {
         let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
@@ -39,7 +39,7 @@ pub(super) fn without_promise(path: &str) -> (Cow<'_, str>, bool) {
     split().unwrap_or((path.into(), false))
 }
 
-/// The name of the repository, and the rest of the path.
+/// Splits a path into the repository's name and the target within the repository.
 pub(super) fn target(path: &str) -> Option<(&str, Target)> {
     let path = path.strip_prefix("/restic/")?;
     let (repository, rest) = path.split_once('/').unwrap_or((path, ""));
@@ -69,7 +69,7 @@ pub(super) fn target(path: &str) -> Option<(&str, Target)> {
     Some((repository, Target::File(RepositoryFile { kind: kind.into(), name: name.into() })))
 }
 
-/// User and password of HTTP's basic scheme.
+/// Returns the user and password of HTTP basic authentication.
 pub(super) fn login(headers: &HeaderMap) -> Option<(String, String)> {
     let (scheme, encoded) = headers.get("authorization")?.to_str().ok()?.split_once(' ')?;
     let both = String::from_utf8(BASE64.decode(encoded.trim().as_bytes()).ok()?).ok()?;
@@ -98,7 +98,7 @@ impl Wanted {
         }
     }
 
-    /// The part of it that a file has; empty if there is none.
+    /// Returns the part of the range that lies within a file of `bytes` bytes, which may be empty.
     pub(super) fn within(self, bytes: u64) -> Range<u64> {
         match self {
             Self::Between(start, end) => start..end.min(bytes),
@@ -114,7 +114,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_path_names_one_thing_in_one_repository_or_nothing() {
+    fn path_parses_to_one_target_in_one_repository_or_is_rejected() {
         let name = "ab".repeat(32);
         let pack = RepositoryFile { kind: Kind::Pack.into(), name: vec![0xab; 32].into() };
         assert_eq!(target(&format!("/restic/caixa/data/{name}")), Some(("caixa", Target::File(pack))));
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_time_in_the_path_is_a_number_or_no_path() {
+    fn time_in_the_path_must_be_a_number() {
         assert_eq!(without_time("/restic/caixa/at/1700/keys/"), ("/restic/caixa/keys/".into(), 1700));
         assert_eq!(without_time("/restic/at/keys/"), ("/restic/at/keys/".into(), 0));
         for bad in ["at/0/keys/", "at/-5/keys/", "at/ontem/keys/", "at/1/at/2/keys/"] {
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_script_that_reports_says_so_in_the_path() {
+    fn reported_segment_is_detected_and_stripped_from_the_path() {
         let (path, reports) = without_promise("/restic/caixa/reported/complete/0a1b2c3d");
         assert_eq!((target(&path), reports), (Some(("caixa", Target::Complete(vec![10, 27, 44, 61]))), true));
         assert_eq!(without_promise("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));

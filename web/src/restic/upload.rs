@@ -1,4 +1,4 @@
-//! Takes a file from restic into memory, and gives it to the node.
+//! Receives a file from restic into memory, and passes it to the node.
 
 use super::{Refusal, Repository};
 use axum::body::{Body, Bytes};
@@ -11,16 +11,16 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 const PIECE_BYTES: usize = 1 << 20;
-/// Newer versions of restic give a request up after five minutes without progress.
+/// The longest wait for memory. Newer versions of restic abandon a request after five minutes without progress.
 const TURN_TIME_MAX: Duration = Duration::from_secs(4 * 60);
-/// Five packs at once take so long at 1 Mbit/s.
+/// Five concurrent packs take this long at 1 Mbit/s.
 const BODY_TIME_MAX: Duration = Duration::from_secs(12 * 60);
-/// A computer that was unplugged must give its memory back soon.
+/// An upload that is silent for this long is dropped, so that an unplugged computer releases its memory soon.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
-/// Five packs at 100 Mbit/s.
+/// Long enough to discard five packs at 100 Mbit/s.
 const DISCARD_TIME_MAX: Duration = Duration::from_secs(8);
 
-/// A permit for each byte of the files that are on their way in. It holds one file of the largest size, or four usual packs.
+/// A permit for each byte of the uploads in flight. The budget fits one file of the largest size, or four usual packs.
 pub(crate) struct Memory(Semaphore);
 
 impl Default for Memory {
@@ -66,14 +66,14 @@ impl Repository {
     }
 }
 
-/// Discards the body first, for a while. A sender that is cut off while it sends reports a broken connection, and not the refusal.
+/// Drains the body for a while, then returns `refusal`. A client that is cut off while sending reports only a broken connection.
 async fn after(body: Body, refusal: Refusal) -> Refusal {
     let mut frames = body.into_data_stream();
     let _ = timeout(DISCARD_TIME_MAX, async { while matches!(frames.next().await, Some(Ok(_))) {} }).await;
     refusal
 }
 
-/// `None` unless the body has exactly so many bytes.
+/// Reads the body in pieces. Returns `None` unless the body has exactly `missing` bytes.
 async fn pieces(body: Body, mut missing: usize) -> Option<Vec<Bytes>> {
     let (mut frames, mut pieces, mut piece) = (body.into_data_stream(), Vec::new(), Vec::new());
     while let Some(frame) = timeout(SILENCE_MAX, frames.next()).await.ok()? {

@@ -1,4 +1,4 @@
-//! Connections of browsers. In this crate only this folder names rustls.
+//! Accepts and serves browsers' connections. In this crate, only this folder uses rustls.
 
 mod certificate;
 
@@ -21,32 +21,32 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tower::ServiceExt as _;
 
-/// Counted apart, so that the internet cannot shut reception out.
+/// Connections from inside and outside have separate limits, so that the internet cannot lock reception out.
 const INSIDE_MAX: usize = 400;
 const OUTSIDE_MAX: usize = 100;
 const PROXY_MAX: usize = 400;
-/// For the TLS handshake, and again for the head of a request.
+/// The timeout for the TLS handshake, and again for the head of a request.
 const HEAD_TIME_MAX: Duration = Duration::from_secs(10);
-/// An open page asks every two seconds. A browser that is throttled in the background connects again.
+/// An open page polls every two seconds, so it never idles this long. A throttled background tab reconnects.
 const IDLE_MAX: Duration = Duration::from_secs(30);
 const HEAD_BYTES_MAX: usize = 32 << 10;
 const STREAMS_MAX: u32 = 32;
 /// An upload that waits for memory holds its window. The windows of all streams together must not fill that of the connection,
 /// or the uploads that have memory would get no bytes.
 const STREAM_WINDOW_BYTES: u32 = 512 << 10;
-/// Then a connection takes no new requests, and has as long again for a download.
+/// After this time, a connection accepts no new requests, and has the same time again to finish a download.
 const LIFETIME: Duration = Duration::from_secs(15 * 60);
 
-/// Each form or upload holds a receiver until it has its answer.
+/// Tracks requests in flight: each form or upload holds a receiver until its response is ready.
 static POSTS: LazyLock<watch::Sender<()>> = LazyLock::new(watch::Sender::default);
 
-/// The port from which a connection has come.
+/// The client's TCP port.
 #[derive(Clone, Copy)]
 pub(crate) struct RemotePort(pub(crate) u16);
 
 /// Returns at a moment when no form or upload is under way.
 pub(crate) async fn posts_answered() {
-    /// Lets the last answer leave.
+    /// The time allowed for the last response to be sent.
     const SENDING: Duration = Duration::from_millis(200);
     while POSTS.receiver_count() > 0 {
         POSTS.closed().await;
@@ -69,7 +69,7 @@ pub(crate) async fn serve(
     let [mut inside, mut proxy, mut outside] = [INSIDE_MAX, PROXY_MAX, OUTSIDE_MAX].map(Seats::new);
     loop {
         let Ok((stream, address)) = listener.accept().await else {
-            // Out of files, until a connection ends.
+            // The process is out of file descriptors until a connection ends.
             sleep(Duration::from_millis(100)).await;
             continue;
         };
@@ -95,7 +95,7 @@ pub(crate) async fn serve(
     }
 }
 
-/// `requests` gets the time of each request.
+/// Serves one connection. `requests` receives the time of each request.
 async fn converse(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     (peer, port): (Peer, RemotePort),
@@ -116,7 +116,7 @@ async fn converse(
     builder.http2().initial_stream_window_size(STREAM_WINDOW_BYTES);
     builder.http2().initial_connection_window_size(STREAMS_MAX * STREAM_WINDOW_BYTES);
     let mut connection = Box::pin(builder.serve_connection(TokioIo::new(stream), TowerToHyperService::new(service)));
-    // The builder's own limit begins only once it knows the protocol, and HTTP/2 has none.
+    // Time out the first request here: the builder's timeout starts only once it knows the protocol, and HTTP/2 has none.
     tokio::select! {
         _ = connection.as_mut() => return,
         first = timeout(HEAD_TIME_MAX, used.changed()) => if first.is_err() { return },
@@ -126,6 +126,6 @@ async fn converse(
         _ = connection.as_mut() => return,
         _ = timeout(LIFETIME, until_idle) => connection.as_mut().graceful_shutdown(),
     }
-    // How a browser leaves is its own business.
+    // An error while the browser disconnects is of no interest.
     let _ = timeout(LIFETIME, connection).await;
 }

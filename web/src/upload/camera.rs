@@ -9,7 +9,7 @@ use std::io::Write as _;
 /// Cameras and devices write their dates before the pixels.
 const HEAD_BYTES_MAX: u64 = 2 << 20;
 
-/// The reader wants a file. This one exists only in memory, because plaintext must not reach the disk. Blocks the thread.
+/// The reader needs a file, which is created in memory because plaintext must not reach the disk. Blocks the thread.
 pub(super) fn date(source: &dyn ImageSource) -> Option<Moment> {
     let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
     let mut file = File::from(memfd_create("photograph", MemfdFlags::CLOEXEC).ok()?);

@@ -14,16 +14,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// The largest file, and the texts around it.
+/// Enough for the largest file and the form's text fields.
 pub(super) const BODY_BYTES_MAX: u64 = IMAGE_BYTES_MAX + (1 << 20);
 const FILES_MAX: usize = 20;
 const FIELDS_MAX: usize = 60;
 const TEXT_BYTES_MAX: usize = 8 << 10;
-/// The node allows 300.
+/// This is below the node's limit of 300 characters.
 const NAME_CHARS_MAX: usize = 200;
-/// The parser keeps all bytes until it finds the end of a part's head.
+/// Bounds the parser's buffer, which keeps all bytes until it finds the end of a part's headers.
 const UNPARSED_BYTES_MAX: usize = 2 << 20;
-/// A phone may lose its signal for a while.
+/// The timeout is generous, because a phone may lose its signal for a while.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// A file that has arrived whole.
@@ -35,7 +35,7 @@ pub(crate) struct Received {
 }
 
 pub(super) struct Form {
-    /// Encoded like the body of a form without files.
+    /// The text fields, URL-encoded like the body of a form without files.
     pub(super) texts: String,
     pub(super) files: Vec<Received>,
 }
@@ -63,7 +63,7 @@ pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Resu
     Ok(Form { texts: form_urlencoded::Serializer::new(String::new()).extend_pairs(texts).finish(), files })
 }
 
-/// The parser takes all that is ready at once, so this stream pauses before each piece.
+/// Yields before each piece of the body, because the parser would otherwise buffer all data that is ready.
 fn paced(body: Body, unparsed: Arc<AtomicUsize>) -> impl Stream<Item = io::Result<Bytes>> + Send {
     stream::try_unfold((body.into_data_stream(), unparsed), |(mut pieces, unparsed)| async move {
         tokio::task::yield_now().await;
@@ -107,7 +107,7 @@ async fn append(mut spool: Spool, block: Vec<u8>) -> Result<Spool, Problem> {
     writing.await.map_err(io::Error::other).flatten().map_err(no_room)
 }
 
-/// Without folders and invisible characters. A long name keeps its end, which tells the type.
+/// Strips folders and invisible characters from a file name. A long name keeps its end, which has the extension.
 fn file_name(sent: &str) -> String {
     let last = sent.rsplit(['/', '\\']).next().unwrap_or_default();
     // Browsers escape quotes in this way, and leave every other percent sign as it is.
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_whole_form_is_read_and_no_part_of_one() {
+    async fn complete_form_is_read_and_truncated_form_is_rejected() {
         for length in [1, BLOCK_BYTES, UNPARSED_BYTES_MAX + BLOCK_BYTES + 1] {
             let content = vec![7; length];
             let form = parse([HEAD.as_bytes(), &content, b"\r\n--b--\r\n"].concat()).await.unwrap();
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_head_without_an_end_is_not_kept_for_ever() {
+    async fn endless_part_header_is_not_buffered_without_limit() {
         let endless = stream::repeat_with(|| io::Result::Ok(vec![b'x'; 500_000]));
         assert!(read(Body::from_stream(endless), "b".to_owned(), &std::env::temp_dir()).await.is_err());
     }

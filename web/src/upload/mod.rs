@@ -34,19 +34,19 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
-/// `upload.js` sends it.
+/// The header that marks a request from `upload.js`.
 const SCRIPTED: &str = "plantao-upload";
 /// Each upload reserves its size in slots, so the spools hold at most 5 GiB, of at most 40 uploads.
 const SLOTS: usize = 40;
 const SLOT_BYTES: u64 = 128 << 20;
-/// The node usually shares this disk, and the agenda needs it more.
+/// Uploads leave this much disk space free, because the node usually shares the disk, and the agenda matters more.
 const FREE_BYTES_MIN: u64 = 1 << 30;
-/// Each takes several MiB of memory, and the node makes one preview at a time.
+/// Few files are stored at once, because each takes several MiB of memory, and the node makes one preview at a time.
 const STORING_AT_ONCE: usize = 3;
-/// Longer than a failover, and short enough for a person who waits.
+/// The timeout for storing a file: longer than a failover, and short enough for a person who waits.
 const PATIENCE: Duration = Duration::from_secs(45);
 
-/// What all uploads share.
+/// The limits that all uploads share.
 pub(crate) struct Limits {
     slots: Arc<Semaphore>,
     storing: Semaphore,
@@ -63,7 +63,7 @@ pub(crate) struct Upload(pub(crate) Visit, pub(crate) Unread);
 
 pub(crate) struct Unread(Body);
 
-/// The files of one form. Their room on the disk is free again when this is dropped.
+/// The files of one form. Dropping the value releases their reserved disk space.
 pub(crate) struct Files {
     all: Vec<Received>,
     slots: OwnedSemaphorePermit,
@@ -79,7 +79,7 @@ impl FromRequest<Arc<App>> for Upload {
 }
 
 impl Unread {
-    /// Reads the form. Its texts become the fields of the visit.
+    /// Reads the form. Its text fields become the fields of `visit`.
     pub(crate) async fn read(self, visit: &mut Visit) -> Result<Files, Problem> {
         let (call, headers) = (&visit.call, &visit.call.head.headers);
         let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;
@@ -101,14 +101,14 @@ impl Files {
         self.all.iter().map(|file| file.source.bytes()).sum()
     }
 
-    /// For files that stay for long. A form without an announced size has reserved room for the largest.
+    /// Shrinks the reservation, for files that stay long. A form without an announced size has reserved the maximum.
     pub(crate) fn release_spare_room(&mut self) {
         let spare = self.slots.num_permits().saturating_sub(slots_for(self.bytes()) as usize);
         drop(self.slots.split(spare));
     }
 }
 
-/// The size of the form. A proxy may leave it out.
+/// Returns the form's announced size. A proxy may leave it out.
 pub(crate) fn announced_bytes(visit: &Visit) -> Option<u64> {
     header(&visit.call.head.headers, "content-length").parse().ok()
 }
@@ -138,8 +138,8 @@ fn check_free_space(directory: &Path, bytes: u64) -> io::Result<()> {
 }
 
 impl Received {
-    /// The id follows from the form's random id, the content and `description`. So sending a form again stores nothing twice,
-    /// and sending it with another file stores that file.
+    /// Derives the file's id from the form's random id, the content and `description`. So resubmitting a form stores nothing
+    /// twice, and resubmitting it with another file stores that file.
     pub(crate) async fn id(&self, visit: &Visit, description: &str) -> Result<Id, Problem> {
         Ok(self.id_by_description(visit).await?(description))
     }
@@ -152,8 +152,8 @@ impl Received {
         Ok(move |description: &str| id_for_label(LabelKind::Image, &format!("{form} {digest:?} {description}")))
     }
 
-    /// Refuses what storing it would refuse, and another patient's exam, so that a form can check all its files before it saves
-    /// anything. Returns the name in a DICOM header that does not confirm the patient.
+    /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
+    /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
     pub(crate) async fn check(&self, visit: &Visit, is_image: bool) -> Result<Option<String>, Problem> {
         let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
         let read = move || -> Result<_, PutError> {
@@ -187,7 +187,7 @@ impl Received {
         }
     }
 
-    /// When the camera or the device made it. A clock without a zone is taken to show the unit's time.
+    /// Returns when the camera or the device created the file. A time without a zone is read in the unit's time zone.
     pub(crate) async fn taken_ms(&self, visit: &Visit) -> Result<Option<i64>, Problem> {
         let (_turn, source) = (turn(visit).await?, Arc::clone(&self.source));
         Ok(match tokio::task::spawn_blocking(move || camera::date(&*source)).await.unwrap_or_default() {
@@ -240,7 +240,7 @@ pub(crate) fn options() -> PutOptions {
     PutOptions { patience: PATIENCE, ..PutOptions::default() }
 }
 
-/// Answers `upload.js` with JSON. For any other sender, gives back what it got.
+/// Converts the response to JSON for `upload.js`. For any other client, returns `done` unchanged.
 pub(crate) fn answer_script(visit: &Visit, done: Answer) -> Answer {
     if !visit.call.head.headers.contains_key(SCRIPTED) {
         return done;

@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_range_comes_back_and_the_disk_shows_neither_content_nor_name() {
+    fn any_range_reads_back_and_the_disk_reveals_neither_content_nor_name() {
         let directory = tempfile::tempdir().unwrap();
         let content: Vec<u8> = b"Ana Prado, ".iter().copied().cycle().take(2 * BLOCK_BYTES + 7).collect();
         let mut spool = Spool::create(directory.path()).unwrap();

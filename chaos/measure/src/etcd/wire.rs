@@ -13,7 +13,7 @@ pub(super) struct PutRequest {
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct PutResponse {}
 
-/// Reads one value; linearizable, for `serializable` (7) is left false.
+/// Reads one value. The read is linearizable, because `serializable` (7) is left false.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct RangeRequest {
     #[prost(bytes = "bytes", tag = "1")]
@@ -26,7 +26,7 @@ pub(super) struct RangeResponse {
     pub(super) count: i64,
 }
 
-/// If all of `compare` hold, `success`, else `failure`.
+/// Runs `success` if all conditions in `compare` hold, and `failure` otherwise.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct TxnRequest {
     #[prost(message, repeated, tag = "1")]
@@ -54,7 +54,7 @@ pub(super) struct Compare {
 
 #[derive(Clone, Copy, PartialEq, prost::Oneof)]
 pub(super) enum Target {
-    /// 0: the key does not exist.
+    /// Version 0 means that the key does not exist.
     #[prost(int64, tag = "4")]
     Version(i64),
 }
@@ -80,14 +80,14 @@ pub(super) struct StatusRequest {}
 pub(super) struct StatusResponse {
     #[prost(message, optional, tag = "1")]
     pub(super) header: Option<Header>,
-    /// The member that leads; 0: none.
+    /// The leader's member id, or 0 if there is no leader.
     #[prost(uint64, tag = "4")]
     pub(super) leader: u64,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Header {
-    /// Who answers.
+    /// The id of the responding member.
     #[prost(uint64, tag = "2")]
     pub(super) member: u64,
 }

@@ -1,5 +1,5 @@
-//! A caller with a good certificate that keeps no rule of HTTP/2: frames are written as they are, whatever a library would
-//! refuse to send. What each frame is stands in RFC 9113, section 6; how headers are packed in RFC 7541.
+//! A client with a valid certificate that ignores the rules of HTTP/2. It writes raw frames, including those that a library would
+//! refuse to send. RFC 9113, section 6, defines the frames, and RFC 7541 the header compression.
 
 use plantao_client::transport::{ClientConnection, ClientTls, ConnectError, ExpectedServer, Target, connect};
 use prost::Message;
@@ -17,16 +17,16 @@ const END_STREAM: u8 = 1;
 const END_HEADERS: u8 = 4;
 const INITIAL_WINDOW_SIZE: u16 = 4;
 const CANCEL: u32 = 8;
-/// The most that a window may be: everything is to be sent at once.
+/// The largest flow-control window, which invites the node to send everything at once.
 const WINDOW_MAX: u32 = (1 << 31) - 1;
-/// Streams of callers have odd numbers below 2^31.
+/// A client's stream ids are odd numbers below 2^31.
 const STREAM_MAX: u32 = WINDOW_MAX;
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// What it calls: large answers, as a stream.
+/// The RPC that this client calls, chosen because it streams large responses.
 const PATH: &[u8] = b"/plantao.public.v1.ImageService/ReadImage";
 
-/// Where it goes, and as whom.
+/// The node's address and the client's TLS identity.
 #[derive(Clone)]
 pub(super) struct Door {
     pub(super) tls: ClientTls,
@@ -35,26 +35,26 @@ pub(super) struct Door {
 }
 
 impl Door {
-    /// A connection, through the handshake and silent.
+    /// Connects and completes the TLS handshake, without sending anything else.
     pub(super) async fn open(&self) -> Result<ClientConnection, ConnectError> {
         let target = Target { address: self.address.clone(), expected: ExpectedServer::AnyNode };
         connect(&self.tls, &target, CONNECT_TIME_MAX).await
     }
 
-    /// A connection on which everything that comes is read and thrown away, until the other side ends it.
+    /// Opens an HTTP/2 connection that reads and discards all incoming data until the node closes it.
     pub(super) async fn speak(&self) -> Result<Speaker<WriteHalf<ClientConnection>>, Fault> {
         let (mut answers, out) = split(self.open().await?);
         tokio::spawn(async move { tokio::io::copy(&mut answers, &mut tokio::io::sink()).await });
         Speaker::begin(out).await
     }
 
-    /// A connection from which nothing is ever read.
+    /// Opens an HTTP/2 connection that never reads.
     pub(super) async fn speak_only(&self) -> Result<Speaker<ClientConnection>, Fault> {
         Speaker::begin(self.open().await?).await
     }
 }
 
-/// Why a connection is over.
+/// The reason why a connection failed or ended.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Fault {
     #[error("not let in")]
@@ -65,7 +65,7 @@ pub(super) enum Fault {
     Used,
 }
 
-/// Writes frames.
+/// Writes raw HTTP/2 frames.
 pub(super) struct Speaker<W> {
     out: W,
     frames: Vec<u8>,
@@ -78,7 +78,7 @@ impl<W: AsyncWrite + Unpin> Speaker<W> {
         let mut window = INITIAL_WINDOW_SIZE.to_be_bytes().to_vec();
         window.extend(WINDOW_MAX.to_be_bytes());
         speaker.frame(SETTINGS, 0, 0, &window);
-        // It begins with 65,535.
+        // The connection's window starts at 65,535.
         speaker.frame(WINDOW_UPDATE, 0, 0, &(WINDOW_MAX - 65_535).to_be_bytes());
         speaker.send().await?;
         Ok(speaker)
@@ -112,7 +112,7 @@ impl<W: AsyncWrite + Unpin> Speaker<W> {
         Ok(stream)
     }
 
-    /// Calls and gives up in the same breath, so often.
+    /// Opens a stream and resets it at once, `times` times.
     pub(super) async fn reset(&mut self, times: u32) -> Result<(), Fault> {
         for _ in 0..times {
             let stream = self.call()?;
@@ -121,21 +121,21 @@ impl<W: AsyncWrite + Unpin> Speaker<W> {
         Ok(self.send().await?)
     }
 
-    /// Begins a call that gets nothing but empty frames.
+    /// Opens a stream that will carry only empty frames.
     pub(super) fn begin_empty(&mut self) -> Result<u32, Fault> {
         self.call()
     }
 
-    /// So many frames of no bytes for a call.
+    /// Sends `times` empty DATA frames on `stream`.
     pub(super) async fn empty(&mut self, stream: u32, times: u32) -> Result<(), Fault> {
         (0..times).for_each(|_| self.frame(DATA, 0, stream, &[]));
         Ok(self.send().await?)
     }
 
-    /// Calls with one message, so often.
+    /// Sends `times` requests that each carry `message`.
     pub(super) async fn ask(&mut self, message: &impl Message, times: u32) -> Result<(), Fault> {
         let message = message.encode_to_vec();
-        // Not compressed, and its length.
+        // The gRPC prefix: a zero for "not compressed", then the message length.
         let mut body = vec![0];
         body.extend(u32::try_from(message.len()).unwrap_or(u32::MAX).to_be_bytes());
         body.extend(message);
@@ -147,7 +147,7 @@ impl<W: AsyncWrite + Unpin> Speaker<W> {
     }
 }
 
-/// `:method POST`, `:scheme http`, and the rest as literals that nobody has to remember.
+/// Encodes `:method POST` and `:scheme http` from the static table, and the other headers as literals without indexing.
 fn headers() -> Vec<u8> {
     let mut packed = vec![0x83, 0x86];
     let text = |packed: &mut Vec<u8>, text: &[u8]| {
@@ -158,7 +158,7 @@ fn headers() -> Vec<u8> {
     text(&mut packed, PATH);
     packed.push(0x01);
     text(&mut packed, b"node");
-    // `content-type` is the 31st of the table: more than four bits hold.
+    // `content-type` has static index 31, which does not fit in the 4-bit prefix.
     packed.extend([0x0f, 31 - 15]);
     text(&mut packed, b"application/grpc");
     packed.push(0x00);
@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn frames_are_as_the_standard_has_them() {
+    async fn frames_match_the_http2_wire_format() {
         let (here, mut there) = tokio::io::duplex(1 << 16);
         let mut speaker = Speaker::begin(here).await.unwrap();
         speaker.reset(2).await.unwrap();

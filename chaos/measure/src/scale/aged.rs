@@ -1,5 +1,5 @@
-//! A network that staff have filled visit by visit, with a tenth of the visits and with all of them. Unlike an import, this has
-//! random ids, changes and audited reads.
+//! Measures a cluster that was filled visit by visit, once with a tenth of the visits and once with all. Unlike an import, visits
+//! produce random ids, updates and audited reads.
 
 use super::{clinic, discard, mebibytes, network, settle, wait_for_snapshot, weeks};
 use futures_util::future::try_join_all;
@@ -16,7 +16,7 @@ use tokio::time::sleep;
 
 const DESKS: u32 = 20;
 const VISITS_OF_PATIENT: u32 = 10;
-/// The visits stand for ten years.
+/// The visits represent ten years of work.
 const DAYS: u32 = 3_650;
 /// A chart has 4.5 notes on average, so a visit has about 20 audited reads.
 const OPENINGS: usize = 4;

@@ -1,5 +1,5 @@
-//! A large invented clinic of three units, as FHIR files. `client::synthetic` holds a clinic in memory and compares each
-//! booking with all others, which suits only small ones.
+//! Generates a large synthetic clinic of three units as FHIR files. `client::synthetic` suits only small clinics, because it
+//! holds the clinic in memory and compares each booking with all others.
 
 use plantao_client::synthetic::cpf;
 use plantao_client::time::format_rfc3339;
@@ -9,7 +9,7 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 
 const UNITS: [&str; 3] = ["centro", "jardins", "moema"];
-/// Each has a professional and a room.
+/// Each desk has one practitioner and one room.
 const DESKS: u32 = 24;
 const GIVEN: &str = "Maria Ana Francisca Antônia Adriana Juliana Márcia Fernanda Patrícia Aline José João Antônio Francisco \
     Carlos Paulo Pedro Lucas Luiz Marcos Camila Bruna Letícia Jéssica Beatriz";
@@ -20,7 +20,7 @@ const FIRST_MS: i64 = 1_578_308_400_000;
 const HALF_HOUR_MS: i64 = 30 * 60 * 1_000;
 const DAY_MS: i64 = 48 * HALF_HOUR_MS;
 
-/// How many of each.
+/// The size of the clinic to generate.
 #[derive(Clone, Copy)]
 pub(super) struct Clinic {
     pub(super) patients: u32,
@@ -28,7 +28,7 @@ pub(super) struct Clinic {
     pub(super) records: u32,
 }
 
-/// The same bits for the same arguments (SplitMix64).
+/// Returns pseudo-random bits that depend only on the arguments (SplitMix64).
 fn drawn(purpose: u32, number: u32) -> u64 {
     let mut bits = (u64::from(purpose) << 32 | u64::from(number)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -36,7 +36,7 @@ fn drawn(purpose: u32, number: u32) -> u64 {
     bits ^ (bits >> 31)
 }
 
-/// In random order, as the ids of an old program are.
+/// Returns a deterministic id. The ids are unordered, like those exported from a legacy system.
 fn id(kind: u32, number: u32) -> String {
     let bits = u128::from(drawn(kind, number)) << 64 | u128::from(drawn(kind + 1, number));
     plantao_client::Id::from_bytes(bits.to_be_bytes()).to_string()
@@ -46,7 +46,7 @@ fn patient(number: u32) -> String {
     format!("Patient/{}", id(10, number))
 }
 
-/// Three family names, so that few of half a million people share a name.
+/// Returns a name with three family names, so that few of half a million people share a name.
 pub(super) fn name(number: u32) -> String {
     let pick = |purpose, names: &'static str| names.split(' ').cycle().nth((drawn(purpose, number) % 150) as usize);
     [pick(1, GIVEN), pick(2, FAMILY), pick(3, FAMILY), pick(4, FAMILY)].map(Option::unwrap_or_default).join(" ")

@@ -1,4 +1,4 @@
-//! An import in turn with PostgreSQL: its time, its disk space, and what it does to bookings at reception.
+//! Compares an import with the same load into PostgreSQL, in time and disk space, and measures its effect on booking latency.
 
 use super::clinic::Clinic;
 use super::{discard, mebibytes, median, network, postgres};
@@ -14,7 +14,7 @@ use tokio::time::sleep;
 
 const BOOKING_PAUSE: Duration = Duration::from_millis(20);
 const UNDISTURBED: Duration = Duration::from_secs(5);
-/// A node looks twice at its rows before it rewrites grown files, and then needs some seconds.
+/// A node checks its rows twice before it compacts grown files, and compaction then takes some seconds.
 const REST: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(standing: &Standing, patients: u32, runs: usize) -> anyhow::Result<Value> {
@@ -62,7 +62,7 @@ fn disk_space(network: &LocalNetwork) -> Value {
     Value::Object(network.nodes().iter().map(rows).collect())
 }
 
-/// Books again and again until `work` ends.
+/// Books repeatedly until `work` ends, and returns the p99 latency in milliseconds.
 async fn slowest_percent_ms(desk: &Desk, work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<f64> {
     let mut times = Vec::new();
     let booking = async {

@@ -1,5 +1,5 @@
-//! The work that takes most memory, with each node in a control group. Linux kills a node that exceeds its limit, which ends
-//! the measurement with an error.
+//! Runs the most memory-hungry work with each node in a control group. Linux kills a node that exceeds its limit, which ends the
+//! measurement with an error.
 
 use super::clinic::Clinic;
 use super::{discard, network, settle, wait_for_snapshot};
@@ -44,7 +44,7 @@ pub(super) async fn measure(standing: &Standing, records: u32, limit_bytes: u64)
     Ok(json!({ "import": import, "snapshot": snapshot, "new_member": member, "restart": restarted }))
 }
 
-/// From its next start on.
+/// Limits the memory of the node at position `at`, from its next start on.
 fn confine(network: &mut LocalNetwork, at: usize, limit_bytes: u64) -> anyhow::Result<Group> {
     let group = Group::for_memory(network.nodes()[at].name())?;
     group.limit(limit_bytes)?;
@@ -59,7 +59,7 @@ async fn restart(network: &mut LocalNetwork) -> anyhow::Result<()> {
     Desk::open(network.connect(&ConnectOptions::default())?).await?.book().await
 }
 
-/// Gives the time of `work`, and each node's peak since its start.
+/// Runs `work`, and returns its duration and each node's peak memory since the node started.
 async fn phase(
     name: &str,
     network: &mut LocalNetwork,

@@ -1,4 +1,4 @@
-//! `chaos scale`: the figures of a large network after ten years. Each part has its own networks, and prints as it goes.
+//! `chaos scale`: measures a large cluster with ten years of data. Each part has its own clusters and prints its own results.
 //!
 //! ```text
 //! import   beside PostgreSQL: time, disk, bookings meanwhile      search   a tenth of the patients, and all of them
@@ -6,7 +6,7 @@
 //! aged     disk, memory and a bucket's upload after visits as staff make them
 //! memory   an import, a snapshot, a new member and a restart, with each node under a limit
 //! ```
-//! It judges no figure, because they depend on the machine. `docs/performance.md` has them.
+//! No figure has a pass limit, because the figures depend on the machine. `docs/performance.md` lists them.
 
 mod aged;
 mod clinic;
@@ -87,7 +87,6 @@ pub struct Scale {
     ground: Ground,
 }
 
-/// Runs it.
 pub fn run(arguments: &Scale) -> CommandRun<'_> {
     Box::pin(async move {
         let standing = arguments.ground.stand()?;
@@ -129,7 +128,7 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
     let mut rows = Vec::new();
     for nodes in sizes {
         let (directory, mut sim) = (tempfile::tempdir()?, Command::new(beside(None, "chaos-sim", "its directory")?));
-        // An even seed has the timers and the delays of the internet. The pace keeps the upkeep of images as rare as in a clinic.
+        // An even seed selects internet timers and delays. The pace makes image maintenance as rare as in a real clinic.
         sim.args(["--seed", "0", "--pace", "1000", "--nodes", &nodes.to_string(), "--uplink", &line_kbit.to_string()]);
         let row: Value = serde_json::from_str(&output_of(sim.arg("--dir").arg(directory.path())).await?)?;
         say(&format!(
@@ -142,7 +141,7 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
     Ok(rows.into())
 }
 
-/// A new network of two units and the off-site node, and the `plantao` beside the measured program.
+/// Creates a cluster of two units and an off-site node, and returns it with the CLI that is next to the measured `plantaod`.
 async fn network(standing: &Standing, name: &str) -> anyhow::Result<(LocalNetwork, Operator)> {
     let options = NetworkOptions::clinic(standing.program.clone(), name.parse()?, Timers::Wan);
     let network = LocalNetwork::create(&standing.directory.join(name), &options).await?;
@@ -174,7 +173,7 @@ fn has_snapshot(node: &Node) -> bool {
     files.map(|file| file.path()).any(|path| path.extension().is_some_and(|end| end == "snapshot"))
 }
 
-/// Stops it and frees its disk space.
+/// Kills the cluster's nodes and deletes its directory.
 async fn discard(mut network: LocalNetwork) -> anyhow::Result<()> {
     network.kill_all().await?;
     Ok(std::fs::remove_dir_all(network.directory())?)
@@ -194,7 +193,7 @@ fn median(values: impl IntoIterator<Item = f64>) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or(0.0)
 }
 
-/// The disk space of a directory.
+/// Returns the disk space that a file or a directory tree occupies.
 fn mebibytes(path: &Path) -> f64 {
     let own = path.symlink_metadata().map_or(0, |found| found.blocks() * 512) as f64 / f64::from(1 << 20);
     own + std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| mebibytes(&entry.path())).sum::<f64>()

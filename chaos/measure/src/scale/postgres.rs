@@ -1,5 +1,6 @@
-//! The same load into PostgreSQL: a primary and two standbys, one of them synchronous, with indexes, rules against double
-//! booking and one audit row for each item. It encrypts nothing, so it is a limit rather than a peer.
+//! Loads the import's data into PostgreSQL: a primary and two standbys, one of them synchronous, with indexes, constraints
+//! against double booking and one audit row per item. PostgreSQL encrypts nothing, so it is a lower bound rather than a
+//! like-for-like comparison.
 
 use super::output_of;
 use anyhow::Context as _;
@@ -32,12 +33,12 @@ const LOAD: [&str; 8] = [
        union all select 'import', id, patient from record union all select 'import', id, patient from booking",
 ];
 
-/// Each server listens only on a socket in the directory, which its number names.
+/// Each server listens only on a Unix socket in the temporary directory. The server's number is the port in that socket's name.
 const SERVERS: [&str; 3] = ["1", "2", "3"];
 
 pub(super) struct Loaded {
     pub(super) seconds: f64,
-    /// Tables and indexes on each server.
+    /// The size of the tables and indexes on each server.
     pub(super) mebibytes: f64,
 }
 
@@ -105,7 +106,7 @@ impl Servers {
 impl Drop for Servers {
     fn drop(&mut self) {
         for server in SERVERS {
-            // One that never started cannot be stopped.
+            // Errors are ignored, because a server that never started cannot be stopped.
             let mut stop = self.command("pg_ctl", &["-D", server, "-m", "immediate", "stop"]);
             let _ = stop.stdout(Stdio::null()).stderr(Stdio::null()).status();
         }

@@ -1,4 +1,4 @@
-//! A large network comes back: all nodes after a power cut, and one node from a backup disk and the paper.
+//! Measures how a large cluster recovers: all nodes after a power cut, and one node from a backup disk and the recovery key.
 
 use super::clinic::Clinic;
 use super::{discard, mebibytes, median, network, output_of, settle};
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use tokio::process::Command;
 
 const PUTTING: Duration = Duration::from_secs(5);
-/// A node archives a snapshot when the import is over and has left more entries than this.
+/// A node archives a snapshot after an import that left more than this many MiB of entries.
 const FEW_MEBIBYTES: f64 = 64.0;
 const SNAPSHOTS_WAIT_MAX: Duration = Duration::from_secs(240);
 
@@ -94,7 +94,8 @@ async fn put_images(network: &LocalNetwork, bytes: u64) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// As in the night after an import. Without them the restore takes longer, and the printed age shows why.
+/// Waits for the nodes to archive a snapshot, as they would in the night after an import. After a timeout the restore takes
+/// longer, and the printed age shows why.
 async fn wait_for_snapshots(network: &LocalNetwork) {
     let (began, is_old) =
         (Instant::now(), |node: &Node| Age::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES));
@@ -103,20 +104,20 @@ async fn wait_for_snapshots(network: &LocalNetwork) {
     }
 }
 
-/// Through the first node, which is the only one of a restored network.
+/// Books through the first node, which is the only node of a restored cluster.
 async fn book(network: &LocalNetwork) -> anyhow::Result<()> {
     let mut context = network.context("sistema");
     context.endpoints = vec![network.nodes()[0].public()];
     Desk::open(Cluster::open(&context, &ConnectOptions::default())?).await?.book().await
 }
 
-/// How old the newest snapshot of a disk is, in the entries that a restore replays.
+/// The age of a disk's newest snapshot, measured as the size of the entries that a restore must replay.
 struct Age {
     entry_mebibytes: f64,
 }
 
 impl Age {
-    /// The name of an archive's file begins with its time.
+    /// Archive file names begin with their time, so comparing names finds the log files after the snapshot.
     fn of(disk: &Path) -> anyhow::Result<Self> {
         let series = Vec::from_iter(std::fs::read_dir(disk.join("archive"))?.flatten().map(|entry| entry.path()));
         let files =

@@ -1,4 +1,4 @@
-//! Searches among a tenth of the patients, and among all of them.
+//! Measures patient searches, once with a tenth of the patients and once with all.
 
 use super::clinic::{self, Clinic};
 use super::{discard, median, network, settle};
@@ -12,13 +12,13 @@ use serde_json::{Map, Value, json};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Of each kind, for other patients each time.
+/// The number of searches of each kind; each search is for a different patient.
 const SEARCHES: u32 = 41;
-/// PLT-2107.
+/// The error code PLT-2107.
 const STILL_INDEXING: u32 = 2107;
 const INDEXING_MAX: Duration = Duration::from_secs(600);
 
-/// The search for the patient with this number.
+/// Builds the search for the patient with the given number.
 type Query = fn(u32) -> By;
 
 pub(super) async fn measure(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
@@ -70,7 +70,7 @@ async fn among(standing: &Standing, patients: u32) -> anyhow::Result<Value> {
     }))
 }
 
-/// The milliseconds until a node that has just started finds a patient.
+/// Returns the milliseconds until a node that has just started finds a patient.
 async fn first_search(cluster: &Cluster) -> anyhow::Result<f64> {
     let began = Instant::now();
     while let Err(error) = search(cluster, By::Phone(clinic::phone(0)), true).await {
@@ -80,7 +80,7 @@ async fn first_search(cluster: &Cluster) -> anyhow::Result<f64> {
     Ok(began.elapsed().as_secs_f64() * 1_000.0)
 }
 
-/// Gives its milliseconds.
+/// Runs one search, checks whether it finds a patient, and returns its latency in milliseconds.
 async fn search(cluster: &Cluster, by: By, is_there: bool) -> anyhow::Result<f64> {
     let began = Instant::now();
     let found = cluster.find_patients(FindPatientsRequest { read: None, by: Some(by) }).await?;

@@ -1,4 +1,4 @@
-//! Four weeks pass over an aged network, a day with each restart. They give a bucket's upload, and a unit's disk.
+//! Simulates four weeks on an aged cluster, one day per restart. Measures the upload to a bucket and a unit's disk usage.
 
 use super::{mebibytes, settle};
 use anyhow::{Context as _, ensure};
@@ -17,16 +17,16 @@ use std::time::{Duration, Instant, SystemTime};
 use tokio::time::sleep;
 
 const DAY_MS: i64 = 86_400_000;
-/// From one of the archive's snapshots to the next, and less than the life of the network's certificates.
+/// One interval between the archive's snapshots, which is shorter than the lifetime of the cluster's certificates.
 const DAYS: i64 = 28;
-/// Longer than the archive's interval.
+/// This pause is longer than the archive's interval.
 const QUIET: Duration = Duration::from_millis(1_500);
 const ARCHIVING_MAX: Duration = Duration::from_secs(600);
 
-/// The bytes of each file.
+/// File sizes in bytes, by path.
 type Files = BTreeMap<PathBuf, u64>;
 
-/// `work` is that of one day.
+/// Runs the four weeks, and calls `work` once per day.
 pub(super) async fn pass(
     network: &mut LocalNetwork,
     work: impl AsyncFn(Desk) -> anyhow::Result<()>,
@@ -36,15 +36,15 @@ pub(super) async fn pass(
     for at in 0..network.nodes().len() {
         network.start_through(at, clocks::words(library, &clock))?;
     }
-    // Raft's snapshots come at their usual distance again, and a drill would leave a second copy for a while.
+    // Restores the default interval of Raft snapshots. Drills are off, because a drill keeps a second copy on disk for a while.
     network.set(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
     let archive = unit.join("archive");
     let (mut known, mut uploaded_bytes) = (files(&archive), 0);
-    // A network of ten years has long dropped the entries that filled it.
+    // These files are left out of the disk usage: a ten-year-old cluster would have pruned the entries that filled it.
     let is_entries = |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("log"));
     let filling = Vec::from_iter(known.keys().filter(|path| is_entries(path)).cloned());
     for day in 1..=DAYS {
-        // A running network follows no jump of its clocks.
+        // A running cluster does not follow a clock jump, so the nodes are stopped first.
         network.stop_all().await?;
         clocks::set(&clock, day * DAY_MS)?;
         network.start_all().await?;
@@ -62,7 +62,7 @@ pub(super) async fn pass(
     Ok(json!({ "upload_mebibytes": upload, "disk_mebibytes": disk }))
 }
 
-/// A client that dates its requests by that day.
+/// Returns a client that dates its requests with the simulated `day`.
 fn connect_on(day: i64, network: &LocalNetwork) -> anyhow::Result<Cluster> {
     let (context, options, floor) = (network.context("sistema"), ConnectOptions::default(), TimeFloor::default());
     floor.set(Some(SystemTime::now() + Duration::from_millis((day * DAY_MS).unsigned_abs())));
@@ -72,7 +72,7 @@ fn connect_on(day: i64, network: &LocalNetwork) -> anyhow::Result<Cluster> {
     Ok(Cluster::with_tls(&tls, &context.endpoints, &tls, &[], &options)?)
 }
 
-/// Waits until the archive has changed, and then rests.
+/// Waits until the archive has changed and then stopped changing.
 async fn archived(archive: &Path, before: &Files) -> anyhow::Result<Files> {
     let (began, mut last) = (Instant::now(), before.clone());
     loop {

@@ -1,4 +1,4 @@
-//! Made-up logs, right ones and wrong ones.
+//! Tests the replay against synthetic logs, both valid and invalid.
 
 use super::*;
 use crate::history::AsOf;
@@ -38,7 +38,7 @@ fn amend(value: u64) -> Operation {
     Operation::AmendRecord { record: id(30), seen: 1, value }
 }
 
-/// A clinic, a booking, a refused one, a record with two versions; requests 41 to 52 at indexes 10 to 21.
+/// Returns a valid run: a clinic, a booking, a refused booking and a record in two versions (requests 41-52, indexes 10-21).
 pub(in crate::checks) fn run() -> (Vec<Call>, Vec<Entry>) {
     let registered = [
         Operation::RegisterUnit { unit: id(1), slug: "caos-0-1".to_owned() },
@@ -90,13 +90,13 @@ fn a_log_that_follows_the_rules_is_accepted() {
 }
 
 #[test]
-fn what_the_rules_would_have_said_otherwise_is_found() {
+fn outcome_that_differs_from_the_rules_is_detected() {
     let (mut calls, mut trail) = run();
-    // The second booking of one slot was confirmed by everybody.
+    // Both the response and the audit trail confirm a second booking of the same slot.
     calls[8].outcome = yes(1, 18);
     trail[8] = entry(18, 49, 1, 0);
     assert_eq!(judged(&calls, &trail), ["rules"]);
-    // A version that skips one.
+    // The record skips a version.
     let (mut calls, mut trail) = run();
     calls[10].outcome = yes(3, 20);
     trail[10].version = 3;
@@ -104,7 +104,7 @@ fn what_the_rules_would_have_said_otherwise_is_found() {
 }
 
 #[test]
-fn a_lost_write_is_found_and_an_undone_one_that_shows() {
+fn lost_write_and_applied_but_denied_write_are_detected() {
     let (calls, mut trail) = run();
     trail.pop();
     assert_eq!(judged(&calls, &trail), ["acknowledged"]);
@@ -116,16 +116,16 @@ fn a_lost_write_is_found_and_an_undone_one_that_shows() {
     calls[11].outcome = Outcome::Unknown;
     assert_eq!(judged(&calls, &trail), [""; 0]);
     assert_eq!(judged(&calls, &trail[..11]), [""; 0]);
-    // Told by a look at the rows, without a place in the log.
+    // A node may refuse a request by reading its rows, without a log entry.
     calls[11].outcome = Outcome::Refused { code: 1201, current_version: None, holder: None, index: 21 };
     assert_eq!(judged(&calls, &trail[..11]), [""; 0]);
 }
 
 #[test]
-fn a_request_that_is_applied_twice_is_found_and_copies_that_were_refused_are_none() {
+fn request_applied_twice_is_detected_but_refused_duplicates_are_not() {
     let (calls, mut trail) = run();
     trail.push(entry(22, 52, 0, 1101));
-    // A booking that changes units has an entry for each.
+    // A booking that moves between units has an audit entry for each unit.
     trail.insert(8, trail[7]);
     assert_eq!(judged(&calls, &trail), [""; 0]);
     trail.push(entry(23, 52, 3, 0));
@@ -133,16 +133,16 @@ fn a_request_that_is_applied_twice_is_found_and_copies_that_were_refused_are_non
 }
 
 #[test]
-fn the_log_keeps_the_order_of_calls_that_followed_each_other() {
+fn log_order_must_match_the_order_of_sequential_calls() {
     let (mut calls, trail) = run();
-    // Acknowledged at 1,050 with a place behind that of a call which began at 2,000.
+    // A call acknowledged at 1,050 is later in the log than a call that began at 2,000.
     calls[9].invoked_ns = 2_000;
     calls[9].returned_ns = Some(2_050);
     assert_eq!(judged(&calls, &trail), ["order"]);
 }
 
 #[test]
-fn reads_show_what_was_there_and_not_less_than_they_name() {
+fn read_must_match_a_logged_state_no_older_than_its_index() {
     let read = |local, version, value, index| {
         let as_of = AsOf { index, node: 1 };
         let outcome = Outcome::Record { version, value: Some(value), as_of };
@@ -152,15 +152,15 @@ fn reads_show_what_was_there_and_not_less_than_they_name() {
     let with = |last: Call| judged(&[&calls[..], &[last]].concat(), &trail);
     assert_eq!(with(read(false, 2, 8, 21)), [""; 0]);
     assert_eq!(with(read(true, 1, 7, 19)), [""; 0]);
-    // Version 1 was not the last one any more at 20.
+    // At index 20, version 1 had already been superseded.
     assert_eq!(with(read(true, 1, 7, 20)), ["reads"]);
     assert_eq!(with(read(true, 2, 9, 20)), ["reads"]);
-    // Old, and said to be new.
+    // A linearizable read names an index older than an acknowledged write.
     assert_eq!(with(read(false, 2, 8, 20)), ["order"]);
 }
 
 #[test]
-fn an_agenda_that_never_was_is_found() {
+fn agenda_state_that_never_existed_is_detected() {
     let (calls, trail) = run();
     let booking = |stage, version| Booking { id: id(20), patient: id(3), slot: SLOT(2), stage, version };
     let list = |bookings: &[Booking], index| {
@@ -171,7 +171,7 @@ fn an_agenda_that_never_was_is_found() {
     let with = |last: Call| judged(&[&calls[..], &[last]].concat(), &trail);
     assert_eq!(with(list(&[], 16)), [""; 0]);
     assert_eq!(with(list(&[booking(Stage::Booked, 1)], 18)), [""; 0]);
-    // A state after the place that is named may be shown, one before it may not.
+    // A read may return a state newer than the index that it names, but not an older state.
     assert_eq!(with(list(&[booking(Stage::Cancelled, 2)], 18)), [""; 0]);
     assert_eq!(with(list(&[], 18)), ["reads"]);
     assert_eq!(with(list(&[booking(Stage::Cancelled, 1)], 18)), ["reads"]);
@@ -179,7 +179,7 @@ fn an_agenda_that_never_was_is_found() {
 }
 
 #[test]
-fn the_end_is_compared_row_for_row() {
+fn final_state_is_compared_row_by_row() {
     let (calls, trail) = run();
     let booking = Booking { id: id(20), patient: id(3), slot: SLOT(2), stage: Stage::Cancelled, version: 2 };
     let good = Finale {
@@ -203,7 +203,7 @@ fn the_end_is_compared_row_for_row() {
 }
 
 #[test]
-fn a_repetition_gets_the_same_answer() {
+fn repeated_request_must_get_the_same_response() {
     let (mut calls, trail) = run();
     let again =
         |outcome| Call { again: true, invoked_ns: 9_000, returned_ns: Some(9_050), outcome, ..run().0[10].clone() };
@@ -218,10 +218,10 @@ fn a_repetition_gets_the_same_answer() {
 }
 
 #[test]
-fn a_request_that_was_decided_after_its_time_is_found() {
+fn request_decided_after_its_deadline_is_detected() {
     let (mut calls, trail) = run();
     calls[0].returned_ns = Some(100_000_001);
-    // The trail's entry of request 41 is of the time 1,010.
+    // The audit entry of request 41 has the timestamp 1,010.
     calls[0].life = Some(Life { not_after_ms: 1_010, for_ms: 100 });
     assert_eq!(judged(&calls, &trail), [""; 0]);
     calls[0].life = Some(Life { not_after_ms: 1_009, for_ms: 100 });
@@ -229,7 +229,7 @@ fn a_request_that_was_decided_after_its_time_is_found() {
 }
 
 #[test]
-fn a_stamp_that_is_ahead_makes_no_timely_answer_late() {
+fn timestamp_that_is_ahead_does_not_make_a_timely_response_late() {
     let (mut calls, trail) = run();
     for call in &mut calls {
         call.life = Some(Life { not_after_ms: 500, for_ms: 100 });
@@ -241,7 +241,7 @@ fn a_stamp_that_is_ahead_makes_no_timely_answer_late() {
 }
 
 #[test]
-fn a_record_that_was_shown_more_often_than_the_trail_knows_is_found() {
+fn record_read_missing_from_the_audit_trail_is_detected() {
     let (calls, _) = run();
     let shown = |version| {
         let as_of = AsOf { index: 30, node: 1 };

@@ -1,4 +1,5 @@
-//! Made-up deliveries, right ones and wrong ones. All begin with the log of the oracle's tests, which leaves a record at version 2.
+//! Tests the checks against synthetic deliveries, both valid and invalid. Each test starts from the log of the oracle's tests,
+//! which leaves a record at version 2.
 
 use super::*;
 use crate::checks::oracle::tests::{SLOT, book, entry, request, run};
@@ -7,7 +8,7 @@ use crate::history::tests::{call, id};
 use plantao_proto::provisional::VERSION_MIN;
 
 const CLERK: u32 = 7;
-/// The ids of its requests lie above those of the log before.
+/// The request ids of these tests start above those of the initial log.
 const REQUESTS_FROM: u8 = 100;
 const HELD: Option<Fate> = Some(Fate::Pending { item: Id::from_bytes([9; 16]), code: refusal::STALE_VERSION });
 
@@ -23,7 +24,7 @@ impl Story {
         Self { calls, trail, breaks: Vec::new() }
     }
 
-    /// The clerk's request `n` waits at position `n`.
+    /// Adds the clerk's request `n`, which waits at position `n` of the outbox.
     fn waits(mut self, n: u8, operation: Operation, fate: Option<Fate>) -> Self {
         let answer = Outcome::Provisional { version: VERSION_MIN + u32::from(n), changed: true };
         let from = 10_000 + 100 * u64::from(n);
@@ -39,7 +40,7 @@ impl Story {
         self
     }
 
-    /// The checks that find something.
+    /// Returns the names of the checks that fail.
     fn judged(&self) -> Vec<&'static str> {
         let mut findings = Findings::default();
         let settled = settle(&self.calls, &self.trail);
@@ -61,13 +62,13 @@ fn confirmed(version: u32) -> Option<Fate> {
 }
 
 #[test]
-fn a_request_builds_on_the_real_version_of_the_one_before() {
+fn request_builds_on_the_real_version_of_its_predecessor() {
     let story = Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, amend(VERSION_MIN + 1, 101), confirmed(4));
     assert_eq!(story.delivers(1, 3, 0).delivers(2, 4, 0).judged(), [""; 0]);
 }
 
 #[test]
-fn a_request_that_builds_on_a_held_one_is_held_even_if_the_plain_version_fits() {
+fn request_building_on_a_pending_one_is_pending_even_if_the_version_fits() {
     let first = || Story::new().waits(1, amend(1, 100), HELD).delivers(1, 0, refusal::STALE_VERSION);
     assert_eq!(first().waits(2, amend(VERSION_MIN + 1, 101), HELD).judged(), [""; 0]);
     let applied = first().waits(2, amend(VERSION_MIN + 1, 101), confirmed(3)).delivers(2, 3, 0);
@@ -75,7 +76,7 @@ fn a_request_that_builds_on_a_held_one_is_held_even_if_the_plain_version_fits() 
 }
 
 #[test]
-fn a_stale_request_is_confirmed_only_if_it_was_so_already() {
+fn stale_request_is_confirmed_only_if_its_state_already_holds() {
     let stale = |to| {
         let change = Operation::Change { appointment: id(20), seen: 1, to };
         Story::new().waits(1, change, confirmed(2)).delivers(1, 0, refusal::STALE_VERSION).judged()
@@ -107,7 +108,7 @@ fn a_request_is_decided_once() {
 }
 
 #[test]
-fn only_a_directory_that_was_put_back_may_lose_a_request() {
+fn only_a_rolled_back_directory_may_lose_a_request() {
     let mut story = Story::new().waits(1, amend(2, 100), None);
     story.breaks.push(Break { client: CLERK, at_ns: 10_000, cause: Cause::PutBack { copied_ns: 0 } });
     story.breaks.push(Break { client: CLERK + 1, at_ns: 20_000, cause: Cause::PutBack { copied_ns: 0 } });
@@ -125,7 +126,7 @@ fn requests_take_effect_in_the_order_of_their_outbox() {
 }
 
 #[test]
-fn only_an_ordinary_write_overtakes_the_outbox_of_an_old_copy() {
+fn only_an_ordinary_write_overtakes_the_outbox_of_a_rolled_back_node() {
     let story = Story::new().waits(1, amend(2, 100), confirmed(3)).waits(2, book(22, 5, SLOT(4)), confirmed(1));
     let mut story = story.delivers(2, 1, 0).delivers(1, 3, 0);
     story.breaks.push(Break { client: CLERK, at_ns: 20_000, cause: Cause::SetAside { old_since_ns: 10_000 } });
@@ -137,7 +138,7 @@ fn only_an_ordinary_write_overtakes_the_outbox_of_an_old_copy() {
 }
 
 #[test]
-fn a_program_that_does_not_opt_in_sees_no_provisional_work() {
+fn client_that_does_not_opt_in_sees_no_provisional_work() {
     for outcome in [Outcome::Forecast(Box::new(Outcome::Absent)), Outcome::NotDone { code: Some(2110) }] {
         let mut story = Story::new();
         story.calls.push(call(10_000, Some(10_050), Operation::ReadRecord { record: id(30), local: false }, outcome));

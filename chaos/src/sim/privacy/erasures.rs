@@ -1,4 +1,4 @@
-//! The officer's and the manager's part of an erasure, and what every node must show of the patients afterwards.
+//! Plays the data protection officer and the manager in erasures, and checks what every node returns for the patients afterwards.
 
 use super::{KeyWatch, Office, now};
 use crate::checks::Findings;
@@ -15,12 +15,12 @@ use std::time::Duration;
 
 /// 1940. The simulation begins in 1970, so a chart of that year has expired.
 const LONG_AGO_MS: i64 = -946_771_200_000;
-/// Of the requests, so many are left unconfirmed, and so many are cancelled during their wait.
+/// The share of erasure requests that stay unconfirmed, and (below) of those that are cancelled during their waiting period.
 const UNCONFIRMED_PERCENT: u64 = 15;
 const CANCELLED_PERCENT: u64 = 15;
-/// Older unconfirmed requests are cancelled, because a network keeps only fifty open.
+/// Older unconfirmed requests are cancelled, because a cluster allows only fifty open requests.
 const UNCONFIRMED_MAX: usize = 3;
-/// The patient was erased.
+/// The error code for an erased patient.
 const ERASED: u32 = 1212;
 
 /// A patient whose registration and record were both confirmed.
@@ -28,9 +28,9 @@ const ERASED: u32 = 1212;
 struct Chart {
     patient: Id,
     record: Id,
-    /// The erasure that the officer asked for.
+    /// The number of the erasure that the officer requested for this patient.
     erasure: Option<u32>,
-    /// The network has said that this erasure was carried out.
+    /// Whether the cluster has reported the erasure as carried out.
     is_erased: bool,
 }
 
@@ -47,7 +47,7 @@ impl Erasures {
         Self { due: office.later(&mut chance, 0, 10), chance, unit, watch, charts: Vec::new() }
     }
 
-    /// When it is due, reads the patients of the erasures that were carried out, and begins another.
+    /// If a step is due, checks that the latest erased patient is unreadable, and requests another erasure.
     pub(super) async fn step(&mut self, office: &mut Office, findings: &RefCell<Findings>) -> anyhow::Result<()> {
         if now() < self.due {
             return Ok(());
@@ -83,7 +83,7 @@ impl Erasures {
         Ok(())
     }
 
-    /// Fails until each confirmed erasure is carried out, and every member has purged after the newest.
+    /// Fails until each confirmed erasure is carried out, and every member has purged its data after the newest erasure.
     pub(super) async fn finish(&mut self, office: &Office) -> anyhow::Result<()> {
         let erasures = self.look(office).await?;
         if let Some(open) = erasures.iter().find(|erasure| erasure.stage() == ErasureStage::Waiting) {
@@ -101,7 +101,7 @@ impl Erasures {
         Ok(())
     }
 
-    /// Each node opens every chart that was not erased, and no other.
+    /// Checks that each node returns every chart that was not erased, and no erased chart.
     pub(super) async fn check_nodes(&self, office: &Office, findings: &RefCell<Findings>) -> anyhow::Result<()> {
         let mut nodes = Vec::new();
         for address in office.programs.addresses() {
@@ -124,7 +124,7 @@ impl Erasures {
         Ok(())
     }
 
-    /// The newest erasures. Notes which of them were carried out.
+    /// Lists the newest erasures, and marks the charts of those that were carried out.
     async fn look(&mut self, office: &Office) -> anyhow::Result<Vec<v1::Erasure>> {
         let request = v1::ListErasuresRequest { read: Some(LINEARIZABLE), page: None };
         let erasures = office.operator.list_erasures(request).await?.erasures;

@@ -1,4 +1,4 @@
-//! What must hold of the key rows at any time: each key can still be unwrapped, unless two people agreed to destroy it.
+//! Checks an invariant of the key rows: every key can still be unwrapped, unless two people agreed to destroy it.
 
 use crate::checks::Findings;
 use crate::sim::cluster::Cluster;
@@ -10,30 +10,29 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-/// How much the network has done.
+/// Counts the key rotations and erasures that the cluster has carried out.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub(crate) struct Tally {
-    /// Switches of the keys.
     rotations: u32,
     /// Patients whose keys were destroyed.
     erasures: u64,
 }
 
-/// Clones are the same watch.
+/// Checks the key rows during a run. Clones share their state.
 #[derive(Clone, Default)]
 pub(crate) struct KeyWatch(Rc<RefCell<Watched>>);
 
 #[derive(Default)]
 struct Watched {
-    /// The patients whose erasure a manager may have confirmed, and nobody is known to have cancelled.
+    /// The patients whose erasure a manager may have confirmed, unless the erasure is known to be cancelled.
     allowed: BTreeSet<PatientId>,
-    /// The keys that were reported. A lost key stays lost.
+    /// The keys already reported as violations. A lost key stays lost, so it is reported only once.
     reported: BTreeSet<KeyOwner>,
     tally: Tally,
 }
 
 impl KeyWatch {
-    /// Call it before the confirmation is sent, whose answer may get lost.
+    /// Permits this patient's erasure. Call this before sending the confirmation, because the response may be lost.
     pub(super) fn allow(&self, patient: Id) {
         self.0.borrow_mut().allowed.insert(PatientId::from_bytes(*patient.as_bytes()));
     }
@@ -46,7 +45,7 @@ impl KeyWatch {
         self.0.borrow().tally
     }
 
-    /// Looks at the node that has applied most. The digests show that the others have the same rows.
+    /// Checks the node with the highest applied index. The digest check ensures that the other nodes have the same rows.
     pub(crate) fn look(&self, cluster: &Cluster, findings: &mut Findings) -> Result<(), ViewFault> {
         let running = cluster.running.borrow();
         let newest = running.values().max_by_key(|node| node.digests().0);
@@ -94,7 +93,7 @@ mod tests {
     use plantao_domain::{Changes, ClusterId, ClusterTime, KeyId, MemView, NodeId, Sealed};
 
     #[test]
-    fn a_key_without_its_epoch_and_a_key_that_nobody_agreed_to_destroy_are_found() {
+    fn key_with_a_lost_epoch_and_key_erased_without_confirmation_are_reported() {
         let [allowed, other] = [1, 2].map(|n| PatientId::from_bytes([n; 16]));
         let key = |epoch| WrappedKey { key_id: KeyId::default(), epoch, frame: Sealed(vec![1]) };
         let found = |keys: &[(KeyOwner, WrappedKey)]| {

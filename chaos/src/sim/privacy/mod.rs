@@ -1,9 +1,9 @@
-//! Key rotations and erasures while faults come. The world plays the operator, the officer and the manager, and the nodes take
-//! every later step by themselves.
+//! Key rotations and erasures under faults. The harness plays the operator, the data protection officer and the manager, and the
+//! nodes take every later step by themselves.
 //!
 //! ```text
 //! people.rs      the officer and the manager, who sign in again after each switch of keys
-//! rotations.rs   propose, type the paper back, confirm or cancel
+//! rotations.rs   propose, enter the new recovery key, confirm or cancel
 //! erasures.rs    register two patients, ask to erase one of them, confirm or cancel
 //! keys.rs        looks at the key rows while the run goes on
 //! ```
@@ -27,14 +27,14 @@ use rotations::Rotations;
 use std::cell::RefCell;
 use std::time::Duration;
 
-/// Between two steps of the people.
+/// The pause between two steps of the simulated people.
 const PAUSE: Duration = Duration::from_millis(500);
-/// Once programs have stopped, everything that was confirmed is carried out and purged within this.
+/// After the clients stop, every confirmed rotation and erasure must be carried out and purged within this time.
 const FINISHED_MAX: Duration = Duration::from_secs(90);
-/// The streams of the seed from which rotations and erasures draw.
+/// The first of the random streams for rotations and erasures.
 const STREAMS: u64 = 1 << 40;
 
-/// What all steps work with.
+/// The clients and accounts that rotations and erasures share.
 struct Office {
     cluster: Cluster,
     operator: Way,
@@ -49,7 +49,7 @@ impl Office {
     }
 }
 
-/// The rotations and erasures of one run. On a host.
+/// The rotations and erasures of one run. Must be used on a simulated host.
 pub(super) struct Privacy {
     office: Office,
     rotations: Rotations,
@@ -57,7 +57,7 @@ pub(super) struct Privacy {
 }
 
 impl Privacy {
-    /// Hires the people, before faults come. The patients are registered in `unit`.
+    /// Creates the officer's and the manager's accounts, before any fault. Patients will be registered in `unit`.
     pub(super) async fn prepare(cluster: &Cluster, unit: Id, watch: KeyWatch) -> anyhow::Result<Self> {
         let (operator, programs) = (cluster.way(Kind::Operator, 1)?, cluster.way(Kind::Integration, 2)?);
         let people = People::hire(cluster.way(Kind::Web, 0)?, &operator).await?;
@@ -67,7 +67,7 @@ impl Privacy {
         Ok(Self { rotations, erasures: Erasures::new(&office, chance(1), unit, watch), office })
     }
 
-    /// Works until the caller drops it. A step that a fault has stopped is tried again or given up, as a person would.
+    /// Runs until the future is dropped. A step that a fault interrupts is retried or abandoned, as a person would do.
     pub(super) async fn work(&mut self, desk: &Desk, findings: &RefCell<Findings>) {
         loop {
             let _ = self.rotations.step(&mut self.office, desk).await;
@@ -76,7 +76,7 @@ impl Privacy {
         }
     }
 
-    /// Waits until the network has finished what was confirmed, and then asks every node for the patients.
+    /// Waits until the cluster has finished all confirmed work, then checks the recovery key and the patients on every node.
     pub(super) async fn finish(&mut self, findings: &RefCell<Findings>) -> anyhow::Result<()> {
         let finished_max = FINISHED_MAX * self.office.cluster.options.pace;
         let until = now() + finished_max;
@@ -96,7 +96,7 @@ impl Privacy {
     }
 }
 
-/// The world's time since 1970.
+/// The simulated time since 1970.
 fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_default()
 }

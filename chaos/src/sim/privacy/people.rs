@@ -1,4 +1,4 @@
-//! The officer and the manager. Erasures and rotations need their own sessions, and each switch of keys ends those.
+//! The data protection officer and the manager. Erasures and rotations need their sessions, which each key rotation ends.
 
 use super::now;
 use anyhow::ensure;
@@ -11,10 +11,10 @@ use std::time::Duration;
 
 const PASSWORD: &str = "cavalo azul na ponte";
 const AUTHENTICATOR: &[u8] = b"12345678901234567890";
-/// People use these first: the authenticator gives one code in [`CODE_EVERY`], and none that a wrong clock accepts.
+/// Used first, because the authenticator gives only one code per [`CODE_EVERY`], and a node with a wrong clock rejects that code.
 const RECOVERY_CODES: usize = 16;
 const CODE_EVERY: Duration = Duration::from_secs(30);
-/// The session has ended.
+/// The error code for a session that has ended.
 const NO_SESSION: u32 = 1803;
 
 pub(super) struct People {
@@ -27,12 +27,12 @@ struct Login {
     name: &'static str,
     token: Option<String>,
     used_codes: usize,
-    /// The authenticator shows a new code by then.
+    /// The time at which the authenticator shows an unused code.
     next_code: Duration,
 }
 
 impl People {
-    /// The operator invites both, and the manager confirms the officer.
+    /// Creates both accounts: the operator invites them, and the manager confirms the officer.
     pub(super) async fn hire(page: Way, operator: &Way) -> anyhow::Result<Self> {
         let login = |name| Login { name, token: None, used_codes: 0, next_code: now() + CODE_EVERY };
         let mut people = Self { page, officer: login("encarregada"), manager: login("gerente") };
@@ -68,7 +68,7 @@ impl People {
 }
 
 impl Login {
-    /// Signs in unless the last session still runs.
+    /// Returns a client that acts for this person. Signs in first, unless the last session is still valid.
     async fn session(&mut self, page: &Way) -> anyhow::Result<Way> {
         if let Some(token) = self.token.clone() {
             match page.get_session(v1::GetSessionRequest { read: Some(LINEARIZABLE), token }).await {
@@ -88,7 +88,7 @@ impl Login {
         Ok(way)
     }
 
-    /// A code that was never sent.
+    /// Returns an unused second-factor code.
     fn code(&mut self) -> anyhow::Result<String> {
         if self.used_codes < RECOVERY_CODES {
             self.used_codes += 1;

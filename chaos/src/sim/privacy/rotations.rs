@@ -1,5 +1,5 @@
-//! The operator's and the manager's part of a key rotation. Each step follows from the stage that the network shows, so an
-//! answer that a fault has swallowed changes nothing.
+//! Plays the operator and the manager in key rotations. Each step depends only on the stage that the cluster reports, so a lost
+//! response does no harm.
 
 use super::{Office, now};
 use crate::checks::Findings;
@@ -14,19 +14,19 @@ use plantao_proto::public::v1::{self, RotationStage};
 use std::cell::RefCell;
 use std::time::Duration;
 
-/// The operator waits so long for one node, and then tries another.
+/// Timeout of the operator's request to one node. The next attempt picks a node again.
 const ANSWER_MAX: Duration = Duration::from_secs(4);
-/// Of the proposals, so many are made without the paper, and so wait three days.
+/// The share of proposals made without the recovery key. Such a proposal waits for three days.
 const PAPER_LOST_PERCENT: u64 = 25;
 const CANCELLED_PERCENT: u64 = 10;
 
 pub(super) struct Rotations {
     chance: Chance,
-    /// The paper passphrase of the last switch that the operator has seen.
+    /// The recovery key of the last key switch that the operator has seen.
     paper: String,
-    /// The id and the paper of the last proposal that was answered.
+    /// The id and the new recovery key of the last proposal that got a response.
     proposed: Option<(Bytes, String)>,
-    /// When the next one is due. Each derives three keys from a passphrase, which takes much real time, so they are few.
+    /// When the next rotation is due. Rotations are rare, because each derives three keys from a passphrase, which is slow.
     due: Duration,
 }
 
@@ -48,7 +48,7 @@ impl Rotations {
                 if self.proposed.take().is_some() && rotation.stage() == RotationStage::Done {
                     self.due = office.later(&mut self.chance, 15, 45);
                 } else if !desk.is_mending() {
-                    // A proposal ends all join tokens, so the operator first finishes replacing a node.
+                    // A proposal revokes all join tokens, so the operator first finishes replacing a node.
                     self.propose(office, &keys).await?;
                 }
             }
@@ -66,7 +66,7 @@ impl Rotations {
         Ok(())
     }
 
-    /// Cancels what nobody has confirmed. Fails until the rest is switched, rewrapped and purged.
+    /// Cancels an unconfirmed rotation. Fails until a confirmed rotation has switched, rewrapped and purged the keys.
     pub(super) async fn finish(&mut self, office: &Office) -> anyhow::Result<()> {
         let keys = self.look(office).await?;
         let Some(rotation) = keys.rotation.clone() else { return Ok(()) };
@@ -81,7 +81,7 @@ impl Rotations {
         Ok(())
     }
 
-    /// The paper of the last switch opens the network's recovery slot.
+    /// Checks that the newest recovery key opens the cluster's recovery slot.
     pub(super) async fn check_paper(&mut self, office: &Office, findings: &RefCell<Findings>) {
         let request =
             admin::CheckPaperRequest { paper: self.paper.clone(), rotation_id: Bytes::new(), ..Default::default() };
@@ -91,7 +91,7 @@ impl Rotations {
         }
     }
 
-    /// The state of the keys. The operator takes the new paper into use when it shows the switch.
+    /// Reads the state of the keys. Once the state shows the key switch, the operator adopts the new recovery key.
     async fn look(&mut self, office: &Office) -> anyhow::Result<v1::Keys> {
         let answer = office.operator.get_privacy(v1::GetPrivacyRequest { read: Some(LINEARIZABLE) }).await?;
         let keys = answer.keys.context("the answer has no keys")?;
@@ -113,7 +113,7 @@ impl Rotations {
         Ok(())
     }
 
-    /// Cancels a proposal whose answer was lost, because nobody has seen its paper.
+    /// Enters the proposal's new recovery key. If the response with that key was lost, cancels the proposal instead.
     async fn type_paper(&mut self, office: &Office, rotation_id: Bytes) -> anyhow::Result<()> {
         let Some((_, paper)) = self.proposed.clone().filter(|(id, _)| *id == rotation_id) else {
             return cancel(office, rotation_id).await;
@@ -123,13 +123,13 @@ impl Rotations {
         Ok(())
     }
 
-    /// Any node: all of them are units here.
+    /// Picks a random node. In the simulation every node is a unit.
     fn node<'a>(&mut self, office: &'a Office) -> anyhow::Result<&'a AdminNode> {
         self.chance.one_of(office.operator.admin_nodes()).context("there is no node to ask")
     }
 }
 
-/// The only unit that had the new root key was replaced.
+/// Whether no unit has the new root key, because the only unit that had it was replaced.
 fn is_root_lost(keys: &v1::Keys) -> bool {
     keys.units.iter().all(|unit| !unit.has_new_root)
 }

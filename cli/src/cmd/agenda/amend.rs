@@ -33,7 +33,6 @@ struct Detail {
     unconfirmed: bool,
 }
 
-/// Runs it.
 pub(super) async fn run(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let object = appointment(&args.appointment)?;

@@ -22,7 +22,6 @@ pub(crate) struct HistoryArgs {
     appointment: String,
 }
 
-/// Runs it.
 pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let id = appointment(&args.appointment)?;
@@ -32,7 +31,7 @@ pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Fa
     session.list(&view(&people, &ids::text(id.as_bytes()), &found))
 }
 
-/// The version as a booking of its own: what it shares with one is shown in the same way.
+/// Converts a version to a booking, so that their common fields are shown in the same way.
 fn booking(one: &AppointmentVersion) -> Appointment {
     Appointment { slot: one.slot.clone(), state: one.state, encaixe: one.encaixe, ..Appointment::default() }
 }
@@ -103,7 +102,7 @@ fn view(people: &People<'_>, id: &str, found: &ListAppointmentVersionsResponse) 
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! Booked, cancelled by mistake, and restored.
+    //! Fixed responses for golden files: a booking that was made, cancelled by mistake, and restored.
     use super::*;
     use crate::golden::{MOMENT, at, id, zone};
     use crate::names::Names;

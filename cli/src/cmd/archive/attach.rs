@@ -1,4 +1,4 @@
-//! `plantao backup attach`, and the same routine for a disk that is plugged in.
+//! `plantao backup attach`, which runs a backup. `backup auto` uses the same routine when a disk is plugged in.
 //!
 //! ```text
 //! reread what is due ─► copy ─► read back ─► restore on trial, if due ─► delete expired history ─► tell the cluster
@@ -51,23 +51,23 @@ pub(crate) struct AttachArgs {
     country: CountryArgs,
 }
 
-/// One run on a place that was accepted.
+/// One backup run to a location that has passed the checks.
 pub(super) struct Job<'a> {
     /// The directory or bucket to open.
     pub(super) place: &'a str,
-    /// How the network is to record it.
+    /// The location as the cluster will record it.
     pub(super) target: v1::ArchiveCopy,
-    /// A name that the operator gives it now.
+    /// A new name that the operator gives to the copy.
     pub(super) name: Option<&'a str>,
     pub(super) recheck: Recheck,
     pub(super) others: OtherHistories,
-    /// Where the unit's page learns the progress.
+    /// Publishes the progress to the unit's web app.
     pub(super) page: Option<&'a watch::Sender<BackupProgress>>,
-    /// The answer of the node that knows most.
+    /// The response of the most up-to-date node.
     pub(super) network: &'a GetArchiveResponse,
 }
 
-/// A run that reached its end.
+/// The result of a backup run that reached its end.
 pub(super) struct Updated {
     pub(super) held: v1::ArchiveCopy,
     pub(super) is_recorded: bool,
@@ -85,7 +85,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     }
     let country = choose_country(&args.country, &target, &network, session).await?;
     if target.kind() != CopyKind::Bucket {
-        // One level only: a missing parent is a disk that is not mounted. Opening the place reports any failure.
+        // Creates one level only: a missing parent means that the disk is not mounted. Opening the location reports any failure.
         let _ = std::fs::create_dir(&args.to.place);
     }
     let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
@@ -111,7 +111,7 @@ pub(super) async fn run(args: AttachArgs, session: &Session) -> Result<Exit, Fai
     Ok(exit)
 }
 
-/// A person is asked only before the first attachment of a place that can leave this computer.
+/// Determines the copy's country. Prompts only before the first backup to a location that can leave this computer.
 async fn choose_country(
     args: &CountryArgs,
     target: &v1::ArchiveCopy,
@@ -124,13 +124,13 @@ async fn choose_country(
     } else if network.has_leader || identity::is_new(target, &network.copies).await {
         Question::Skip
     } else {
-        // A script repeats its flags every night, and a network without a majority needs that copy most.
+        // A script repeats its flags every night, and a cluster without a majority needs that backup most.
         return Ok(None);
     };
     args.choose(&target.place, question, session).await
 }
 
-/// Brings the place up to date, prints the report, and tells the network of success and of failure.
+/// Brings the copy up to date, prints the report, and records success or failure in the cluster.
 pub(super) async fn update(
     job: Job<'_>,
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
@@ -138,7 +138,7 @@ pub(super) async fn update(
 ) -> Result<Updated, Failure> {
     let known = &job.network.copies;
     let writers: Vec<_> = nodes.iter().filter(|(_, one)| one.has_leader).map(|(node, _)| node.clone()).collect();
-    // A bucket that does not answer cannot give its id.
+    // An unreachable bucket cannot return its id, so buckets are matched by name.
     let has_this_name = |copy: &&v1::ArchiveCopy| copy.place.trim_end_matches('/') == job.place.trim_end_matches('/');
     let buckets = known.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
     let mut tracked = Vec::from_iter(buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms));
@@ -162,14 +162,14 @@ pub(super) async fn update(
             }
             tracked.retain(|copy| copy.kind() == CopyKind::Bucket);
         }
-        // A clone has the record of another disk's reads, and a check may have found damage in a quarter that is not due.
+        // A clone carries another disk's record of verified files, and damage may lie in a quarter that is not due for rereading.
         let is_suspect = identity == Identity::Duplicate || tracked.iter().copied().any(record::is_damaged);
         let copy = ArchiveCopy::open(place.clone(), if is_suspect { Recheck::Content } else { job.recheck }).await?;
         write(&job, &place, copy, identity, nodes, session).await
     };
     let updated = Box::pin(updating).await;
     match (&updated, tracked.first()) {
-        // These say nothing about the copy.
+        // These failures say nothing about the copy's health, so they are not recorded.
         (Err(Failure::Archive(Error::InUse { .. }) | Failure::Output(_) | Failure::OutputClosed), _) => {}
         (Err(Failure::BadValue { field: "--name", .. }), _) => {}
         (Err(failure), Some(copy)) if failure.exit() != Exit::Denied => {
@@ -184,12 +184,12 @@ pub(super) async fn update(
 struct Checked {
     /// Damaged files that no node could replace.
     damaged: usize,
-    /// Every file of the disk was read since then. `None` for a bucket, and if damage remains.
+    /// Every file of the disk has been read since this time. `None` for a bucket, or if damage remains.
     read_since_ms: Option<i64>,
     trial: Trial,
 }
 
-/// Checks the copy, restores from it if that is due, and deletes expired history only if both went well.
+/// Verifies the copy, runs a trial restore if one is due, and deletes expired history only if both succeeded.
 async fn check_and_prune(
     copy: &ArchiveCopy,
     fed: &mut Fed,
@@ -208,7 +208,7 @@ async fn check_and_prune(
     }
     let (now_ms, until_ms) = (when::now_ms(), fed.catalog.head.until_ms);
     if (now_ms - until_ms).abs() > DAY_MS {
-        // The time of a unit that is cut off stands still.
+        // Cluster time stands still on a unit that is cut off, so warn only if some node has a leader.
         fed.remarks.extend(nodes.iter().any(|(_, one)| one.has_leader).then(|| say!(lang, "backup-clocks-differ")));
     } else if damaged == 0 && !matches!(trial, Trial::Postponed(_)) {
         copy.prune(&fed.catalog, now_ms.min(until_ms)).await?;
@@ -256,7 +256,7 @@ async fn write(
         paper: fed.catalog.head.paper(),
         ..job.target.clone()
     };
-    // A network without a majority needs its copy most.
+    // A cluster without a majority needs its backup most, so an outage does not fail the run.
     let recorded = record::attached(&fed.node, &held).await;
     let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
     match &recorded {

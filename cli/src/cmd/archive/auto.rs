@@ -3,8 +3,8 @@
 //! ```text
 //! new device ─► UUID known and confirmed? ─► mount read-only ─► our id and key? ─► mount ─► as `attach` ─► unmount ─► page
 //! ```
-//! Each disk gets one try each time it is plugged in. Any other disk is never mounted.
-//! The only way to the network is the node's socket, which serves nothing but the calls of a copy.
+//! Each disk gets one attempt each time it is plugged in. An unknown disk is never mounted.
+//! The service reaches the cluster only through the node's socket, which serves only the RPCs that a backup needs.
 
 use super::attach::{self, Job};
 use super::mount::{self, Access};
@@ -26,9 +26,9 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Besides, the node is asked whenever a device comes or goes.
+/// The polling interval. The node is also asked whenever a device appears or disappears.
 const ASK_EVERY: Duration = Duration::from_secs(60);
-/// A disk may not answer in its first seconds.
+/// A disk may not respond in its first seconds, so it is probed up to this many times.
 const PROBES_MAX: u8 = 5;
 
 /// Where the node is, and where disks go.
@@ -46,13 +46,13 @@ pub(crate) struct AutoArgs {
 struct Plugged {
     device: BlockDevice,
     connection: u64,
-    /// UUID and type.
+    /// The file system's UUID and type.
     file_system: Option<(String, String)>,
     probes: u8,
-    /// `None` until the node was asked about it.
+    /// `None` until the node has been asked about this disk.
     outcome: Option<DiskState>,
     is_known: bool,
-    /// The copy that was found on it. A clone has the same UUID.
+    /// The copy that was found on the disk. The UUID alone does not identify it, because a clone has the same UUID.
     copy: Option<ArchiveCopy>,
 }
 
@@ -81,7 +81,7 @@ pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, F
         .map_err(|source| Failure::Work { why: format!("{}: {source}", args.mount_point.display()) })?;
     let (node, (shown, state)) = (AdminNode::at_socket(&args.socket), watch::channel(DiskState::Unspecified));
     let progress = watch::Sender::default();
-    // A task of its own, because looking at a slow disk blocks.
+    // A separate task, because probing a slow disk blocks.
     tokio::spawn(keep_showing(node.clone(), state, progress.subscribe()));
     session.out.remark(&say!(session.out.lang, "backup-waiting"));
     Service { args: &args, session, node, shown, progress }.watch().await
@@ -95,7 +95,7 @@ async fn keep_showing(
     loop {
         let request =
             v1::ShowDiskRequest { state: (*state.borrow_and_update()).into(), progress: Some(*progress.borrow()) };
-        // A node that is down hears it later.
+        // A node that is down gets the state with a later request.
         let _ = node.show_disk(request).await;
         if matches!(timeout(LOOK_EVERY, state.changed()).await, Ok(Err(_))) {
             return;
@@ -110,7 +110,7 @@ impl Service<'_> {
             if self.look(&mut disks) {
                 asked = None;
             }
-            // No operator can restart this service from afar, and it must know the formats of a new node.
+            // No operator can restart this service remotely, and it must understand the formats of an upgraded node.
             if disks.iter().all(|disk| disk.state() == DiskState::default()) && program::is_outdated() {
                 return Err(Failure::Work { why: program::start_anew().to_string() });
             }
@@ -127,7 +127,7 @@ impl Service<'_> {
         self.shown.send_if_modified(|shown| std::mem::replace(shown, state) != state);
     }
 
-    /// Returns whether a file system came or went.
+    /// Scans the devices, and returns whether a file system appeared or disappeared.
     fn look(&self, disks: &mut Vec<Plugged>) -> bool {
         let wanted: Vec<PathBuf> = self.args.device.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut present = BlockDevice::all();
@@ -153,7 +153,7 @@ impl Service<'_> {
         has_changed
     }
 
-    /// Backs up to each new disk, and tells the network which disks are here.
+    /// Backs up to each new disk, and reports to the cluster which disks are plugged in.
     async fn serve(&self, disks: &mut [Plugged]) -> Result<(), Failure> {
         for disk in disks.iter_mut().filter(|disk| disk.file_system.is_some() && disk.outcome.is_none()) {
             let network = self.node.get_archive(v1::GetArchiveRequest {}).await?;
@@ -170,7 +170,7 @@ impl Service<'_> {
             if is_here == (copy.plugged_node_id == network.node_id) {
                 continue;
             }
-            // While this waits for a leader, the page would go on showing a disk that has left.
+            // Fails at once: during a wait for a leader, the web app would keep showing a disk that was unplugged.
             if !network.has_leader {
                 return Err(Failure::NoLeader);
             }
@@ -189,7 +189,7 @@ impl Service<'_> {
         let (state, line) = if known.is_empty() {
             return DiskState::Unspecified;
         } else if disk.device.is_in_use() {
-            // An operator works with it, and will unplug it right after unmounting it.
+            // An operator is using the disk, and will unplug it right after unmounting it.
             (DiskState::Unspecified, say!(out.lang, "backup-mounted-already", device))
         } else if !known.iter().any(|copy| copy.automatic) {
             (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device))
@@ -236,20 +236,20 @@ impl Service<'_> {
         written.and_then(|state| unmounted.map(|()| state))
     }
 
-    /// The copy on the mounted disk, and its folder. Anyone can give a disk a UUID, so the id and the signatures must fit too.
+    /// Finds the copy on the mounted disk, and its folder. A UUID can be forged, so the id and the signatures must match too.
     async fn identify(&self, disk: &Plugged, network: &GetArchiveResponse) -> Result<(ArchiveCopy, PathBuf), Failure> {
         for copy in network.copies.iter().filter(|copy| disk.may_hold(copy)) {
             let below = Path::new(&copy.folder).components().filter(|part| matches!(part, Component::Normal(_)));
             let folder = self.args.mount_point.join(below.collect::<PathBuf>());
             let Ok(place) = Place::open(&folder.display().to_string()) else { continue };
-            // Opening resolves links, and a link on the disk could name a folder of this computer.
+            // Opening resolves symlinks, and a symlink on the disk could point to a folder of this computer.
             if Path::new(&place.to_string()) != folder
                 || place.copy_id().await?.is_none_or(|id| id.to_wire() != copy.id)
             {
                 continue;
             }
             let catalogs = Survey::of(&place).await?.catalogs;
-            // A rotation changes the network's key, so the first one names the network.
+            // A rotation changes the cluster's key, so the first key identifies the cluster.
             let ours = &network.first_network_key;
             if !catalogs.is_empty() && catalogs.iter().all(|catalog| catalog.head.first_key().to_string() == *ours) {
                 return Ok((copy.clone(), folder));
@@ -266,7 +266,7 @@ impl Service<'_> {
         network: &GetArchiveResponse,
     ) -> Result<DiskState, Failure> {
         let (place, owner) = (folder.display().to_string(), mount::owner(folder));
-        // The network keeps the path that the operator uses.
+        // The cluster's record keeps the path that the operator uses, not this service's mount point.
         let (connection, plugged_node_id) = (disk.connection, network.node_id);
         let target = ArchiveCopy { connection, plugged_node_id, failure_code: 0, overdue: false, ..copy.clone() };
         let job = Job {
@@ -286,7 +286,7 @@ impl Service<'_> {
         let updated = updated?;
         disk.copy = Some(updated.held.clone());
         handed_back?;
-        // A node that is cut off cannot record the copy, and its page says what the copy has.
+        // A node that is cut off cannot record the backup, so its web app reports success from the copy alone.
         Ok(if updated.exit == Exit::Done && (updated.is_recorded || !network.has_leader) {
             DiskState::Done
         } else {

@@ -4,7 +4,7 @@ use crate::session::Session;
 use plantao_client::archive::BucketWarning;
 use plantao_text::say;
 
-/// Prints each on the standard error, also with `--quiet`: a timer keeps that in its log.
+/// Prints each warning on standard error, even with `--quiet`, so that a timer's log keeps it.
 pub(super) fn warn(warnings: &[BucketWarning], session: &Session) {
     for warning in warnings {
         session.out.line(&say!(session.out.lang, "cli-warning", warning));

@@ -1,4 +1,4 @@
-//! Tells the cluster that a backup disk has left this computer, which makes it an offline copy, or that it has come back.
+//! Reports to the cluster that a backup disk was unplugged here, which makes it an offline copy, or that it is back.
 //!
 //! A file beside the contexts lists the disks that had a backup here. The commands that show whether a copy is offline look for
 //! those devices first.
@@ -15,13 +15,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// For finding a node that has a leader. The operator's command may be urgent, and the next one reports what this one could not.
+/// Timeout for finding a node that has a leader. The operator's command may be urgent, and the next command retries the report.
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize, Deserialize)]
 struct Seen {
     fingerprint: String,
-    /// As in the copy's record after its backup here.
+    /// The `connection` of the copy's record after its last backup on this computer.
     connection: u64,
     /// Whether this computer last reported the disk as plugged in.
     is_here: bool,
@@ -29,7 +29,7 @@ struct Seen {
 
 struct Disks {
     file: PathBuf,
-    /// By the ids of their copies.
+    /// Keyed by the id of the disk's copy.
     seen: BTreeMap<String, Seen>,
 }
 
@@ -40,7 +40,7 @@ impl Disks {
         Some(Self { file, seen })
     }
 
-    /// Without this file a disk does not count as offline, which is safe.
+    /// Ignores errors: without this file a disk does not count as offline, which is safe.
     fn save(&self) {
         let _ = (
             self.file.parent().map(fs::create_dir_all),
@@ -49,7 +49,7 @@ impl Disks {
     }
 }
 
-/// Remembers the device of a disk that has just been recorded.
+/// Remembers the device of a disk whose backup has just been recorded.
 pub(super) fn expect(copy: &ArchiveCopy, session: &Session) {
     let Some((mut disks, device)) = Disks::load(session).zip(Volume::of(Path::new(&copy.place)).device) else { return };
     let seen = Seen { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
@@ -57,7 +57,7 @@ pub(super) fn expect(copy: &ArchiveCopy, session: &Session) {
     disks.save();
 }
 
-/// Reports each of those disks that has gone or come back. `None` if there is none, or if the cluster did not take it.
+/// Reports each remembered disk that was unplugged or has come back. `None` if nothing changed, or if the report failed.
 pub(crate) async fn report(session: &Session) -> Option<()> {
     let mut disks = Disks::load(session)?;
     let moved = disks.seen.iter().filter(|(_, seen)| seen.is_here != BlockDevice::is_plugged_in(&seen.fingerprint));
@@ -72,7 +72,7 @@ pub(crate) async fn report(session: &Session) -> Option<()> {
     let ((node, copies), _) = tokio::time::timeout(SEARCH_TIME_MAX, select_ok(asked)).await.ok()?.ok()?;
     for copy in copies.into_iter().filter(|copy| moved.contains(&ids::hex(&copy.id))) {
         let seen = disks.seen.get_mut(&ids::hex(&copy.id))?;
-        // If another computer has made a backup since the disk was last seen here, only that one knows where it is.
+        // If another computer has made a backup since the disk was last seen here, only that computer knows where the disk is.
         if !seen.is_here || seen.connection == copy.connection {
             let event = if seen.is_here { CopyEvent::Unplugged } else { CopyEvent::PluggedIn }.into();
             node.note_copy_event(NoteCopyEventRequest { copy_id: copy.id, event, ..Default::default() }).await.ok()?;

@@ -1,4 +1,4 @@
-//! From which nodes a copy is fed. How files get to the copy is `plantao_client::archive`'s.
+//! Chooses the nodes from which a backup copy gets its files. `plantao_client::archive` transfers the files.
 //!
 //! ```text
 //! the first node that works ─► each other node that can fill a gap or repair its own files ─► check the copy
@@ -20,27 +20,27 @@ use plantao_text::say;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// A node replaces a file that it finds damaged, and removes those that expire during a long copy.
+/// Retries are needed because a node replaces damaged files, and removes files that expire during a long backup.
 const TRIES_PER_NODE: usize = 3;
 /// Each flush waits 15 s for a snapshot; together they wait ten minutes.
 const FLUSHES_MAX: usize = 40;
 const FLUSH_PAUSE: Duration = Duration::from_millis(250);
 
-/// Of nearly every chunk of a backup.
+/// The size of nearly every chunk of a backup.
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// A copy after a run.
+/// The state of a backup copy after a run.
 pub(super) struct Fed {
-    /// The node that fed it first.
+    /// The first node that supplied files.
     pub(super) node: AdminNode,
-    /// The catalog that it got last.
+    /// The last catalog that the copy received.
     pub(super) catalog: Catalog,
     pub(super) progress: Progress,
     /// Sentences for the report.
     pub(super) remarks: Vec<String>,
 }
 
-/// Each node has a series of its own, so another node than last time means copying all rows again.
+/// Prefers the node of the last run: each node has its own series, so a change of node means copying all rows again.
 pub(super) async fn feed_from_any(
     copy: &mut ArchiveCopy,
     mut nodes: Vec<(AdminNode, GetArchiveResponse)>,
@@ -77,12 +77,12 @@ fn chunk_ids(wire: &[impl AsRef<[u8]>]) -> Vec<[u8; 32]> {
     wire.iter().filter_map(|id| id.as_ref().try_into().ok()).collect()
 }
 
-/// Whether another node may succeed.
+/// Whether the error is specific to one node, so that another node may succeed.
 fn is_of_one_node(error: &Error) -> bool {
     matches!(error, Error::Damaged { .. } | Error::Rewound { .. } | Error::Node(_))
 }
 
-/// The last period of a running archive is as old as its last run, and grows when the node is asked to flush.
+/// Whether `archive` may cover `gap`. The last period of a running archive counts as open, because a flush extends it.
 fn may_hold(archive: &GetArchiveResponse, gap: &v1::ArchivePeriod) -> bool {
     let growing = archive.periods.last().filter(|_| archive.state() == ArchiveState::Running);
     let overlaps = |period: &v1::ArchivePeriod| gap.from_ms < period.to_ms || Some(period) == growing;
@@ -97,9 +97,9 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// A node has no history from before it joined, or from a time when it was far behind. Another node may have it.
+    /// Fills gaps from other nodes. A node has no history from before it joined, or from a time when it was far behind.
     async fn complete(&mut self, mut fed: Fed, nodes: &[(AdminNode, GetArchiveResponse)]) -> Result<Fed, Error> {
-        // The first node has settled which history the copy holds.
+        // The first node has determined which timeline the copy holds.
         self.others = OtherHistories::Refuse;
         let mut found = None;
         for (node, archive) in nodes {
@@ -146,7 +146,7 @@ impl Run<'_> {
         first
     }
 
-    /// `None` if the node's archive does not follow its log.
+    /// Copies one node's archive. Returns `None` if that archive does not follow the node's log.
     async fn feed(
         &mut self,
         node: &AdminNode,
@@ -158,7 +158,7 @@ impl Run<'_> {
         let (gauge, total) = (self.gauge, archive.bytes + archive.image_bytes);
         let on_progress = |progress: Progress| gauge.show(Step::Copying, progress.held_bytes, total);
         self.copy.add_files(&catalog, node, &on_progress).await?;
-        // Listed after the head was made, so they include every image of its rows.
+        // The chunks are listed after the head was written, so they include every image that the head's rows refer to.
         let (mut request, mut of_backups) = (v1::ListImageChunksRequest::default(), Vec::new());
         let mut named = BTreeSet::new();
         loop {
@@ -188,7 +188,7 @@ impl Run<'_> {
     }
 }
 
-/// Gives the restorable periods of the copy, and the damaged files that the rows of `catalog` do not need.
+/// Returns the restorable periods of the copy, and the damaged files that the rows of `catalog` do not need.
 pub(super) fn judge(place: &Place, found: Verification, catalog: &Catalog) -> Result<(Holding, Vec<String>), Error> {
     let series = catalog.head.series();
     let is_ours = |one: &&History| one.catalogs.iter().any(|ours| ours.head == catalog.head);

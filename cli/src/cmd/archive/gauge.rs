@@ -1,4 +1,4 @@
-//! The progress of a backup, for the terminal and for the unit's page.
+//! The progress of a backup, for the terminal and for the unit's web app.
 
 use crate::session::Session;
 use indicatif::ProgressBar;
@@ -6,7 +6,7 @@ use plantao_proto::public::v1::{BackupProgress, backup_progress::Step};
 use plantao_text::{Lang, say};
 use tokio::sync::watch;
 
-/// Its bar leaves the terminal when it is dropped.
+/// Dropping the gauge clears its progress bar from the terminal.
 pub(super) struct Gauge<'a> {
     bar: ProgressBar,
     page: Option<&'a watch::Sender<BackupProgress>>,

@@ -1,4 +1,4 @@
-//! What a restore from a copy would give, as `attach` and `verify` report it.
+//! The periods that can be restored from a backup copy, as `attach` and `verify` report them.
 
 use super::view::{Reader, periods};
 use crate::output::Report;
@@ -9,14 +9,14 @@ use plantao_proto::admin::v1::ArchivePeriod;
 use plantao_text::say;
 use serde_json::{Value, json};
 
-/// One history of a copy, with its ancestors.
+/// One timeline of a backup copy, with its ancestors.
 pub(super) struct Holding {
     history: String,
-    /// From old to new.
+    /// Oldest first.
     pub(super) periods: Vec<ArchivePeriod>,
     pub(super) gaps: Vec<ArchivePeriod>,
     others: Vec<History>,
-    /// When a restore or a quorum recovery began the history, and where the copy's earlier data ends.
+    /// The time at which a restore or a quorum recovery began the timeline, and the end of the copy's earlier data.
     origin: Option<(i64, Option<i64>)>,
     /// Further sentences for the report.
     pub(super) remarks: Vec<String>,
@@ -36,7 +36,7 @@ impl Holding {
         }
     }
 
-    /// The sentences about gaps and other histories.
+    /// Returns the sentences about gaps and other timelines.
     pub(super) fn lines(&self, reader: &Reader<'_>) -> Vec<String> {
         let gaps = self.gaps.iter().map(|gap| {
             say!(reader.lang, "backup-gap-line", from = &reader.time(gap.from_ms), to = &reader.time(gap.to_ms))
@@ -45,14 +45,14 @@ impl Holding {
         self.remarks.iter().cloned().chain(gaps).chain(others).collect()
     }
 
-    /// A rehearsal makes an old disk look like the newest one, and only a person knows whether a restore was one.
+    /// Says when a restore began the timeline. A rehearsal makes an old disk look newest, and only a person knows if it was one.
     pub(super) fn origin_line(&self, reader: &Reader<'_>) -> Option<String> {
         let (began_ms, before_ms) = self.origin?;
         let (began, before) = (reader.time(began_ms), before_ms.map(|ms| reader.time(ms)));
         Some(say!(reader.lang, "backup-restored-line", began, before = before.as_deref()))
     }
 
-    /// The `restore` of a JSON report.
+    /// Returns the `restore` field of a JSON report.
     pub(super) fn value(&self) -> Value {
         json!({
             "history": self.history, "periods": periods(&self.periods), "gaps": periods(&self.gaps),
@@ -60,17 +60,17 @@ impl Holding {
         })
     }
 
-    /// Puts it before the last words of a report.
+    /// Adds the timeline to a report, at the start of its footer.
     pub(super) fn added_to(&self, mut report: Report, reader: &Reader<'_>) -> Report {
         report.head.insert("restore".to_owned(), self.value());
-        // Only while the copy still holds the parent, because that is when a rehearsal can hide the clinic's own data.
+        // Shown only while the copy holds the parent timeline, because only then can a rehearsal hide the clinic's own data.
         let origin = self.origin_line(reader).filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
         report.table.footer.splice(..0, self.lines(reader).into_iter().chain(origin));
         report
     }
 }
 
-/// A title and a line for each history; nothing if there is none.
+/// Returns a title and one line for each timeline, or nothing if there are no timelines.
 pub(super) fn summaries<'a>(
     title: Text,
     histories: impl IntoIterator<Item = &'a History>,
@@ -84,7 +84,7 @@ pub(super) fn summaries<'a>(
     (!lines.is_empty()).then(|| reader.lang.say(title)).into_iter().chain(lines).collect()
 }
 
-/// The same in JSON.
+/// Returns the timelines as JSON.
 pub(super) fn values<'a>(histories: impl IntoIterator<Item = &'a History>) -> Vec<Value> {
     let value = |one: &History| {
         json!({

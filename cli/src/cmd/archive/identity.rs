@@ -1,4 +1,5 @@
-//! Which of the network's copies a place is. `cp -a` and `dd` copy the id too, and the network must miss each disk by itself.
+//! Matches a location to one of the cluster's backup copies. `cp -a` and `dd` clone the id, but each disk must be tracked
+//! separately.
 
 use super::target::holds;
 use plantao_client::Id;
@@ -7,14 +8,14 @@ use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
-/// What a place is before a run writes to it.
+/// The identity of a location before a backup writes to it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Identity {
-    /// It has no id yet.
+    /// The location has no id yet.
     New,
-    /// It keeps its id, whether the network knows that or not.
+    /// The location keeps its id, whether or not the cluster knows that id.
     Same(Id),
-    /// Another place has gone on under its id.
+    /// The location is a clone: the cluster's record of its id describes another location.
     Duplicate,
 }
 
@@ -22,7 +23,7 @@ pub(super) enum Identity {
 pub(super) async fn recognise(place: &Place, target: &ArchiveCopy, known: &[ArchiveCopy]) -> Result<Identity, Error> {
     let Some(id) = place.copy_id().await? else { return Ok(Identity::New) };
     let Some(noted) = known.iter().find(|copy| copy.id == id.to_wire()) else { return Ok(Identity::Same(id)) };
-    // By their names, because a damaged head does not make this another disk.
+    // Reads only the heads' file names, because a damaged head does not make this another disk.
     let files = place.list("archive").await?;
     let newest_ms =
         files.keys().filter(|path| path.contains("/heads/")).filter_map(|path| Head::until_ms_of(path)).max();
@@ -30,7 +31,7 @@ pub(super) async fn recognise(place: &Place, target: &ArchiveCopy, known: &[Arch
     Ok(if is_duplicate { Identity::Duplicate } else { Identity::Same(id) })
 }
 
-/// The records that describe the medium of `place`, also if it has lost its id or its files. Damage there is theirs.
+/// Returns the cluster's records of the medium at `place`, even if it lost its id or files. Damage is reported on these records.
 pub(super) async fn records_of<'a>(
     place: &Place,
     target: &ArchiveCopy,
@@ -48,7 +49,7 @@ pub(super) async fn records_of<'a>(
     }
 }
 
-/// Whether the network knows no copy at `target`. A place that cannot be read counts as new.
+/// Whether the cluster knows no copy at `target`. An unreadable location counts as new.
 pub(super) async fn is_new(target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool {
     let Ok(place) = Place::open(&target.place) else { return true };
     match recognise(&place, target, known).await {
@@ -57,7 +58,7 @@ pub(super) async fn is_new(target: &ArchiveCopy, known: &[ArchiveCopy]) -> bool 
     }
 }
 
-/// A place that is ahead of the network's note is the same copy: only that note was lost.
+/// A location that is behind the cluster's record is another copy. A location that is ahead only missed being recorded.
 fn is_another(noted: &ArchiveCopy, target: &ArchiveCopy, newest_ms: Option<i64>) -> bool {
     newest_ms < noted.period.map(|period| period.to_ms) || is_other_medium(noted, target)
 }
@@ -70,7 +71,7 @@ fn is_other_medium(noted: &ArchiveCopy, target: &ArchiveCopy) -> bool {
     has_other_volume || has_other_kind
 }
 
-/// Whether the noted place is another folder of this computer that still has the id.
+/// Whether the recorded location is another folder of this computer that still has the id.
 fn is_also_elsewhere(noted: &ArchiveCopy, target: &ArchiveCopy) -> bool {
     let folder = |copy: &ArchiveCopy| Path::new(&copy.place).metadata().ok().map(|found| (found.dev(), found.ino()));
     holds(Path::new(&noted.place), noted) && folder(noted) != folder(target)
@@ -82,7 +83,7 @@ mod tests {
     use plantao_proto::admin::v1::ArchivePeriod;
 
     #[test]
-    fn a_disk_behind_its_note_is_another_and_one_ahead_of_it_is_the_same() {
+    fn disk_behind_its_record_is_another_copy_and_disk_ahead_is_the_same() {
         let disk = |volume: &str| ArchiveCopy {
             kind: CopyKind::Disk.into(),
             volume: volume.into(),

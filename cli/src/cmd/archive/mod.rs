@@ -61,7 +61,6 @@ pub(crate) struct PlaceArgs {
     place: String,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         ArchiveCommand::Status => {
@@ -84,12 +83,12 @@ pub(crate) async fn run(command: ArchiveCommand, session: &Session) -> Result<Ex
     }
 }
 
-/// Whether a copy at this place would lie on this computer's own disk.
+/// Whether a copy at this location would be on this computer's own disk.
 pub(crate) fn is_plain_folder(place: &str) -> bool {
     target::describe(place).kind() == v1::CopyKind::Folder
 }
 
-/// What the nodes say.
+/// The archive state that each node reported.
 pub(crate) struct Archives {
     /// Never empty; in the order of the context.
     pub(crate) nodes: Vec<(AdminNode, GetArchiveResponse)>,
@@ -98,7 +97,7 @@ pub(crate) struct Archives {
 }
 
 impl Archives {
-    /// Asks all nodes at once.
+    /// Asks all nodes concurrently.
     pub(crate) async fn ask(session: &Session) -> Result<Self, Failure> {
         let nodes = Session::nodes(&session.admin()?.0);
         let answers =
@@ -119,13 +118,13 @@ impl Archives {
         if archives.nodes.is_empty() { Err(first_error.map_or(Failure::NoLeader, Failure::from)) } else { Ok(archives) }
     }
 
-    /// The answer with the newest list of copies.
+    /// Returns the response with the newest list of copies.
     pub(crate) fn best_informed(&self) -> &GetArchiveResponse {
         let answers = self.nodes.iter().map(|(_, archive)| archive);
         answers.max_by_key(|one| one.applied_index).expect("`ask` fails without an answer")
     }
 
-    /// Only the node of this name or number, if one is given.
+    /// Keeps only the node with this name or number, if `wanted` is given.
     pub(crate) fn only(mut self, wanted: Option<&str>) -> Result<Self, Failure> {
         let Some(wanted) = wanted else { return Ok(self) };
         self.nodes.retain(|(_, one)| one.node_name == wanted || one.node_id.to_string() == wanted);
@@ -138,7 +137,7 @@ impl Archives {
         }
     }
 
-    /// The node that knows most, among those with the root key if there are any.
+    /// Returns the node with the highest applied index, and prefers nodes that have the root key.
     pub(crate) fn best_unit(mut self) -> (AdminNode, GetArchiveResponse) {
         self.nodes.sort_by_key(|(_, one)| std::cmp::Reverse((one.unsealed, one.applied_index)));
         self.nodes.swap_remove(0)

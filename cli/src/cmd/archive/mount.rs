@@ -1,4 +1,4 @@
-//! Mounts a backup disk for `plantao backup auto`. Nothing on the disk can run, act as a device, or lead elsewhere by a link.
+//! Mounts a backup disk for `plantao backup auto`. The mount options disable executables, device files and symlinks.
 
 use crate::failure::Failure;
 use plantao_client::archive::COPY_ID_FILE;
@@ -15,14 +15,14 @@ pub(super) enum Access {
     Write,
 }
 
-/// Whether a file system of this type can be looked at without a write.
+/// Whether a file system of this type can be inspected without writing to it.
 pub(super) fn is_supported(kind: &str) -> bool {
     matches!(kind, "ext4" | "ext3" | "exfat" | "vfat")
 }
 
 pub(super) async fn mount(device: &Path, kind: &str, at: &Path, access: Access) -> Result<(), Failure> {
     let access = match access {
-        // This still replays a journal. Without that, a disk that was pulled out would show none of its last files.
+        // `ro` still replays the journal. Without the replay, a disk that was pulled out would show none of its last files.
         Access::Read => "ro",
         Access::Write => "rw",
     };
@@ -31,12 +31,12 @@ pub(super) async fn mount(device: &Path, kind: &str, at: &Path, access: Access) 
         .await
 }
 
-/// Returns when everything is on the disk.
+/// Returns after all data has been flushed to the disk.
 pub(super) async fn unmount(at: &Path) -> Result<(), Failure> {
     run(Command::new("umount").arg("--no-mtab").arg(at)).await
 }
 
-/// The user and the group that made the copy in `folder`, unless that was root.
+/// Returns the user and group that created the copy in `folder`, unless that was root.
 pub(super) fn owner(folder: &Path) -> Option<String> {
     let found = folder.join(COPY_ID_FILE).metadata().ok().filter(|found| found.uid() != 0)?;
     Some(format!("+{}:+{}", found.uid(), found.gid()))

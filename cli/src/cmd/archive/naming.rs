@@ -1,5 +1,5 @@
-//! The name of a copy, which the operator writes on its disk. Two disks take turns at one path, and have nothing else to tell
-//! them apart.
+//! The name of a backup copy, which the operator writes on its disk. Two disks may alternate at the same path, and then only
+//! their names distinguish them.
 
 use crate::failure::Failure;
 use crate::ids;
@@ -10,20 +10,20 @@ use plantao_message::Phrase;
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::path::Path;
 
-/// Leaves room for a number.
+/// Leaves room for a numeric suffix.
 const LABEL_CHARS_MAX: usize = 14;
 
-/// For the command line.
+/// Validates a name from the command line.
 pub(super) fn parse(text: &str) -> Result<String, &'static str> {
     Label::is_name(text.trim()).then(|| text.trim().to_owned()).ok_or(Phrase("cli-name-1-to-64-bytes").local())
 }
 
-/// What messages call a copy.
+/// Returns the name that messages use for a copy.
 pub(super) fn called(name: &str, id: &[u8]) -> String {
     format!("{name} ({:.8})", ids::hex(id))
 }
 
-/// The name of the copy `id`, which is `None` before its first run. A folder and a bucket need none, because their places differ.
+/// Chooses a copy's name. `id` is `None` before the first backup. Folders and buckets need no name, because their paths differ.
 pub(super) fn choose(
     (id, target): (Option<Id>, &ArchiveCopy),
     (wanted, stored): (Option<&str>, Option<String>),
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_keeps_its_name_and_never_gets_that_of_another() {
+    fn disk_keeps_its_name_and_never_gets_another_disks_name() {
         let id = |n| Id::from_bytes([n; 16]);
         let disk = |n, name: &str| ArchiveCopy {
             id: id(n).to_wire(),

@@ -10,13 +10,13 @@ use std::collections::BTreeSet;
 
 const FOLDER: &str = "outbox";
 const NAMES_AT_ONCE: usize = 1_000;
-/// More than an outbox holds, also after an import.
+/// More requests than an outbox can hold, even after an import.
 const REQUESTS_MAX: usize = 200_000;
 
-/// The files on the copy whose work every one of these nodes has. Asked before one of them feeds the copy.
+/// Lists the copy's outbox files whose work all of `nodes` already have. Call this before copying the archive from any of them.
 pub(super) async fn delivered(place: &Place, nodes: &[AdminNode]) -> Result<Vec<String>, Failure> {
     let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
-    // A file that is gone may have left its checksum.
+    // A deleted file may have left its checksum behind.
     let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_sum().await?));
     let all = Vec::from_iter(paths.iter().filter_map(|path| path.strip_prefix("outbox/")).map(str::to_owned));
     let mut delivered = BTreeSet::new();
@@ -32,13 +32,13 @@ pub(super) async fn delivered(place: &Place, nodes: &[AdminNode]) -> Result<Vec<
     Ok(delivered.into_iter().filter(|name| name.split_once('-').is_none_or(|(_, end)| !needed.contains(end))).collect())
 }
 
-/// What a run did with the outboxes.
+/// The result of copying the outboxes during a backup.
 #[derive(Default)]
 pub(super) struct Outboxes {
     pub(super) copied: u32,
     /// The nodes that have, or may have, work which the copy lacks.
     pub(super) lacking: BTreeSet<String>,
-    /// One of them certainly has.
+    /// At least one node in `lacking` certainly has such work.
     pub(super) is_partial: bool,
     pub(super) lines: Vec<String>,
 }
@@ -63,7 +63,7 @@ impl Outboxes {
         all.lacking.extend(silent.map(str::to_owned));
         all.lines.extend(all.lacking.iter().map(|name| say!(lang, "outbox-not-asked", node = name)));
         for (node, GetOutboxResponse { node_name, requests, files, held_files, .. }) in answers {
-            // A bucket's locks would keep the files after their delivery, and after an erasure.
+            // Outbox files stay out of buckets, whose object locks would keep them after their delivery, and after an erasure.
             let count = requests + files + if place.is_bucket() { 0 } else { held_files };
             if count == 0 {
                 continue;
@@ -83,7 +83,7 @@ impl Outboxes {
     }
 }
 
-/// Whether the node gave every file. Parts come before their request, as in the outbox itself.
+/// Copies a node's outbox, and returns whether every file arrived. Parts come before their request, as in the outbox itself.
 async fn copy(place: &Place, node: &AdminNode) -> Result<bool, Failure> {
     let (mut name, mut is_whole) = (String::new(), true);
     for _ in 0..REQUESTS_MAX {

@@ -1,4 +1,4 @@
-//! `plantao backup prune`: shows which chunks a disk may forget, and removes them.
+//! `plantao backup prune`: shows which chunks a disk no longer needs, and removes them.
 
 use crate::exit::Exit;
 use crate::failure::Failure;

@@ -1,4 +1,4 @@
-//! What the network is told about a copy.
+//! Records the results of backups and checks in the cluster.
 
 use super::identity::{self, Identity};
 use crate::failure::Failure;
@@ -10,10 +10,10 @@ use plantao_client::archive::{Error, Place};
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind};
 use plantao_text::say;
 
-/// A copy that was recorded below format level 5 has no kind. This ending of its place marks a folder.
+/// A copy that was recorded below format level 5 has no kind. This suffix of its path marks a folder.
 const FOLDER_MARK: &str = "/.";
 
-/// Gives a copy the kind that its place shows, because its stored row may have none.
+/// Infers a copy's kind from its path, because its stored row may have no kind.
 pub(super) fn complete(copy: &mut ArchiveCopy) {
     if names_a_bucket(&copy.place) {
         copy.set_kind(CopyKind::Bucket);
@@ -29,7 +29,7 @@ pub(super) async fn attached(node: &AdminNode, held: &ArchiveCopy) -> Result<(),
     node.note_copy(request).await.map(drop).map_err(Failure::of_order)
 }
 
-/// `held` with the cluster's judgement of it, such as whether it is offline.
+/// Returns `held` with the cluster's assessment of it, such as whether it is offline.
 pub(super) async fn as_judged(node: &AdminNode, held: ArchiveCopy) -> ArchiveCopy {
     let copies = node.get_archive(v1::GetArchiveRequest {}).await.unwrap_or_default().copies;
     copies.into_iter().find(|copy| copy.id == held.id).unwrap_or(held)
@@ -56,7 +56,7 @@ pub(super) async fn checked(
     }
 }
 
-/// Records a `verify` that began at `began_ms` and found no damage. A check also works without a cluster.
+/// Records a `verify` that began at `began_ms` and found no damage. Does nothing if the cluster is unreachable.
 pub(super) async fn intact(place: &Place, event: v1::CopyEvent, began_ms: i64, session: &Session) {
     let Ok(archives) = super::Archives::ask(session).await else { return };
     let (node, archive) = archives.best_unit();
@@ -68,7 +68,7 @@ pub(super) async fn intact(place: &Place, event: v1::CopyEvent, began_ms: i64, s
     }
 }
 
-/// Ends the cluster's claim that this copy can be restored. A check also works without a cluster.
+/// Records that this copy is damaged, so that it no longer counts as restorable. Does nothing if the cluster is unreachable.
 pub(super) async fn damaged(place: &Place, failure: &Failure, session: &Session) {
     let Ok(archives) = super::Archives::ask(session).await else { return };
     let (node, archive) = archives.best_unit();
@@ -86,7 +86,7 @@ pub(super) fn damage() -> Failure {
     Error::Damaged { path: String::new() }.into()
 }
 
-/// Records that the backup to a known copy failed. A timer shows its exit code to nobody.
+/// Records that the backup to a known copy failed, because nobody sees the exit code of a scheduled run.
 pub(super) async fn failed(nodes: &[AdminNode], copy: &ArchiveCopy, failure: &Failure, session: &Session) {
     let (event, failure_code) = (v1::CopyEvent::Failed.into(), failure.code());
     let request = v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event, failure_code, ..Default::default() };
@@ -95,7 +95,7 @@ pub(super) async fn failed(nodes: &[AdminNode], copy: &ArchiveCopy, failure: &Fa
             return;
         }
     }
-    // A program reads the error as the only line.
+    // With JSON output, a program expects the error to be the only line.
     if !session.out.format.is_json() {
         session.out.line(&say!(session.out.lang, "backup-failure-not-noted"));
     }

@@ -1,7 +1,7 @@
-//! `plantao backup restore-images`: brings a running node the chunks that it lacks, from disks or buckets.
+//! `plantao backup restore-images`: sends a running node the chunks that it lacks, from disks or buckets.
 //!
 //! The chunks are encrypted and named by their digests, so the command needs no passphrase, and the node verifies each one.
-//! It keeps nothing itself: a second run asks the node again what is missing.
+//! The command keeps no state: a second run asks the node again which chunks are missing.
 
 use super::Archives;
 use crate::escape::shell_word;
@@ -19,9 +19,9 @@ use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 use std::collections::HashSet;
 
-/// Chunks on their way: one is read while the node syncs the others.
+/// Chunks in flight: one chunk is read while the node syncs the others.
 const CHUNKS_AT_ONCE: usize = 4;
-/// The node asks all others for each of them before it answers.
+/// Batch size when chunks are declared lost. The node asks all its peers for each chunk before it responds.
 const GIVEN_UP_AT_ONCE: usize = 32;
 
 /// From where, to which node.
@@ -35,14 +35,14 @@ pub(crate) struct RestoreImagesArgs {
     accept_loss: bool,
 }
 
-/// What a run did, in chunks.
+/// The result of a run, counted in chunks.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Returned {
     pub(crate) chunks: u64,
     pub(crate) bytes: u64,
-    /// No copy has them intact.
+    /// Chunks that no backup copy has intact.
     pub(crate) missing: u64,
-    /// The operator has given the missing ones up.
+    /// The operator has accepted the loss of the missing chunks.
     pub(crate) is_loss_accepted: bool,
 }
 
@@ -84,7 +84,7 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
     Ok(if is_done { Exit::Done } else { Exit::Integrity })
 }
 
-/// Refuses an empty mount point and another network's copy, which would look like a copy that has lost everything.
+/// Refuses an empty mount point and another cluster's copy, which would look like a copy that has lost everything.
 async fn check(place: &Place, first_key: &str) -> Result<(), archive::Error> {
     if place.list("archive").await?.is_empty() {
         return Err(place.has_no_archive());
@@ -97,7 +97,7 @@ async fn check(place: &Place, first_key: &str) -> Result<(), archive::Error> {
     Ok(())
 }
 
-/// Each missing chunk once, the most urgent first, and how many of them belong to booked patients.
+/// Returns the distinct missing chunks, the most urgent first, and how many of them belong to booked patients.
 async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> {
     let (mut chunks, mut booked, mut seen, mut page_token) = (Vec::new(), 0, HashSet::new(), Default::default());
     loop {
@@ -113,7 +113,7 @@ async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> 
     }
 }
 
-/// Gives the bytes of the chunk, or `None` if no place has it intact.
+/// Sends a chunk to the node, and returns its size, or `None` if no location has the chunk intact.
 async fn send(node: &AdminNode, places: &[Place], chunk: &MissingChunk) -> Result<Option<u64>, Failure> {
     let id =
         chunk.id[..].try_into().map_err(|_| plantao_client::Error::Protocol(Phrase("cli-id-wrong-length").local()))?;

@@ -1,7 +1,7 @@
-//! What `attach` is about to write to, and whether it may. Nothing here writes to that place.
+//! Describes the location that `attach` is about to write to, and checks that it may. Nothing here writes to that location.
 //!
-//! A mount point without its disk is an ordinary folder, and only a memory of the disk tells the two apart.
-//! The network has that memory. This computer keeps it too, for the disks that the network could not record.
+//! A mount point without its disk is an ordinary folder, so only a record of the disk can distinguish the two.
+//! The cluster keeps that record. This computer keeps its own for the disks that the cluster could not record.
 
 use crate::context;
 use crate::failure::Failure;
@@ -15,10 +15,10 @@ use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// As many as the network records.
+/// Equal to the number of copies that the cluster can record.
 const REMEMBERED_MAX: usize = 100;
 
-/// The place `name` in the form in which the network records it, without id and content.
+/// Describes the location `name` in the form that the cluster records, without id and content.
 pub(super) fn describe(name: &str) -> ArchiveCopy {
     if names_a_bucket(name) {
         return ArchiveCopy { place: name.to_owned(), kind: CopyKind::Bucket.into(), ..ArchiveCopy::default() };
@@ -43,7 +43,7 @@ pub(super) fn describe(name: &str) -> ArchiveCopy {
     copy
 }
 
-/// Refuses to begin a copy among the files of another one. A copy that already exists there goes on.
+/// Refuses to create a copy inside another copy. A nested copy that already exists can still be updated.
 pub(super) fn check_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
     let path = Path::new(&target.place);
     match enclosing_copy(path) {
@@ -54,7 +54,7 @@ pub(super) fn check_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
     }
 }
 
-/// Refuses a place at which a disk belongs and none is mounted.
+/// Refuses a location where a disk is expected but not mounted.
 pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Result<(), Failure> {
     if target.kind() == CopyKind::Bucket {
         return Ok(());
@@ -79,7 +79,7 @@ fn is_missing(copy: &ArchiveCopy, target: &ArchiveCopy, known: &[ArchiveCopy]) -
             let is_on_other_disk = || !Path::new(&target.mount_point).starts_with(point) && !holds(path, copy);
             point.is_absolute() && path.starts_with(point) && (is_folder || is_on_other_disk())
         }
-        // It may have been a disk or a folder. A folder still holds its copy.
+        // A copy without a kind may have been a disk or a folder. A folder would still hold its copy.
         CopyKind::Unspecified => {
             let place = Path::new(&copy.place);
             let is_gone = stored_id(place).is_none() || (!holds(place, copy) && place.ancestors().any(is_for_media));
@@ -90,7 +90,7 @@ fn is_missing(copy: &ArchiveCopy, target: &ArchiveCopy, known: &[ArchiveCopy]) -
     }
 }
 
-/// For a first copy, and for a typing error.
+/// Guesses from the path that a disk is expected. This catches a first backup and a mistyped path, which have no record.
 fn is_meant_for_a_disk(target: &ArchiveCopy, known: &[ArchiveCopy], configured: &[PathBuf]) -> bool {
     let path = Path::new(&target.place);
     if target.kind() != CopyKind::Folder || stored_id(path).is_some() {
@@ -120,13 +120,13 @@ pub(super) fn holds(folder: &Path, copy: &ArchiveCopy) -> bool {
 
 fn stored_id(folder: &Path) -> Option<Id> {
     let file = folder.join(COPY_ID_FILE);
-    // Opening a pipe would wait for ever.
+    // Opening a named pipe would block forever.
     file.metadata().ok().filter(|found| found.is_file() && found.len() < 100)?;
     fs::read_to_string(file).ok()?.trim().parse().ok()
 }
 
-/// A file beside the contexts, with one line `ID MOUNT_POINT` for each disk that the network did not record as one.
-/// A computer on which it cannot be written relies on the network alone.
+/// A file beside the contexts, with one line `ID MOUNT_POINT` for each disk that the cluster did not record as a disk. If the
+/// file cannot be written, this computer relies on the cluster's records alone.
 pub(super) struct Remembered {
     file: Option<PathBuf>,
     pub(super) disks: Vec<ArchiveCopy>,
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_is_refused_where_a_disk_is_missing_and_nowhere_else() {
+    fn location_is_refused_only_where_a_disk_is_missing() {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().canonicalize().unwrap().join(name).display().to_string();
         let id = |n| Id::from_bytes([n; 16]);

@@ -9,11 +9,11 @@ use plantao_client::archive::{Error, Place};
 use plantao_proto::admin::v1::{DrillVerdict, GetArchiveResponse};
 use plantao_text::{Lang, say};
 
-/// What became of the trial of one run. A trial that fails makes the run fail.
+/// The outcome of a backup's trial restore. A failed trial has no variant, because it fails the backup.
 pub(super) enum Trial {
     NotDue,
     Passed,
-    /// It is due, and could not run for this reason.
+    /// The trial is due, but could not run for this reason.
     Postponed(String),
 }
 
@@ -53,7 +53,7 @@ impl Trial {
         }
     }
 
-    /// Its name in JSON.
+    /// The outcome's name in JSON.
     pub(super) const fn key(&self) -> &'static str {
         match self {
             Self::NotDue => "not_due",

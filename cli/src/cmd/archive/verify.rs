@@ -1,7 +1,7 @@
-//! `plantao backup verify` and the check of `detach`: what a restore from a copy would give.
+//! `plantao backup verify` and the check of `detach`: reports what can be restored from a backup copy.
 //!
-//! The replay with the paper passphrase runs in `plantaod`. It must apply the very rules that a restore applies, and this
-//! tool contains none of them.
+//! The replay with the recovery key runs in `plantaod`. The replay must apply the same rules as a restore, and the CLI contains
+//! none of those rules.
 
 use super::holding::{self, Holding, summaries};
 use super::view::{Reader, periods};
@@ -20,7 +20,7 @@ use serde_json::{Map, Value, json};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-/// Damaged files that a table names; JSON has all.
+/// The most damaged files that a table names. JSON lists all of them.
 const NAMED_MAX: usize = 20;
 
 /// Which copy, and how far to check it.
@@ -38,13 +38,13 @@ pub(crate) struct VerifyArgs {
 
 /// How far a check went.
 pub(super) enum Depth {
-    /// Names and lengths.
+    /// Only file names and lengths were checked.
     Names,
-    /// Every byte and every signature.
+    /// Every byte and every signature was checked.
     Content,
-    /// Also the replay, which gave this report.
+    /// The archive was also replayed, which produced this report.
     Replayed(Value),
-    /// Also the replay, which failed with this exit code and said why.
+    /// The replay failed with this exit code, and has printed the reason.
     ReplayFailed(Exit),
 }
 
@@ -52,13 +52,13 @@ pub(super) enum Depth {
 pub(super) struct Check<'a> {
     pub(super) place: String,
     pub(super) found: &'a Verification,
-    /// `None` if a person must choose.
+    /// The timeline that a restore would use. `None` if a person must choose.
     pub(super) chosen: Option<&'a History>,
     pub(super) depth: Depth,
     pub(super) beside: Beside,
 }
 
-/// What a place has beside its archive.
+/// The data that a backup copy holds besides its archive.
 #[derive(Default)]
 pub(super) struct Beside {
     id: Option<plantao_client::Id>,
@@ -102,7 +102,7 @@ pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Fai
         Some(history) => replay(&place, args.recovery_file.as_deref(), history, session.out.lang).await?,
         None => Depth::Content,
     };
-    // Another timeline than the default one is not the cluster's.
+    // Only the default timeline is the cluster's, so the replay of another timeline is no trial restore.
     let is_trial = matches!(depth, Depth::Replayed(_)) && args.history.is_none();
     let check = Check { place: place.to_string(), found: &found, chosen, depth, beside: Beside::of(&place).await? };
     let exit = check.finish(session)?;
@@ -135,7 +135,7 @@ async fn read(place: &Place, recheck: Recheck, session: &Session) -> Result<Veri
 
 /// `plantaod` writes its progress and its errors to our standard error.
 async fn replay(place: &Place, paper: Option<&Path>, history: &History, lang: Lang) -> Result<Depth, Failure> {
-    // A tool that was called by a path has its daemon beside it. Otherwise the search path has both.
+    // If the CLI was called by a path, `plantaod` is beside it. Otherwise both are on the search path.
     let tool = std::env::args_os().next().map(PathBuf::from).filter(|tool| tool.components().count() > 1);
     let beside = tool.map(|tool| tool.with_file_name("plantaod")).filter(|path| path.exists());
     let mut command = tokio::process::Command::new(beside.unwrap_or_else(|| "plantaod".into()));
@@ -215,7 +215,7 @@ impl Check<'_> {
             Depth::Names => say!(lang, "backup-safe-to-unplug"),
             _ => say!(lang, "backup-intact", files = *files),
         });
-        // Names and lengths do not show what a restore gives.
+        // Names and lengths alone do not prove what can be restored.
         let is_read = matches!(self.depth, Depth::Content | Depth::Replayed(_));
         if let Some(holding) = holding.filter(|_| is_whole && is_read) {
             // The wait for a restore is no gap, but it separates two periods.
@@ -243,7 +243,7 @@ impl Check<'_> {
     }
 }
 
-/// In the words of a restore.
+/// Formats the counts with the same message that a restore uses.
 fn counts(counts: &Value, lang: Lang) -> String {
     let [patients, bookings, records, consents, images] =
         ["patients", "bookings", "records", "consents", "images"].map(|kind| &counts[kind]);

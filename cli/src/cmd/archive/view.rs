@@ -12,7 +12,7 @@ use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKin
 use plantao_text::{Lang, say, size, span};
 use serde_json::{Map, Value, json};
 
-/// Language and zone of the person who reads.
+/// The user's language and time zone.
 pub(crate) struct Reader<'a> {
     pub(crate) lang: Lang,
     pub(crate) zone: &'a Zone,
@@ -27,7 +27,7 @@ impl<'a> Reader<'a> {
         self.zone.second(ms, self.lang)
     }
 
-    /// What messages call a paper. `made_ms` is 0 if its date is not known.
+    /// Returns the name that messages use for a recovery key. `made_ms` is 0 if the key's date is unknown.
     pub(crate) fn paper(&self, number: u32, made_ms: i64) -> String {
         match made_ms {
             0 => say!(self.lang, "keys-paper-without-date", number),
@@ -40,7 +40,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Adds the name of a copy and its paper to the table of a report.
+    /// Adds the name of a copy and of its recovery key to a report's table.
     pub(super) fn add_label(&self, table: &mut Table, name: Option<String>, paper: String) {
         let pairs =
             name.map(|name| (Phrase("name"), name.into())).into_iter().chain([(Phrase("erasure-paper"), paper.into())]);
@@ -98,7 +98,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// When a copy was last restored on trial, and when its files were read.
+    /// Says when a copy last had a trial restore, and when its files were last read.
     pub(crate) fn evidence(&self, copy: &ArchiveCopy) -> String {
         let time = |ms| if ms == 0 { say!(self.lang, "backup-never") } else { self.zone.minute(ms, self.lang) };
         let name = naming::called(if copy.name.is_empty() { &copy.place } else { &copy.name }, &copy.id);
@@ -140,7 +140,7 @@ impl<'a> Reader<'a> {
                 Some(other) => text!("backup-gap-held-by", node, from, to, other = other.node_name),
                 None => text!("backup-gap", node, from, to),
             };
-            // A restore goes to a whole second, so it cannot miss a shorter time.
+            // A restore targets a whole second, so a shorter gap does not matter.
             (from != to).then(|| self.lang.say(said))
         });
         gaps.chain((bytes > 0).then(|| say!(self.lang, "backup-image-backlog", node, bytes, ms))).collect()
@@ -182,7 +182,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Only a disk can be ejected, and a folder must not pass for one.
+    /// Adapts the report's footer to the kind of location: only a disk can be unplugged, and a folder must not look like a disk.
     pub(super) fn name_the_place(&self, report: &mut Report, place: &ArchiveCopy) {
         let (eject, footer) = (say!(self.lang, "backup-safe-to-unplug"), &mut report.table.footer);
         if let Some(line) = footer.iter_mut().find(|line| **line == eject && place.kind() != CopyKind::Disk) {
@@ -283,7 +283,7 @@ pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Value> {
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! One node with two gaps, one that is paused and holds one of them, one that is silent, and a disk that was forgotten in its drawer.
+    //! Fixed responses: a node with two gaps, a paused node that covers one gap, an unreachable node, and a long-unused disk.
 
     use super::*;
     use crate::cmd::archive::holding::Holding;

@@ -1,4 +1,4 @@
-//! `plantao audit who`: one patient's trail, with names.
+//! `plantao audit who`: one patient's audit trail, with names.
 
 use super::module_name;
 use crate::exit::Exit;

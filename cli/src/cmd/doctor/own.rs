@@ -1,28 +1,27 @@
-//! What only the caller can see: its credentials, clocks as it hears them, who answers, and what the answers say together.
-//! Pure.
+//! The checks that only the caller can make: its credentials, clock offsets, reachability, and agreement between the nodes. All
+//! functions are pure.
 
 use super::Finding;
 use plantao_proto::admin::v1::{CheckVerdict, DiagnoseResponse, Door, DoorUnit, GetStatusResponse, Member, NodeRole};
 use plantao_text::door::UNPROVED;
 use std::collections::BTreeSet;
 
-/// Above this a person's clock makes trouble: requests carry a last instant.
+/// A larger clock offset causes trouble, because requests carry an expiry time.
 const CLOCK_MS_MAX: u64 = 2_000;
 const DAY_SECONDS: i64 = 86_400;
 
-/// Everything that was gathered.
 #[derive(Debug, Default)]
 pub(super) struct Gathered {
     pub(super) now_ms: i64,
     pub(super) nodes: Vec<NodeAnswer>,
-    /// Address, and whether anybody listens there.
+    /// Each public address, and whether it accepts connections.
     pub(super) public: Vec<(String, Result<(), String>)>,
     pub(super) credentials: Vec<Credential>,
-    /// The keys of the caller's contexts that lie on a disk. `None` if this computer is not locked.
+    /// The keys of the caller's contexts that are outside the key store. `None` if this computer is not locked.
     pub(super) unboxed_keys: Option<Vec<String>>,
 }
 
-/// What one admin endpoint said.
+/// The responses of one admin endpoint.
 #[derive(Debug)]
 pub(super) struct NodeAnswer {
     pub(super) address: String,
@@ -31,7 +30,7 @@ pub(super) struct NodeAnswer {
     pub(super) clock: Option<Exchange>,
 }
 
-/// A question and an answer, by two clocks.
+/// The times of one request: sent and answered by the caller's clock, and the time that the node reported.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Exchange {
     pub(super) sent_ms: i64,
@@ -54,7 +53,6 @@ fn own(id: &str, case: &str, verdict: CheckVerdict, about: &str, values: Vec<Str
 
 use CheckVerdict::{Attention, Bad, Ok as Fine, Unknown};
 
-/// All of them.
 pub(super) fn findings(gathered: &Gathered) -> Vec<Finding> {
     [credentials, clocks, endpoints, networks, versions, voters, staff, unboxed_keys]
         .iter()
@@ -62,13 +60,13 @@ pub(super) fn findings(gathered: &Gathered) -> Vec<Finding> {
         .collect()
 }
 
-/// The door as the leader sees it, or else as any node does.
+/// Returns the gateway's state as the leader reports it, or else as any node does.
 pub(super) fn door(gathered: &Gathered) -> Option<&Door> {
     let answers = gathered.nodes.iter().filter_map(|node| node.status.as_ref());
     answers.max_by_key(|status| status.role() == NodeRole::Leader)?.door.as_ref()
 }
 
-/// A network without a door keeps its exit code, so the report only names that below the table.
+/// Checks whether each unit is ready for the gateway. A missing gateway must not change the exit code, so it is only a footnote.
 fn staff(gathered: &Gathered) -> Vec<Finding> {
     let units = door(gathered).filter(|door| door.open).into_iter().flat_map(|door| &door.units);
     let of = |unit: &DoorUnit| match unit.lack.as_str() {
@@ -107,7 +105,7 @@ fn clocks(gathered: &Gathered) -> Vec<Finding> {
         let exchange = node.clock?;
         let halfway = (exchange.got_ms.saturating_sub(exchange.sent_ms) / 2).max(0);
         let offset = exchange.theirs_ms.saturating_sub(exchange.sent_ms.saturating_add(halfway));
-        // What the way there and back may account for is not held against a clock.
+        // The part of the offset that latency could explain does not count.
         let certain = offset.unsigned_abs().saturating_sub(halfway.unsigned_abs());
         let (case, verdict) = if certain > CLOCK_MS_MAX { ("off", Attention) } else { ("ok", Fine) };
         Some(own("D32", case, verdict, node.name(), vec![offset.to_string()]))
@@ -155,7 +153,7 @@ fn versions(gathered: &Gathered) -> Vec<Finding> {
     let told: BTreeSet<&str> =
         gathered.nodes.iter().filter_map(|node| Some(node.answer.as_ref().ok()?.version.as_str())).collect();
     let list = told.iter().copied().collect::<Vec<_>>().join(", ");
-    // Every node reads more than the network writes: the upgrade may be ended, and need not be today.
+    // Every node supports a higher format level than the cluster uses: the upgrade can be finalized, but that is not urgent.
     let levels = || gathered.nodes.iter().filter_map(|node| node.status.as_ref());
     let open = levels().count() > 0 && levels().all(|status| status.format_level_max > status.format_level);
     let (case, verdict) = match told.len() {
@@ -166,7 +164,7 @@ fn versions(gathered: &Gathered) -> Vec<Finding> {
     if told.is_empty() { Vec::new() } else { vec![own("D35", case, verdict, "", vec![list])] }
 }
 
-/// The membership as the leader has it, else as the one that has applied most.
+/// Checks the membership as the leader reports it, or else as the node with the highest applied index does.
 fn voters(gathered: &Gathered) -> Vec<Finding> {
     let answers = gathered.nodes.iter().filter_map(|node| node.status.as_ref());
     let source = answers.max_by_key(|status| (status.role() == NodeRole::Leader, status.term, status.applied_index));

@@ -1,4 +1,4 @@
-//! Fixed answers for golden files and tests: a good network, and one with several faults.
+//! Fixed responses for golden files and tests: a healthy cluster, and a cluster with several faults.
 
 use super::own::{Credential, Exchange, Gathered, NodeAnswer};
 use super::*;
@@ -175,9 +175,9 @@ fn each_fault_that_only_the_caller_sees_is_found_and_nothing_else() {
     }
 }
 
-// A slow line is no wrong clock.
+// A slow link must not look like a wrong clock.
 #[test]
-fn what_the_way_takes_is_not_held_against_a_clock() {
+fn latency_does_not_count_as_clock_offset() {
     let mut gathered = healthy();
     let far = Exchange { sent_ms: MOMENT, got_ms: MOMENT + 8_000, theirs_ms: MOMENT };
     gathered.nodes[0].clock = Some(far);

@@ -1,4 +1,4 @@
-//! `plantao drill`: a unit restores the network in a sandbox and measures it. Here a drill is asked for, awaited and shown.
+//! `plantao drill`: starts a drill, waits for it and shows the result. In a drill, a unit times a restore in a sandbox.
 
 pub(crate) mod view;
 
@@ -54,7 +54,6 @@ enum Scenario {
     StorageFailure = DrillScenario::StorageFailure as isize,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         DrillCommand::Run(args) => start(args, session).await,
@@ -79,7 +78,7 @@ async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
             why: Phrase("cli-only-scenario-ransomware-reads-copy").to_string(),
         });
     }
-    // The node has another working directory.
+    // Paths are made absolute, because the node has another working directory.
     let absolute =
         |from: &String| Some(std::path::absolute(from).ok().filter(|_| !names_a_bucket(from))?.display().to_string());
     let copy = args.from.as_ref().and_then(absolute).or(args.from).unwrap_or_default();

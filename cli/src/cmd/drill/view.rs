@@ -9,7 +9,7 @@ use plantao_proto::admin::v1::{Drill, DrillDue, DrillMeasure, DrillScenario, Dri
 use plantao_text::{Lang, say, span};
 use serde_json::{Map, Value, json};
 
-/// As the command line takes it, in every language.
+/// Returns the scenario's command-line name, which is the same in every language.
 pub(in crate::cmd) fn scenario(scenario: DrillScenario) -> String {
     scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
 }
@@ -28,7 +28,7 @@ fn finding(lang: Lang, drill: &Drill) -> Option<String> {
     (!drill.finding.is_empty()).then(|| say!(lang, "backup-drill-finding", finding = drill.finding))
 }
 
-/// RPO and RTO: the worst of these measures, marked where it misses its goal.
+/// Returns the RPO and RTO cells: the worst of `measures`, marked if it misses its goal.
 fn times(drill: &Drill, measures: &[DrillMeasure]) -> [Cell; 2] {
     let cell = |mark: &str, of: fn(&DrillMeasure) -> u64, goal_ms| match measures.iter().map(of).max() {
         Some(ms) => {
@@ -158,7 +158,7 @@ pub(super) fn written(lang: Lang, paths: &[String; 3]) -> Report {
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! A disk that was attached yesterday, and a drill that had to stop.
+    //! Fixed drills for golden files: a drill from yesterday's backup disk, and a drill that had to stop.
 
     use super::*;
     use crate::golden::{MOMENT, zone};

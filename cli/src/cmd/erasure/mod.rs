@@ -1,5 +1,5 @@
-//! `plantao erasure`: the state and the proof of erasures, and the erasure list (docs/decisions/security.md). Asking for an
-//! erasure and confirming it need a person's session, so only the page does that.
+//! `plantao erasure`: the state and the proof of erasures, and the erasure list (docs/decisions/security.md). Requesting and
+//! confirming an erasure need a person's session, so only the web app does that.
 
 pub(crate) mod view;
 
@@ -20,9 +20,9 @@ use plantao_proto::public::v1::{self, ErasurePlace, ErasureStage, PlaceKind, Pla
 use plantao_text::say;
 use std::path::{Path, PathBuf};
 
-/// As much as a node takes.
+/// The largest erasure list that a node accepts.
 const LIST_BYTES_MAX: u64 = 1 << 20;
-/// How many reports are searched for the name of a place. Its number or id needs no search.
+/// How many reports are searched for the name of a node or a copy. A number or an id needs no search.
 const REPORTS_MAX: usize = 50;
 
 /// The commands about erasures.
@@ -94,7 +94,6 @@ enum Fate {
     Stolen,
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Exit, Failure> {
     let (cluster, lang) = (session.decided_cluster()?, session.out.lang);
     match command {
@@ -128,7 +127,7 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
 
 async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let signed = match cluster.erasure_report(number).await {
-        // The number is the only value of the request.
+        // The number is the request's only field, so it must be the invalid value.
         Err(Failure::Invalid { .. }) => {
             return Err(Failure::BadValue { field: "NUMBER", why: say!(session.out.lang, "erasure-no-report-yet") });
         }
@@ -140,7 +139,7 @@ async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session
     Ok(if signed.complete { Exit::Done } else { Exit::GoalNotMet })
 }
 
-/// The file is replaced whole, so that a crash leaves the older list.
+/// Replaces the file atomically, so that a crash leaves the older list.
 fn save(path: &Path, text: String) -> Result<(), Failure> {
     let named = path.file_name().and_then(|name| name.to_str()).zip(path.parent());
     let (file, directory) = named
@@ -151,7 +150,7 @@ fn save(path: &Path, text: String) -> Result<(), Failure> {
 async fn load(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let lang = session.out.lang;
     let list = file.map(|file| input::file(file, LIST_BYTES_MAX)).transpose()?;
-    // A node takes no bytes as the word that no list exists.
+    // A node would take an empty file as the declaration that no list exists.
     if list.as_ref().is_some_and(Vec::is_empty) {
         return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-erasure-list-empty").to_string() });
     }
@@ -187,7 +186,7 @@ async fn declare(args: DestroyedArgs, fate: Fate, session: &Session) -> Result<E
     session.list(&view::changed(lang, action, written.changed))
 }
 
-/// Only reports name the nodes and copies that are out of use.
+/// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.
 async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
     let (erasures, mut places) = (cluster.erasures().await?.1, Vec::<ErasurePlace>::new());
     for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
@@ -200,7 +199,7 @@ async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Fa
     Ok(places)
 }
 
-/// A replacement often has the name of the machine or the disk that it replaced. Then the one that still waits is meant.
+/// Resolves a name. A replacement often has its predecessor's name, so the retired node or copy that awaits erasure wins.
 fn pick(what: Phrase, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
     let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
     let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
@@ -230,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_means_the_removed_node_and_never_one_of_two() {
+    fn name_resolves_to_the_removed_node_and_ambiguity_is_refused() {
         let node = |node_id, in_use| ErasurePlace {
             kind: PlaceKind::Node.into(),
             state: PlaceState::Waiting.into(),

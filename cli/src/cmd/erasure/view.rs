@@ -64,7 +64,7 @@ fn place_state(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
     }
 }
 
-/// As `erasure destroyed` takes it.
+/// Returns the id in the form that `erasure destroyed` accepts.
 pub(super) fn place_id(place: &ErasurePlace) -> String {
     if place.kind() == PlaceKind::Node { place.node_id.to_string() } else { ids::text(&place.copy_id) }
 }
@@ -253,7 +253,7 @@ pub(super) fn loaded(reader: &Reader<'_>, loaded: &LoadErasureListResponse) -> R
     }
 }
 
-/// Of a write about erasures or retention.
+/// Reports the result of a write about erasures or retention.
 pub(crate) fn changed(lang: Lang, action: &str, changed: bool) -> Report {
     let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
     Report {

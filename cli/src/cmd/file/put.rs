@@ -20,9 +20,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-/// Different files of one owner that agree in kind, date and size.
+/// The most distinct files of one owner that can have the same kind, date and size.
 const LOOKALIKES_MAX: u32 = 1_000;
-/// The id belongs to something else: another description, a removed file, other bytes, another digest.
+/// Error codes that mean that the id is taken: by another description, a removed file, other bytes, or another digest.
 const CODES_OF_TAKEN_ID: [u32; 4] = [code::ALREADY_EXISTS, code::FILE_WITHDRAWN, code::OTHER_BYTES, code::OTHER_DIGEST];
 
 /// What, and of whom.
@@ -61,7 +61,7 @@ impl Paper {
         let unreadable = |source| Failure::ReadFile { path: path.to_owned(), source };
         let metadata = fs::metadata(path).map_err(unreadable)?;
         if !metadata.is_file() {
-            // A pipe has no size, and cannot be read again after a cut.
+            // A pipe has no size, and cannot be reread after a lost connection.
             return Err(unreadable(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
         }
         if !(1..=IMAGE_BYTES_MAX).contains(&metadata.len()) {
@@ -73,7 +73,7 @@ impl Paper {
         Ok(Self { path: path.to_owned(), source, changed_ms })
     }
 
-    /// The document that it becomes. [`store`] gives it its id.
+    /// Describes the document for this file. [`store`] assigns the id.
     pub(in crate::cmd) fn document(&self, patient_id: Option<Id>, unit_id: Id, kind: &str) -> NewDocument {
         NewDocument {
             id: Id::from_bytes([0; 16]),
@@ -96,7 +96,7 @@ impl Paper {
 pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     let kind = match args.kind.as_deref() {
         None if args.consent.is_some() => KIND_OF_TERM,
-        // The list shows the Portuguese words, so people type them.
+        // The list shows the kinds in Portuguese, so people type those words.
         Some("termo") => KIND_OF_TERM,
         Some("laudo") => "report",
         Some("contrato") => "contract",
@@ -145,7 +145,7 @@ async fn consent_of(calls: &ClusterCalls, patient: Id, text: &str) -> Result<Id,
     ids::pick(Phrase("consent"), LabelKind::Consent, text, &candidates.collect::<Vec<_>>())
 }
 
-/// Stores a document, with a progress bar. Without `own_id` it takes the first derived id that is free or holds this very file.
+/// Stores a document, with a progress bar. Without `own_id`, uses the first derived id that is free or holds the same file.
 pub(in crate::cmd) async fn store(
     session: &Session,
     paper: &Paper,

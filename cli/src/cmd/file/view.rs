@@ -1,4 +1,4 @@
-//! How documents look: pure functions of messages, held by golden files.
+//! Documents as tables and as JSON. The functions are pure, and golden files cover them.
 
 use super::super::image::{status_name, text_or_null, waiting_request};
 use crate::ids;

@@ -1,4 +1,4 @@
-//! Which files a command means: those that it names, and all images below the directories that it names.
+//! Selects the files of a command: the files that it names, and all images below the directories that it names.
 
 use crate::failure::Failure;
 use plantao_client::images::{HEAD_BYTES, guess};
@@ -10,9 +10,9 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-/// Files of one command; whoever has more begins another.
+/// The most files of one command. More files need a second command.
 const FILES_MAX: usize = 100_000;
-/// Directories within directories.
+/// The deepest nesting of directories that is searched.
 const DEPTH_MAX: usize = 32;
 
 /// A file that is to be stored.
@@ -21,21 +21,21 @@ pub(super) struct Found {
     pub(super) path: PathBuf,
     pub(super) bytes: u64,
     pub(super) modified_ms: i64,
-    /// When the camera or the device made it.
+    /// The time at which the camera or the device took the image.
     pub(super) made: Option<Moment>,
-    /// Whom its DICOM header names.
+    /// The patient that the file's DICOM header names.
     pub(super) header: Option<Who>,
     pub(super) media_type: MediaType,
-    /// The command names a directory above it, and not the file itself.
+    /// The command names a directory above the file, and not the file itself.
     pub(super) is_in_folder: bool,
 }
 
-/// What the paths of a command lead to.
+/// The files that were found under a command's paths.
 #[derive(Default, Debug)]
 pub(super) struct Selection {
-    /// In order. A file that is named stays in even if it is no image, so that its refusal gives the reason.
+    /// In a stable order. A file that the command names is kept even if it is no image, so that its refusal gives the reason.
     pub(super) files: Vec<Found>,
-    /// Files of directories that are no images.
+    /// Files inside directories that were skipped because they are not images.
     pub(super) skipped: Vec<PathBuf>,
     /// The indexes of CDs. They are DICOM files, but list exams instead of holding one.
     pub(super) indexes: Vec<PathBuf>,
@@ -75,7 +75,7 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
     let mut entries = fs::read_dir(directory)
         .and_then(|entries| entries.map(|entry| entry.map(|entry| entry.path())).collect::<io::Result<Vec<_>>>())
         .map_err(fail(directory))?;
-    // The order of a directory is its file system's; ids and reports need one that stays.
+    // The listing order depends on the file system, but ids and reports need a stable order.
     entries.sort();
     for path in entries {
         let hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
@@ -92,7 +92,7 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
                 file => selection.files.push(Found { is_in_folder: true, ..file }),
             }
         }
-        // Links lead to what was not named, or to what is there anyway.
+        // Symlinks are skipped: they point to files that were not named, or that are found anyway.
     }
     Ok(())
 }
@@ -100,7 +100,7 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
 fn look(path: &Path) -> Result<Found, Failure> {
     let metadata = fs::metadata(path).map_err(fail(path))?;
     if !metadata.is_file() {
-        // A pipe has no size, and cannot be read again after a cut.
+        // A pipe has no size, and cannot be reread after a lost connection.
         return Err(fail(path)(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
     }
     let mut head = Vec::new();
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn images_of_a_directory_are_found_in_order_and_other_files_are_told() {
+    fn directory_images_are_found_in_order_and_other_files_are_reported() {
         let home = tempfile::tempdir().unwrap();
         let at = |name: &str| home.path().join(name);
         fs::create_dir_all(at("b/c")).unwrap();
@@ -150,7 +150,7 @@ mod tests {
         assert_eq!(paths, [at("a.jpg"), at("b/2.jpg"), at("b/c/3")]);
         assert!(found.iter().all(|file| file.is_in_folder && file.bytes == 4 && file.media_type == MediaType::Jpeg));
         assert_eq!(skipped, [at("b/notes.txt")]);
-        // Named, it is not passed over; a link that is named is followed.
+        // A file that is named explicitly is not skipped, and a named symlink is followed.
         let Selection { files: found, skipped, .. } = find(&[at("b/notes.txt"), at("link.jpg")]).unwrap();
         assert_eq!((found.len(), skipped.len(), found[0].media_type), (2, 0, MediaType::Unspecified));
         assert!(found[1].modified_ms > 1_600_000_000_000);

@@ -6,10 +6,11 @@ use plantao_client::exams::{Likeness, is_other_code, likeness};
 use plantao_client::import::intake::Who;
 use plantao_proto::public::v1::Demographics;
 
-/// Each header is compared with so many different ones before it. One person has few spellings.
+/// Each header is compared with at most this many distinct earlier headers. One person's name has few spellings.
 const SPELLINGS_MAX: usize = 100;
 
-/// Refuses folders whose files name several patients. On a CD with its index, two different codes prove that too.
+/// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
+/// patients.
 pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
     let mut seen: Vec<(&Found, &Who)> = Vec::new();
     for file in selection.files.iter().filter(|file| file.is_in_folder) {
@@ -29,7 +30,7 @@ pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Refuses a file that clearly is another person's. Gives the first file that does not confirm the patient.
+/// Refuses a file that clearly belongs to another person. Returns the first file whose header does not confirm the patient.
 pub(super) fn check_patient<'a>(files: &'a [Found], patient: &Demographics) -> Result<Option<&'a Found>, Failure> {
     let mut unconfirmed = None;
     for file in files {

@@ -17,7 +17,7 @@ use plantao_proto::public::v1::Image;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// An image and its SHA-256.
+/// An image's id and SHA-256.
 type Stored = (Id, Vec<u8>);
 
 #[derive(Clone, Copy, Debug)]
@@ -36,7 +36,7 @@ pub(super) struct Series<'a> {
     used: BTreeSet<Id>,
     /// By date and size: the stored images that no file has matched yet.
     unmatched: BTreeMap<(i64, u64), Vec<Stored>>,
-    /// An interrupted command leaves gaps in the count, but never goes past this.
+    /// An interrupted command leaves gaps in the counter, but no stored image has a counter above this value.
     count_max: u32,
 }
 
@@ -48,7 +48,7 @@ pub(super) struct Dates {
 }
 
 impl Dates {
-    /// `given` overrules the camera, whose clock shows the time of `zone`.
+    /// `given` overrides the camera's date. The camera's clock is assumed to show the time of `zone`.
     pub(super) fn of(file: &Found, given: Option<i64>, zone: &Zone) -> Self {
         let made_ms = file.made.and_then(|made| match made {
             Moment::Instant(ms) => Some(ms),
@@ -71,7 +71,7 @@ impl<'a> Series<'a> {
         Ok(Self { calls, patient, kind, stored, used, unmatched: BTreeMap::new(), count_max })
     }
 
-    /// For a file whose id the command gives.
+    /// Places a file whose id is given on the command line.
     pub(super) fn place_as(&self, id: Id, dates: Dates) -> Placed {
         let is_earlier = self.stored.iter().any(|image| image.id == id.to_wire() && image.taken_ms == dates.earlier_ms);
         Placed { id, taken_ms: if is_earlier { dates.earlier_ms } else { dates.new_ms } }
@@ -89,7 +89,7 @@ impl<'a> Series<'a> {
         Ok(Placed { id, taken_ms: dates.new_ms })
     }
 
-    /// The stored image of this date that has the file's content.
+    /// Finds the stored image of this date that has the file's content, and marks it as matched.
     async fn take_match(&mut self, file: &Found, taken_ms: i64) -> Result<Option<Id>, Failure> {
         let key = (taken_ms, file.bytes);
         if !self.unmatched.contains_key(&key) {
@@ -113,7 +113,7 @@ impl<'a> Series<'a> {
     }
 }
 
-/// The upload reports a file that cannot be read.
+/// Returns `None` for an unreadable file, which the upload reports later.
 async fn sha256(file: &Found) -> Option<[u8; 32]> {
     let source: Arc<dyn ImageSource> = Arc::new(std::fs::File::open(&file.path).and_then(FileSource::new).ok()?);
     digest(&source).await.ok()

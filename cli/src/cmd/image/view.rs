@@ -1,4 +1,4 @@
-//! How images look: pure functions of messages, held by golden files.
+//! Images as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -18,10 +18,10 @@ use serde_json::{Map, Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// From when on an off-site copy is late rather than on its way: as the alert `PlantaoImageCopiesLate` has it.
+/// After this wait an off-site copy counts as late. The alert `PlantaoImageCopiesLate` has the same threshold.
 const OFF_SITE_MS_MAX: u64 = 4 * 3_600_000;
 
-/// What became of one file.
+/// The result of uploading one file.
 #[derive(Debug)]
 pub(super) struct Put {
     pub(super) file: PathBuf,
@@ -30,7 +30,7 @@ pub(super) struct Put {
     pub(super) result: Result<ImageCommitted, PutError>,
 }
 
-/// What became of all of them.
+/// The totals over all files of a command.
 #[derive(Debug, Default)]
 pub(super) struct PutTotals {
     pub(super) put: u64,
@@ -38,7 +38,7 @@ pub(super) struct PutTotals {
     pub(super) failed: u64,
     pub(super) provisional: u64,
     skipped: Vec<String>,
-    /// Of the images that are acknowledged and new.
+    /// The size of the images that are new and acknowledged.
     bytes: u64,
     elapsed: Duration,
 }
@@ -61,14 +61,14 @@ impl PutTotals {
         totals
     }
 
-    /// Bytes a second.
+    /// Returns the throughput in bytes per second.
     pub(super) fn rate(&self) -> u64 {
         (self.bytes as f64 / self.elapsed.as_secs_f64().max(1e-3)) as u64
     }
 }
 
-/// How long an image waits for its off-site copy, in milliseconds; `None`: it is there. By the caller's clock: the
-/// network's time stands still while nobody writes.
+/// Returns how long an image has waited for its off-site copy, or `None` if the copy exists. Uses the caller's clock, because
+/// cluster time stands still while nobody writes.
 fn waited_ms(image: &Image, now_ms: i64) -> Option<u64> {
     (!image.off_site).then(|| u64::try_from(now_ms.saturating_sub(image.committed_ms)).unwrap_or(0))
 }
@@ -79,12 +79,12 @@ pub(in crate::cmd) fn waiting_request(committed: &ImageCommitted) -> Option<Id> 
     Id::from_wire(&image.id).ok().map(provisional_request_id)
 }
 
-/// An import stored it without a consent.
+/// Whether an import stored the image without a consent.
 pub(super) fn is_for_treatment_only(image: &Image) -> bool {
     image.consent_id.is_empty() && image.media_type() != MediaType::Document
 }
 
-/// Adds the restriction below a table that has such an image.
+/// Adds a footnote about the restriction if the table has an image that is for treatment only.
 fn with_restriction<'a>(mut table: Table, lang: Lang, mut images: impl Iterator<Item = &'a Image>) -> Table {
     if images.any(is_for_treatment_only) {
         table.footer.push(say!(lang, "image-treatment-only"));
@@ -134,7 +134,7 @@ pub(in crate::cmd) fn status_name(image: &Image) -> &'static str {
     }
 }
 
-/// Empty fields, which a list does not have, are `null`.
+/// Turns an empty string into `null`. List responses leave some fields empty.
 pub(in crate::cmd) fn text_or_null(text: &str) -> Value {
     if text.is_empty() { Value::Null } else { text.into() }
 }
@@ -200,7 +200,6 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, imag
     }
 }
 
-/// How an image is shown.
 pub(super) struct Shown<'a> {
     pub(super) lang: Lang,
     pub(super) zone: &'a Zone,
@@ -415,7 +414,7 @@ pub(super) fn verify(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> R
     Report { kind: "image_verify", head, items: Items::Many("copies", answer.copies.iter().map(item).collect()), table }
 }
 
-/// What verifying ends with.
+/// Returns the exit code or the failure of `image verify`.
 pub(super) fn verdict(answer: &VerifyImageResponse) -> Result<Exit, Failure> {
     let sum = |count: fn(&ImageCopy) -> u32| answer.copies.iter().map(|copy| u64::from(count(copy))).sum::<u64>();
     let bad = sum(|copy| copy.bad);

@@ -91,7 +91,7 @@ impl ImportArgs {
         if self.files.print_columns { Needs::Unknown } else { Needs::PublicPort }
     }
 
-    /// Whether it imports this path and no other.
+    /// Whether the command imports this path and no other.
     pub(crate) fn imports_only(&self, path: &Path) -> bool {
         self.command.is_none() && self.files.paths == [path]
     }
@@ -136,7 +136,7 @@ pub(crate) fn with_folder_as_path(arguments: &[OsString]) -> impl Iterator<Item 
     })
 }
 
-/// As in an id: it stands before the labels of the source, with a colon between them.
+/// Validates a source's name. In an id, the name comes before each label of the source, separated by a colon.
 fn source_name(text: &str) -> Result<String, &'static str> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'.';
     if (1..=32).contains(&text.len()) && text.bytes().all(is_plain) {

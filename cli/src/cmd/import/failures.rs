@@ -1,4 +1,4 @@
-//! The numbers of what keeps an import from beginning. In all these cases nothing was written.
+//! Error codes for the problems that keep an import from starting. In all these cases nothing was written.
 
 use super::args::FileArgs;
 use crate::failure::Failure;
@@ -8,7 +8,7 @@ use plantao_message::code;
 use plantao_text::{Lang, say};
 use std::path::Path;
 
-/// What the tool itself finds, and what the importer finds.
+/// A reason why an import cannot start, found by the CLI or by the importer.
 pub(super) enum Obstacle {
     NothingThere,
     TooManyFiles,
@@ -20,7 +20,7 @@ pub(super) enum Obstacle {
 }
 
 impl Obstacle {
-    /// The failure. `detail` is in the reader's language, and may be empty.
+    /// Converts the obstacle into a failure. `detail` is in the user's language, and may be empty.
     pub(super) fn about(self, detail: impl ToString) -> Failure {
         let code = match self {
             Self::NothingThere => code::NOTHING_TO_IMPORT,

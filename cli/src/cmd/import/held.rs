@@ -1,4 +1,4 @@
-//! Lets a person at a terminal decide, one by one, whether a held patient is the one that the network has.
+//! Asks a person at a terminal, for each held patient, whether it is the same person as a patient that the cluster has.
 
 use crate::escape::shown;
 use crate::failure::Failure;
@@ -18,7 +18,7 @@ enum Answer {
     Stop,
 }
 
-/// The decisions by key; none if there is nobody to ask, or nothing to decide.
+/// Returns the decisions by key. Empty if there is nobody to ask, or nothing to decide.
 pub(super) fn ask(report: &ImportReport, session: &Session) -> Result<BTreeMap<String, Decision>, Failure> {
     let (out, mut decisions) = (&session.out, BTreeMap::new());
     // A program that reads JSON expects one document, and a dry run could keep no decision.
@@ -49,7 +49,7 @@ pub(super) fn ask(report: &ImportReport, session: &Session) -> Result<BTreeMap<S
     Ok(decisions)
 }
 
-/// A plain "yes" is no answer: a wrong "same person" mixes two charts.
+/// Parses an answer. A plain "yes" is not accepted, because a wrong "same person" mixes two charts.
 fn understood(answer: &str, lang: Lang) -> Option<Answer> {
     Some(match (lang, answer.to_lowercase().as_str()) {
         (_, "") => Answer::Skip,

@@ -12,10 +12,10 @@ use std::sync::Arc;
 
 /// Room for hundreds of tables.
 const CORRECTIONS_BYTES_MAX: u64 = 1 << 20;
-/// About what is read of a file to recognise it.
+/// Roughly how much of a file is read to recognise its format.
 const BEGINNING_BYTES: u64 = 16 << 10;
 
-/// Reads every file once. A correction that matches nothing is an error, because its column would be misread in silence.
+/// Reads every file once. A correction that matches nothing is an error, because its column would be silently misread.
 pub(super) async fn open(
     args: &FileArgs,
     corrections: &Corrections,
@@ -25,7 +25,7 @@ pub(super) async fn open(
     let options = Options { corrections: corrections.clone(), ..Options::default() };
     let opened = tokio::task::spawn_blocking(move || {
         let total = bytes_to_read(&named);
-        // If the estimate was too low, the end stays a little ahead.
+        // If the estimate was too low, the total grows to stay slightly ahead of the progress.
         Export::open(&named, options, &|bytes| meter.set(bytes, total.max(bytes + bytes / 20)))
     });
     let opened = opened.await.map_err(|error| Failure::Work { why: chain(&error) })?;
@@ -37,14 +37,14 @@ pub(super) async fn open(
     Ok(Arc::new(export))
 }
 
-/// What `--columns` says, if it is given.
+/// Reads the corrections in `--columns`, if that flag is given.
 pub(super) fn corrections(args: &FileArgs) -> Result<Corrections, Failure> {
     let Some(path) = &args.columns else { return Ok(Corrections::default()) };
     let text = crate::input::text_file(path, CORRECTIONS_BYTES_MAX)?;
     Corrections::parse(&text).map_err(|error| failures::of_corrections(&error, path))
 }
 
-/// An estimate of the work, for the time left. What cannot be read counts as nothing; the import itself reports it.
+/// Estimates the work, for the remaining time. An unreadable file counts as zero, and the import itself reports it.
 fn bytes_to_read(paths: &[PathBuf]) -> u64 {
     let files = paths.iter().filter_map(|path| Some((path, fs::metadata(path).ok().filter(fs::Metadata::is_file)?)));
     let mut bytes = files.map(|(path, file)| share(path, file.len())).fold(0, u64::saturating_add);
@@ -62,7 +62,8 @@ fn bytes_to_read(paths: &[PathBuf]) -> u64 {
     bytes
 }
 
-/// What the first reading takes of a file: a table twice, compressed text at its usual size, and of the rest the beginning.
+/// Estimates the bytes that the first pass reads: a table twice, compressed text at its usual ratio, other files only at the
+/// start.
 fn share(path: &Path, bytes: u64) -> u64 {
     match path.extension().and_then(|ending| ending.to_str()).map(str::to_lowercase).as_deref() {
         Some("ndjson" | "json" | "jsonl" | "ics") => bytes,

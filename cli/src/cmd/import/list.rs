@@ -1,4 +1,4 @@
-//! `plantao import list`: the imports that the network remembers, and the sources that it expects again.
+//! `plantao import list`: the imports that the cluster has recorded, and the sources that it expects regularly.
 
 use super::args::FileArgs;
 use super::view::count;
@@ -30,7 +30,7 @@ pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit, Failure> 
     session.list(&view(session.out.lang, &session.zone, &listed))
 }
 
-/// The newest `limit` imports as one answer, whose token is empty if there are no more.
+/// Returns the newest `limit` imports as one response, whose page token is empty if there are no more.
 pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
     let page = |size: u32, token| async move {
         let request = ListImportsRequest { read: Some(calls.read()), page: Some(Page { size, token }) };
@@ -49,7 +49,7 @@ pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImport
     Ok(listed)
 }
 
-/// `--every 0` without files: the network stops expecting the source.
+/// Handles `--every 0` without files: the cluster stops expecting the source.
 pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
     let (calls, lang) = (session.decided_cluster()?, session.out.lang);
     let source = args.source.clone().unwrap_or_default();

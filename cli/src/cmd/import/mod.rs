@@ -1,4 +1,4 @@
-//! `plantao import PATH…`, `import list` and `import undo`. The client library reads and writes; this module asks and tells.
+//! `plantao import PATH…`, `import list` and `import undo`. The client library does the import; this module prompts and reports.
 //!
 //! ```text
 //! input ─► importer ─► proofs ─► view (standard output), story (standard error), refused (files)
@@ -37,7 +37,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use typed::Typed;
 
-/// Runs it.
 pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Failure> {
     let ImportArgs { command, files } = args;
     match command {
@@ -83,7 +82,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
             Err(error) => Ok(ImportReport::not_begun(&options, error)),
         };
         let report = report.map_err(|error| failures::of_import(error, args, lang))?;
-        // What was written is reported even if a proof or a file fails afterwards.
+        // The imported data is reported even if a proof or an output file fails afterwards.
         let proofs = Box::pin(Proofs::gather(args, &options, &export, &calls, &on_progress)).await;
         drop(meter);
         let (proofs, proof_failure) = proofs.map_or_else(|failure| (Proofs::default(), Some(failure)), |it| (it, None));

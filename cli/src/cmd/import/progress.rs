@@ -1,4 +1,4 @@
-//! How far a long step is, and the time left: a bar on a terminal, and a line now and then in a log.
+//! The progress and remaining time of a long step: a bar on a terminal, and a periodic line in a log.
 
 use super::words::key;
 use crate::output::Out;
@@ -10,10 +10,10 @@ use std::io::{self, IsTerminal};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// A short import adds nothing to a log.
+/// The interval between log lines. It is long enough that a short import logs nothing.
 const LINE_EVERY: Duration = Duration::from_secs(15);
 
-/// It disappears from a terminal when it is dropped.
+/// Dropping the meter clears its progress bar from the terminal.
 pub(super) struct Meter {
     bar: ProgressBar,
     out: Out,
@@ -22,19 +22,18 @@ pub(super) struct Meter {
 }
 
 impl Meter {
-    /// For the first reading of the files.
+    /// Creates a meter for the first pass over the files.
     pub(super) fn of_examination(session: &Session) -> Self {
         let meter = Self::new(session, "{percent}%");
         meter.bar.set_prefix(say!(session.out.lang, "import-examining"));
         meter
     }
 
-    /// For the phases of an import.
+    /// Creates a meter for the phases of an import.
     pub(super) fn of_items(session: &Session) -> Self {
         Self::new(session, "{pos}/{len}")
     }
 
-    /// For an undo.
     pub(super) fn of_undo(session: &Session) -> Self {
         let meter = Self::of_items(session);
         meter.bar.set_prefix(say!(session.out.lang, "import-undoing"));

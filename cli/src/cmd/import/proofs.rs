@@ -1,5 +1,5 @@
-//! What an import proves on request: that every document reads back byte by byte from each endpoint, and that double
-//! bookings are refused.
+//! Optional checks after an import: that every document reads back byte for byte from each endpoint, and that the cluster refuses
+//! double bookings.
 
 use super::args::FileArgs;
 use crate::cluster::ClusterCalls;
@@ -12,12 +12,12 @@ use plantao_client::import::{
 use plantao_proto::public::v1::GetConditionRequest;
 use std::sync::Arc;
 
-/// The results; empty where nothing was asked for.
+/// The results of the checks. A check that was not requested has an empty result.
 #[derive(Default)]
 pub(super) struct Proofs {
     /// Records and consents, by endpoint.
     pub(super) read_back: Vec<(String, ReadBackReport)>,
-    /// The same of files, where there are any.
+    /// Files, by endpoint, if the import has any.
     pub(super) images_read_back: Vec<(String, ReadBackReport)>,
     pub(super) conflicting: Option<ConflictReport>,
 }
@@ -38,7 +38,8 @@ impl Proofs {
         let addresses = if args.read_back { cluster.addresses() } else { Vec::new() };
         for address in addresses {
             let Some(one) = cluster.only(address) else { continue };
-            // The off-site node opens nothing. A node that does not answer shows in its report.
+            // The off-site node cannot decrypt, so it is skipped. An unreachable node is kept, so that its report shows the
+            // failure.
             if one.get_condition(GetConditionRequest::default()).await.is_ok_and(|condition| !condition.unsealed) {
                 continue;
             }
@@ -79,7 +80,7 @@ impl Proofs {
         self.all_was_read() && self.conflicts_were_refused()
     }
 
-    /// What the command ends with.
+    /// Returns the exit code or the failure of the import command.
     pub(super) fn exit(&self, import: &ImportReport) -> Result<Exit, Failure> {
         let count: u64 = self.all_read_back().map(|report| report.different.saturating_add(report.missing)).sum();
         if count > 0 {
@@ -107,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_taken_or_not_proven_is_never_exit_0() {
+    fn refused_rows_or_failed_checks_never_exit_with_0() {
         let clean = ImportReport::default();
         let exit = |proofs: Proofs| proofs.exit(&clean).unwrap_or_else(|failure| failure.exit());
         let read = |read_back, images_read_back| exit(Proofs { read_back, images_read_back, conflicting: None });

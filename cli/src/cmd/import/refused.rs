@@ -1,7 +1,7 @@
 //! `--refused DIR`: a CSV file for each table with refused rows, and a list of all other problems.
 //!
-//! Staff correct these files where they are, so a later run may remove only what nobody has touched. A hidden file notes the
-//! name, size and time of each file that was written, and a name that is taken by any other file gets a number.
+//! Staff correct these files in place, so a later run may remove only unmodified files. A hidden file records the name, size and
+//! time of each file that was written. If any other file has the same name, the new file gets a number.
 
 use super::failures::Obstacle;
 use super::words::problem;
@@ -19,7 +19,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 const NOTES: &str = ".plantao-refused";
-/// An import passes over a file of this name, as it does over the notes.
+/// An import skips a file of this name, as it skips `NOTES`.
 const LIST_STEM: &str = "LEIAME";
 const SUFFIX: &str = "-recusados";
 const STEM_CHARS_MAX: usize = 60;
@@ -27,15 +27,15 @@ const NUMBERS_MAX: u32 = 10_000;
 /// Staff read these files, whatever language the operator chose.
 const STAFF: Medium = Medium::Terminal(Lang::PtBr);
 
-/// The folder, which exists and is outside the input.
+/// The output folder, which exists and is outside the input.
 pub(super) struct Folder {
     path: PathBuf,
-    /// Canonical. An earlier output that is being imported stays.
+    /// The canonical input paths. An earlier output file that is being imported is not removed.
     inputs: Vec<PathBuf>,
 }
 
 impl Folder {
-    /// Called before the import, so that a wrong path costs nothing.
+    /// Creates the folder before the import, so that a wrong path fails before any work is done.
     pub(super) fn prepare(path: &Path, inputs: &[PathBuf]) -> Result<Self, Failure> {
         let cannot_write = |source| Failure::WriteFile { path: path.to_owned(), source };
         let inputs: Vec<PathBuf> = inputs.iter().filter_map(|input| input.canonicalize().ok()).collect();
@@ -48,7 +48,7 @@ impl Folder {
         Ok(Self { path: path.to_owned(), inputs })
     }
 
-    /// Replaces the earlier output, and gives a sentence about each new file.
+    /// Replaces the earlier output, and returns a sentence about each new file.
     pub(super) fn write(&self, export: &Export, report: &ImportReport, lang: Lang) -> Result<Vec<String>, Failure> {
         self.write_all(export, report, lang).map_err(|source| Failure::WriteFile { path: self.path.clone(), source })
     }
@@ -99,14 +99,14 @@ impl Folder {
         fs::remove_file(self.path.join(NOTES))
     }
 
-    /// Writes a new file that only its owner can read, and notes it.
+    /// Writes a new file that only its owner can read, and records it in `NOTES`.
     fn create(&self, stem: &str, ending: &str, fill: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> io::Result<PathBuf> {
         let numbered = (2..NUMBERS_MAX).map(|number| format!("{stem}-{number}.{ending}"));
         let mut paths = std::iter::once(format!("{stem}.{ending}")).chain(numbered).map(|name| self.path.join(name));
         let path = paths.find(|path| path.symlink_metadata().is_err()).ok_or(io::ErrorKind::AlreadyExists)?;
         let mut out = BufWriter::new(File::options().write(true).create_new(true).mode(0o600).open(&path)?);
         if let Err(error) = fill(&mut out).and_then(|()| out.flush()) {
-            // Half a table would look like the whole.
+            // A partial table would be mistaken for a complete table.
             fs::remove_file(&path)?;
             return Err(error);
         }
@@ -116,13 +116,13 @@ impl Folder {
     }
 }
 
-/// What changes when somebody saves the file.
+/// Returns the file's line in `NOTES`: size, modification time and name. Saving the file changes the line.
 fn note(path: &Path) -> io::Result<String> {
     let (found, name) = (path.symlink_metadata()?, path.file_name().unwrap_or_default().display());
     Ok(format!("{} {}.{:09} {name}", found.len(), found.mtime(), found.mtime_nsec()))
 }
 
-/// `clinica-Agenda` for `2026/clinica.xlsx#Agenda`. It is one plain name, whatever the export calls its file.
+/// Returns `clinica-Agenda` for `2026/clinica.xlsx#Agenda`. The result is a plain file name, whatever the export calls its file.
 fn stem(part: &str) -> String {
     let name = part.rsplit('/').next().unwrap_or(part);
     let (file, sheet) = name.split_once('#').unwrap_or((name, ""));
@@ -132,7 +132,7 @@ fn stem(part: &str) -> String {
     if stem.is_empty() { "planilha".to_owned() } else { stem.chars().take(STEM_CHARS_MAX).collect() }
 }
 
-/// Why rows were refused. The first issues of a report have details; of later rows only the code and the column are known.
+/// The reasons for refused rows. A report has details for its first issues, and only the code and the column for later rows.
 struct Reasons<'a> {
     report: &'a ImportReport,
     issues: HashMap<(&'a str, u64), &'a Issue>,
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_an_output_is_one_plain_name() {
+    fn output_name_is_a_plain_file_name() {
         assert_eq!(stem("2026/clínica.xlsx#Agenda de maio"), "clínica-Agenda-de-maio");
         assert_eq!(stem("a.zip/..\\..\\x\u{1b}y.csv"), "x-y");
         assert_eq!(stem("../.csv"), "planilha");

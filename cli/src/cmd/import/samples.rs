@@ -138,7 +138,7 @@ pub(crate) fn conflicting(lang: Lang) -> Report {
     view::report(lang, &ImportReport::default(), &Proofs { conflicting, ..Proofs::default() })
 }
 
-/// What stands on the standard error, in both languages.
+/// The text on standard error, in both languages.
 pub(crate) fn stories() -> String {
     let typed = Typed::of(&["--context", "importacao", "import", "minha clinica"]);
     let mut text = String::new();

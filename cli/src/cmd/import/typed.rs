@@ -1,17 +1,17 @@
-//! The beginnings of commands that work when pasted, because they keep the certificate and the context of this run.
+//! Prefixes for suggested commands. They keep this run's certificate and context, so that the commands work when pasted.
 
 use crate::escape::shell_word;
 
-/// Global options that say which network and which identity. Each takes a value.
+/// The global options that select the cluster and the identity. Each takes a value.
 const CONNECTING: [&str; 9] =
     ["-c", "--context", "--config", "--endpoint", "--admin-endpoint", "--ca", "--cert", "--key", "--cluster"];
 
 /// A command line, quoted for a shell.
 #[derive(PartialEq, Debug)]
 pub(super) struct Typed {
-    /// The program with the options that connect it.
+    /// The program name with its connection options.
     pub(super) tool: String,
-    /// All of it.
+    /// The whole command line.
     pub(super) command: String,
 }
 

@@ -1,4 +1,4 @@
-//! `plantao import undo`: counts what an undo would do, asks, does it, and says what stays.
+//! `plantao import undo`: counts what an undo would change, asks for confirmation, applies it, and reports what stays.
 
 use super::args::UndoArgs;
 use super::list::{self, IMPORTS_MAX};
@@ -20,9 +20,9 @@ use serde_json::{Map, json};
 
 const IDS_SHOWN: usize = 3;
 const CHANGING: [UndoStep; 2] = [UndoStep::Withdrawn, UndoStep::Restored];
-/// An undo is meant to leave these.
+/// Outcomes in which an undo deliberately leaves an item as it is.
 const STAYING: [UndoStep; 2] = [UndoStep::LeftChanged, UndoStep::LeftRevoked];
-/// These should have been undone.
+/// Outcomes in which an item should have been undone, but was not.
 const FAILING: [UndoStep; 2] = [UndoStep::LeftTaken, UndoStep::LeftDenied];
 
 pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failure> {
@@ -70,12 +70,12 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     Ok(exit(&done))
 }
 
-/// Without a name it is the newest import that changed something, even an undone one. So a repeated `--last` continues an
-/// interrupted undo, and never reaches the import before it.
+/// Chooses the import to undo. The default is the newest import that changed something, even if it was undone. A repeated
+/// `--last` therefore continues an interrupted undo, and never reaches the previous import.
 fn choose(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import), Failure> {
     let imports = imports.iter().filter_map(|import| Some((Id::from_wire(&import.id).ok()?, import.clone())));
     let Some(text) = named else {
-        // The list follows the importing computers' clocks; the network's own clock is the better judge.
+        // The list is ordered by the importing computers' clocks, but cluster time is more reliable.
         let changing = imports.filter(|(_, import)| import.created + import.changed > 0);
         let last = changing.max_by_key(|(_, import)| import.begun_ms);
         return last.ok_or_else(|| Failure::NotThere { why: Phrase("cli-no-import-changed-anything").to_string() });
@@ -88,7 +88,7 @@ fn choose(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import), Failu
     found.ok_or_else(|| Failure::NotFound { what: Phrase("id"), text: text.to_owned() })
 }
 
-/// The runs of the same source that were interrupted just before this one, the newest first. They hold a part of the same files.
+/// Returns the same source's interrupted runs just before `import`, the newest first. They imported part of the same files.
 fn interrupted_before<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Import> {
     let mut earlier = Vec::from_iter(
         imports.iter().filter(|other| other.source == import.source && other.begun_ms < import.begun_ms),
@@ -106,7 +106,7 @@ fn exit(counts: &[UndoCount]) -> Exit {
     if total(counts, &FAILING) == 0 { Exit::Done } else { Exit::Partial }
 }
 
-/// The keys of the kind and the step, such as `patient` and `left_changed`.
+/// Returns the JSON keys of the kind and the step, such as `patient` and `left_changed`.
 fn keys(counted: &UndoCount) -> (String, String) {
     let kind = counted.kind().as_str_name().trim_start_matches("ITEM_KIND_");
     let step = counted.step().as_str_name().trim_start_matches("UNDO_STEP_");
@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_undo_names_the_interrupted_runs_since_the_last_whole_one() {
+    fn undo_names_the_interrupted_runs_since_the_last_finished_run() {
         let run = |begun_ms, is_finished| Import { begun_ms, is_finished, created: 5, ..Import::default() };
         let imports = [
             run(1, false),

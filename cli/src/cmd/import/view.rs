@@ -7,7 +7,7 @@ use plantao_message::{Phrase, Text, text};
 use plantao_text::Lang;
 use serde_json::{Map, Value, json};
 
-/// Scripts know rows and columns by their place, so new ones go last.
+/// Scripts address rows and columns by position, so new rows and columns go last.
 pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &Proofs) -> Report {
     let rows = [
         (Phrase("unit"), &import.organizations),
@@ -56,7 +56,7 @@ pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &Proofs) -> Repo
     }
 }
 
-/// A number that has its tone only if it is not zero.
+/// Returns a number cell that is coloured only if the number is not zero.
 pub(super) fn count(number: u64, tone: Tone) -> Cell {
     Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } }
 }

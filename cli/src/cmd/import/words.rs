@@ -1,4 +1,4 @@
-//! From the importer's types to the keys and sentences of [`plantao_text::import`].
+//! Converts the importer's types to the keys and sentences of [`plantao_text::import`].
 
 use plantao_client::import::Issue;
 use plantao_text::import::Problem;

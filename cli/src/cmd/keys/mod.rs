@@ -1,4 +1,4 @@
-//! `plantao keys`: the rotation of the root key and the paper passphrase (docs/decisions/security.md).
+//! `plantao keys`: the rotation of the root key and the recovery key (docs/decisions/security.md).
 
 mod paper;
 mod rotate;
@@ -40,7 +40,6 @@ pub(crate) enum KeysCommand {
     },
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.operator_cluster()?;
     match command {

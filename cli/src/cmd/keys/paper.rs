@@ -1,4 +1,4 @@
-//! Paper passphrases on their way between the operator and a unit's node. No other file sends one.
+//! Passes recovery keys between the operator and a unit's node. No other file sends a recovery key.
 
 use crate::failure::Failure;
 use crate::input;
@@ -17,14 +17,14 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const PHRASE_BYTES_MAX: u64 = 4_096;
-/// At a terminal. The operator can repeat the command for more.
+/// Attempts to type the recovery key at a terminal. The operator can repeat the command for more.
 const TRIES_MAX: usize = 5;
 const ASK_EVERY: Duration = Duration::from_millis(300);
 
-/// The only nodes that may see a passphrase: member units that have the root key.
+/// The only nodes that may see a recovery key: member units that have the root key.
 pub(super) struct Units<'a> {
     numbers: Vec<u64>,
-    /// The person whom a passphrase that fits also confirms.
+    /// A person whom a successful check of the recovery key also confirms.
     pub(super) vouched: Option<Id>,
     session: &'a Session,
 }
@@ -34,14 +34,14 @@ impl<'a> Units<'a> {
         Self { numbers: keys.units.iter().map(|unit| unit.node_id).collect(), vouched: None, session }
     }
 
-    /// Proposes a rotation to these units. It is sent once, because a repetition would meet its own proposal.
+    /// Proposes a rotation to these units. The request is not retried, because a retry would conflict with its own proposal.
     pub(super) async fn propose(&self, request: ProposeRotationRequest) -> Result<ProposeRotationResponse, Failure> {
         let request = ProposeRotationRequest { units: self.numbers.clone(), ..request };
         let node = self.choose(Instant::now() + self.session.patience()).await?;
         node.propose_rotation(request).await.map_err(Failure::of_order)
     }
 
-    /// Has a unit check the passphrase of a proposed rotation, or else the current one.
+    /// Has a unit check the recovery key of the `proposed` rotation, or else the current recovery key.
     pub(super) async fn check(&self, paper: &str, proposed: Option<&[u8]>) -> Result<(), Failure> {
         let rotation_id = proposed.unwrap_or_default().to_vec().into();
         let confirm_person_id = self.vouched.map(Id::to_wire).unwrap_or_default();
@@ -59,7 +59,7 @@ impl<'a> Units<'a> {
         }
     }
 
-    /// A passphrase from the file or the terminal that passes [`Self::check`].
+    /// Reads a recovery key that passes [`Self::check`], from the file or the terminal.
     pub(super) async fn obtain(
         &self,
         file: Option<&Path>,
@@ -79,7 +79,7 @@ impl<'a> Units<'a> {
         }
     }
 
-    /// The unit that has applied most. After a switch, a unit may lack the root key for a moment.
+    /// Chooses the most up-to-date unit with the root key. Retries, because a unit may briefly lack the key after a switch.
     async fn choose(&self, until: Instant) -> Result<AdminNode, Failure> {
         let nodes = Session::nodes(&self.session.admin()?.0);
         loop {
@@ -101,7 +101,7 @@ pub(super) fn does_not_fit(failure: &Failure) -> bool {
     failure.code() == code::WRONG_RECOVERY_KEY
 }
 
-/// A passphrase from the file, or else from the terminal. An empty file is refused: to a node, no passphrase means a lost one.
+/// Reads a recovery key from the file, or else from the terminal. Refuses an empty file, which a node would take for a lost key.
 pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Result<String, Failure> {
     let field = "--recovery-file";
     let text = match file {
@@ -118,19 +118,19 @@ pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Re
     Ok(text.trim().to_owned())
 }
 
-/// Whether an earlier run has written a passphrase there.
+/// Whether an earlier run has written a recovery key to `path`.
 pub(super) fn is_written(path: &Path) -> bool {
     path.metadata().is_ok_and(|file| file.len() > 0)
 }
 
-/// The file for a new passphrase. It is opened before the proposal, so that a passphrase always has a place.
+/// The file for a new recovery key. It is opened before the proposal, so that the key can always be saved.
 pub(super) struct NewFile<'a> {
     path: &'a Path,
     file: File,
 }
 
 impl<'a> NewFile<'a> {
-    /// Takes a new file, or the empty one that an interrupted run has left.
+    /// Creates the file, or reuses the empty file that an interrupted run has left.
     pub(super) fn reserve(path: &'a Path) -> Result<Self, Failure> {
         let is_free = path.symlink_metadata().ok().is_none_or(|found| found.is_file() && found.len() == 0);
         if !is_free || path == Path::new("-") {
@@ -139,7 +139,7 @@ impl<'a> NewFile<'a> {
         }
         let open = || {
             let file = OpenOptions::new().append(true).create(true).mode(0o600).open(path)?;
-            // A stick's file system may have no modes, and then refuses to set one.
+            // A USB drive's file system may have no permissions, and then refuses to set them.
             if file.metadata()?.permissions().mode() & 0o077 != 0 {
                 let _ = file.set_permissions(Permissions::from_mode(0o600));
             }
@@ -148,7 +148,7 @@ impl<'a> NewFile<'a> {
         open().map_err(|source| Failure::WriteFile { path: path.to_owned(), source })
     }
 
-    /// Makes the passphrase durable, with the file's name.
+    /// Writes the recovery key, and syncs both the file and its directory.
     pub(super) fn write(mut self, paper: &str) -> Result<(), Failure> {
         let mut write = || -> io::Result<()> {
             self.file.write_all(format!("{paper}\n").as_bytes())?;
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_passphrase_takes_an_empty_file_for_its_owner_alone_and_overwrites_none() {
+    fn new_recovery_key_file_is_private_and_never_overwrites_a_key() {
         let place = tempfile::tempdir().unwrap();
         let path = place.path().join("paper");
         std::fs::write(&path, "").unwrap();

@@ -1,4 +1,4 @@
-//! `plantao keys rotate`. The tool keeps no state: each run asks the network how far the rotation is, and continues there.
+//! `plantao keys rotate`. The CLI keeps no state: each run asks the cluster for the rotation's stage, and continues from there.
 //!
 //! ```text
 //! units approved ─► proposal ─► new paper typed back ─► a manager confirms ─► switch ─► the stick ─► checklist
@@ -25,7 +25,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// A manager who has not confirmed by then is not at hand. The proposal stays.
+/// The longest wait for a manager's confirmation. The proposal stays open afterwards.
 const WAIT_MAX: Duration = Duration::from_secs(3_600);
 
 /// What is lost, and where the papers and the stick are.
@@ -78,7 +78,7 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
     let units = Units::of(&found, session);
     let stick = stick::follow(args.dir.as_deref(), rotation.cause(), run.papers, &units, session).await?;
     if !stick.is_awaited() && stick != stick::Stick::Unknown && !rotation.stick_checked {
-        // If this fails, the reminder stays, and the rotation is done all the same.
+        // If this fails, the reminder stays, but the rotation is still done.
         let _ = crate::cmd::todo::tick_off(plantao_text::todo::STICK, session).await;
     }
     session.out.report(&status(&keys(cluster).await?, Some(&stick), cluster, session).await?)?;
@@ -86,7 +86,7 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
 }
 
 impl Run<'_> {
-    /// Returns the id of a rotation whose new paper has been typed back.
+    /// Begins or resumes a rotation, and returns its id once the new recovery key has been typed back.
     async fn begin_or_resume(&mut self, found: Keys) -> Result<Vec<u8>, Failure> {
         let Some(rotation) = &found.rotation else { return self.begin(&found, None).await };
         if is_before_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
@@ -107,7 +107,8 @@ impl Run<'_> {
         Ok(rotation.id.to_vec())
     }
 
-    /// After a finished rotation, the same command line finishes its steps, and another new file begins the next.
+    /// Whether to begin a rotation after a finished one. The same command line only completes the old one; a new key file begins
+    /// another.
     fn wants_another(&self, last: &Rotation) -> Result<bool, Failure> {
         let lang = self.session.out.lang;
         let time = self.session.zone.minute(last.ended_ms, lang);
@@ -126,7 +127,7 @@ impl Run<'_> {
         Ok(wants)
     }
 
-    /// `abandoned` is a proposal whose paper nobody has.
+    /// `abandoned` is an earlier proposal whose recovery key nobody has.
     async fn begin(&mut self, found: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
         let (args, session, lang) = (self.args, self.session, self.session.out.lang);
         self.approve_units(found)?;
@@ -135,7 +136,7 @@ impl Run<'_> {
             session.advise(&say!(lang, "computer-rotation-stops", names = computers.join(", ")));
         }
         if args.not_exposed {
-            // A computer that has left with the root key speaks against this choice.
+            // Warns of removed servers that left with the root key, because they contradict `--not-exposed`.
             let items = todo::Collector::find(session).await?.items(lang).await.unwrap_or_default();
             for item in items.iter().filter(|item| item.id.starts_with("removed-")) {
                 session.advise(&format!("{}: {}", item.what, item.remedy));
@@ -168,13 +169,13 @@ impl Run<'_> {
             "keys-write-on-paper",
             name = super::Reader::of(session).paper(number, crate::when::now_ms())
         ));
-        // Also a file is read back, so that the network switches only to a passphrase that is really there.
+        // A file is read back too, so that the cluster switches only to a recovery key that was really saved.
         let new = units.obtain(self.papers.new_file, &say!(lang, "keys-ask-new"), Some(&proposed.rotation_id)).await?;
         self.papers.new = Some(new);
         Ok(proposed.rotation_id.to_vec())
     }
 
-    /// Every member unit can fetch the new root key, so a silent one must be removed or vouched for.
+    /// Every member unit can fetch the new root key, so an unreachable unit must be removed or named in `--absent`.
     fn approve_units(&self, found: &Keys) -> Result<(), Failure> {
         let (session, lang) = (self.session, self.session.out.lang);
         if let Some(name) = self.args.absent.iter().find(|name| found.units.iter().all(|unit| unit.name != **name)) {
@@ -202,7 +203,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// For the proposal of an interrupted run. Returns whether the operator has its paper.
+    /// Asks for the recovery key of an interrupted run's proposal. Returns whether the operator has that key.
     async fn type_back(&mut self, rotation: &Rotation, units: &Units<'_>) -> Result<bool, Failure> {
         let lang = self.session.out.lang;
         match self.papers.new_file {
@@ -215,7 +216,7 @@ impl Run<'_> {
         Ok(true)
     }
 
-    /// A script must not end well while its file lacks the passphrase of this rotation.
+    /// Fails unless the new key file holds this rotation's recovery key, so that a script cannot succeed without the key.
     async fn check_new_file(&mut self, rotation: &Rotation, units: &Units<'_>) -> Result<(), Failure> {
         let Some(file): Option<&Path> = self.papers.new_file else { return Ok(()) };
         if !paper::is_written(file) {
@@ -224,7 +225,7 @@ impl Run<'_> {
         let new = paper::read(Some(file), "", self.session)?;
         let proposed = is_before_switch(rotation).then_some(&rotation.id[..]);
         match units.check(&new, proposed).await {
-            // The network may have switched meanwhile.
+            // The cluster may have switched to the new key meanwhile.
             Err(failure) if proposed.is_some() && !paper::does_not_fit(&failure) => {
                 units.check(&new, None).await.map_err(|_| failure)?;
             }
@@ -234,7 +235,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Returns when the rotation is done, or when waiting makes no sense.
+    /// Returns when the rotation is done, or when further waiting is pointless.
     async fn wait(&self, id: &[u8]) -> Result<(Keys, Rotation), Failure> {
         let (session, until) = (self.session, Instant::now() + WAIT_MAX);
         let clock = session.out.progress(0, "{spinner} {elapsed} {msg}");

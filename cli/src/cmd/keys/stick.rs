@@ -1,5 +1,5 @@
-//! The authority after a switch. Its root keys are encrypted with the paper, so they get the new one; if nobody can open them
-//! any more, a new authority takes their place.
+//! Updates the CA after a key rotation. The CA's root keys are encrypted with the recovery key, so they are re-encrypted with the
+//! new recovery key. If nobody can decrypt them any more, a new CA replaces the old CA.
 
 use super::paper::{self, Units};
 use crate::context::{self, file_failure};
@@ -17,21 +17,21 @@ use plantao_text::say;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// The passphrases that this run has seen. A node has checked `new`.
+/// The recovery keys that this run has seen. A node has checked `new`.
 pub(super) struct Papers<'a> {
     pub(super) former: Option<String>,
     pub(super) new: Option<String>,
     pub(super) new_file: Option<&'a Path>,
 }
 
-/// What became of the authority.
+/// The state of the CA after a rotation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Stick {
-    /// Neither a flag nor the context names one. The network may have an authority of its own.
+    /// Neither a flag nor the context names a CA. The cluster may use an external CA.
     Unknown,
-    /// It is not plugged in, or the former paper was not given.
+    /// The CA drive is not plugged in, or the former recovery key was not given.
     NeedsFormerPaper,
-    /// It is lost or locked for good, and no empty stick was given.
+    /// The CA drive is lost or permanently locked, and no empty drive was given.
     Missing,
     Unprotected(PathBuf),
     Reencrypted(PathBuf),
@@ -39,13 +39,13 @@ pub(super) enum Stick {
 }
 
 impl Stick {
-    /// Whether the operator must repeat the command for it.
+    /// Whether the operator must repeat the command to finish the CA's update.
     pub(super) fn is_awaited(&self) -> bool {
         matches!(self, Self::NeedsFormerPaper | Self::Missing)
     }
 }
 
-/// Brings the authority in line with a rotation that is done. Each case may be repeated.
+/// Updates the CA to match a finished rotation. Every case is safe to repeat.
 pub(super) async fn follow(
     given: Option<&Path>,
     cause: RotationCause,
@@ -72,7 +72,7 @@ pub(super) async fn follow(
     if !is_lost {
         return Ok(if known.is_some() { Stick::NeedsFormerPaper } else { Stick::Unknown });
     }
-    // Never the context's directory: without its stick, that path is on this computer's own disk.
+    // Never uses the context's directory: without the CA drive, that path is on this computer's own disk.
     let empty = match given.filter(|directory| !holds_authority(directory)) {
         Some(directory) => directory.to_owned(),
         None if session.may_ask() => input::line(&say!(session.out.lang, "keys-ask-medium"))?.into(),
@@ -97,7 +97,7 @@ impl Papers<'_> {
     }
 }
 
-/// `None` if it needs the former paper, and that is not at hand.
+/// Re-encrypts the CA. Returns `None` if that needs the former recovery key, and the operator does not have it.
 async fn reencrypt(
     authority: &Authority,
     cause: RotationCause,
@@ -127,7 +127,7 @@ fn holds_authority(directory: &Path) -> bool {
     directory.join("authority.json").exists()
 }
 
-/// The nodes that answer, each with its certificate.
+/// Returns the nodes that answer, each with its certificate.
 async fn ask_nodes(session: &Session) -> Result<(Cluster, Vec<(AdminNode, GetCertificateResponse)>), Failure> {
     let (network, _) = session.admin()?;
     let nodes = Session::nodes(&network);
@@ -149,7 +149,7 @@ fn predecessor(nodes: &[(AdminNode, GetCertificateResponse)], session: &Session)
     })
 }
 
-/// Tells a successor which certificates are in use, and makes it the context's authority.
+/// Records the certificates that are in use in a successor CA, and makes that CA the context's.
 async fn take_over(
     authority: &Authority,
     network: &Cluster,
@@ -174,7 +174,7 @@ async fn take_over(
     Ok(Stick::Created(authority.directory().to_owned()))
 }
 
-/// The network keeps neither the beginning nor the fingerprint of a certificate.
+/// Builds a CA record from the cluster's data, which has neither a certificate's start date nor its fingerprint.
 fn record(serial: &str, identity: &str, not_after_ms: i64, marks: String) -> IssuedRecord {
     let (not_after, life) = (not_after_ms / 1_000, i64::try_from(PROGRAM_LIFETIME.as_secs()).unwrap_or(0));
     IssuedRecord {
@@ -197,8 +197,8 @@ fn in_use(known: &[KnownCertificate], now_ms: i64) -> Vec<IssuedRecord> {
     valid.map(|one| record(&one.serial, &one.identity, one.not_after_ms, marks(one.leased))).collect()
 }
 
-/// A change of the root renews a page only if its fingerprint is on record. Where two certificates call as one page, one may
-/// be forged, so neither is recorded.
+/// Records a web app's fingerprint, without which a root rotation does not renew its certificate. If two certificates claim the
+/// same identity, one may be forged, so neither is recorded.
 fn note_page(records: &mut [IssuedRecord], identity: &str, calling: &[CallingPage]) {
     let own: Vec<&CallingPage> = calling.iter().filter(|page| page.identity == identity).collect();
     let record = records.iter_mut().find(|record| record.identity == identity);
@@ -223,7 +223,7 @@ mod tests {
     use plantao_proto::admin::v1::Certificate;
 
     #[test]
-    fn a_successor_adopts_only_working_certificates_and_only_a_page_that_calls_alone() {
+    fn successor_ca_adopts_only_valid_certificates_and_unambiguous_web_apps() {
         let known = |name: &str, not_after_ms| KnownCertificate {
             certificate: Some(Certificate { serial: name.into(), identity: name.into(), not_after_ms, leased: true }),
             ..KnownCertificate::default()

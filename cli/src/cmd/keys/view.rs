@@ -1,4 +1,4 @@
-//! The state of the keys as a table and as JSON, with the steps that a rotation has left.
+//! The state of the keys as a table and as JSON, with the remaining steps of a rotation.
 
 use super::stick::Stick;
 use crate::cmd::archive::view::Reader;
@@ -11,7 +11,7 @@ use plantao_proto::public::v1::{KeyHolder, Keys, OutdatedCopy, Rotation, Rotatio
 use plantao_text::say;
 use serde_json::{Map, Value, json};
 
-/// The digits that operator and manager compare.
+/// Returns the digits of a rotation's id that the operator and the manager compare.
 pub(super) fn short_id(rotation: &Rotation) -> String {
     ids::hex(&rotation.id).chars().take(8).collect()
 }
@@ -37,7 +37,7 @@ fn cause(rotation: &Rotation) -> (&'static str, Phrase) {
     }
 }
 
-/// A backup with the new keys has been restored, and nothing that we know of needs the former paper.
+/// Whether a backup with the new keys has been restored, and nothing known still needs the former recovery key.
 fn may_destroy_old_paper(rotation: &Rotation, stick: Option<&Stick>) -> bool {
     rotation.stage() == RotationStage::Done
         && rotation.has_new_copy
@@ -46,8 +46,8 @@ fn may_destroy_old_paper(rotation: &Rotation, stick: Option<&Stick>) -> bool {
         && stick != Some(&Stick::NeedsFormerPaper)
 }
 
-/// `stick` is known only to `keys rotate`, which also prints the whole checklist. `expired` names the computers whose accounts a
-/// rotation has ended.
+/// `stick` is known only to `keys rotate`, which also prints the whole checklist. `expired` names the computers whose accounts
+/// expired with a rotation.
 pub(super) fn status(reader: &Reader<'_>, keys: &Keys, stick: Option<&Stick>, expired: &[String]) -> Report {
     let lang = reader.lang;
     let unit = |unit: &KeyHolder| match unit.answers {
@@ -108,7 +108,7 @@ fn next_steps(reader: &Reader<'_>, keys: &Keys, rotation: &Rotation, stick: Opti
         .collect()
 }
 
-/// Each with the paper that it needs.
+/// Lists the outdated backup copies, each with the recovery key that it needs.
 fn outdated(reader: &Reader<'_>, rotation: &Rotation) -> Vec<String> {
     let with_paper = |copy: &OutdatedCopy| match copy.paper {
         0 => copy.label.clone(),
@@ -184,7 +184,7 @@ fn value(keys: &Keys, stick: Option<&Stick>) -> Value {
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! A rotation that waits for a manager, and one that is done while a disk is still outdated.
+    //! Fixed rotations: one that waits for a manager, and one that is done while a backup disk is still outdated.
 
     use super::*;
     use crate::golden::{MOMENT, id, zone};
@@ -231,7 +231,7 @@ pub(crate) mod samples {
     }
 
     #[test]
-    fn the_old_paper_may_go_only_when_nothing_needs_it() {
+    fn old_recovery_key_may_be_destroyed_only_when_nothing_needs_it() {
         let says_destroy = |rotation: Rotation, stick: Option<&Stick>| {
             next_steps(&Reader { lang: Lang::En, zone: &crate::golden::zone() }, &Keys::default(), &rotation, stick)
                 .concat()

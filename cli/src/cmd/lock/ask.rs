@@ -1,4 +1,5 @@
-//! Reaches the keepers through the admin ports: through one node first, and through all others if a keeper stays silent.
+//! Reaches the unlock servers through the admin ports: through one node first, and through all others if an unlock server is
+//! silent.
 
 use crate::cmd::status;
 use crate::failure::Failure;
@@ -17,13 +18,13 @@ pub(super) enum Order {
     Allow,
 }
 
-/// What came of an order.
+/// The result of a block or an allowance.
 pub(super) struct Ordered {
     pub(super) computer: ComputerLock,
     pub(super) is_logged: bool,
 }
 
-/// The nodes that answer this tool, the best informed first. There is at least one.
+/// The nodes that answer the CLI, the most up-to-date first. There is at least one.
 pub(super) struct Messengers(Vec<AdminNode>);
 
 impl Messengers {
@@ -36,12 +37,12 @@ impl Messengers {
         if nodes.is_empty() {
             return Err(Failure::Connect { why });
         }
-        // Among equals the off-site node comes first: it is a keeper itself, and it is not the stolen unit.
+        // On a tie the off-site node comes first: it is an unlock server itself, and it is not the stolen unit.
         nodes.sort_by_key(|(_, own)| (Reverse(own.applied_index), own.unsealed));
         Ok(Self(nodes.into_iter().map(|(node, _)| node).collect()))
     }
 
-    /// The computers as one node knows them, which is enough to find one by its name.
+    /// Lists the servers as a single node knows them, which is enough to find a server by name.
     pub(super) async fn names(&self) -> Result<Vec<ComputerLock>, Failure> {
         Ok(self.ask(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?.0.computers)
     }
@@ -69,7 +70,7 @@ impl Messengers {
         Ok(Ordered { computer, is_logged })
     }
 
-    /// The first answer and, unless it suffices, those of all other nodes.
+    /// Asks the first node and, unless its response suffices, all other nodes.
     async fn ask<'a, T>(
         &'a self,
         call: impl Fn(&'a AdminNode) -> BoxFuture<'a, Result<T, Error>>,
@@ -91,7 +92,7 @@ fn is_complete(computer: &ComputerLock) -> bool {
     silent_keepers(computer).is_empty()
 }
 
-/// Adds what another node has heard from the keepers. An opening that any keeper knows of counts.
+/// Merges what another node has heard from the unlock servers. An unlock counts if any unlock server knows of it.
 pub(super) fn merge(known: &mut ComputerLock, other: ComputerLock) {
     if is_complete(known) {
         return;

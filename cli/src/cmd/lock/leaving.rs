@@ -1,6 +1,6 @@
-//! The locked computers among nodes that leave the network.
+//! Blocks automatic unlocking for the locked servers among the nodes that leave the cluster.
 //!
-//! They are blocked first, because a removal takes time to reach a keeper. Trouble with the block never stops the removal.
+//! The block comes first, because a removal takes time to reach an unlock server. A failed block never stops the removal.
 
 use super::ask::{Messengers, Order};
 use super::view::{self, View};
@@ -12,12 +12,12 @@ use plantao_proto::public::v1::{ComputerLock, LockVerdict};
 use plantao_text::say;
 use serde_json::{Map, Value};
 
-/// Empty if none of the nodes is locked.
+/// The locked servers that are leaving. Empty if none of the leaving nodes is locked.
 #[derive(Default)]
 pub(crate) struct Leaving {
     computers: Vec<ComputerLock>,
-    /// The computers that were running, and that nobody had blocked. An allowance opens a computer behind any router, so
-    /// undoing the block of a silent one could open it for its thief.
+    /// The servers that were running and not yet blocked. An allowance unlocks a server behind any router, so undoing the block
+    /// of an unreachable server could unlock it for a thief.
     undoable: Vec<u64>,
 }
 
@@ -49,7 +49,7 @@ impl Leaving {
         Ok(messengers.order(node, Order::Block).await?.computer)
     }
 
-    /// Passes on the outcome of a removal. If it failed, each block is undone or named.
+    /// Returns the outcome of a removal unchanged. If the removal failed, each block is undone or reported.
     pub(crate) async fn settle<T>(&self, session: &Session, outcome: Result<T, Failure>) -> Result<T, Failure> {
         let Err(failure) = &outcome else { return outcome };
         let is_refused = matches!(failure, Failure::Rejected(_) | Failure::Declined | Failure::InvitationOver);
@@ -78,7 +78,7 @@ impl Leaving {
     }
 }
 
-/// Ends the block of a computer that is still running. Returns whether it did.
+/// Lifts the block of a server that is still running. Returns whether the block was lifted.
 async fn undo(session: &Session, node: u64) -> bool {
     let Ok(messengers) = Messengers::find(session).await else { return false };
     let is_running =

@@ -50,7 +50,7 @@ async fn status(since: Option<&str>, session: &Session) -> Result<Exit, Failure>
     let since_ms = since.map(|text| session.zone.ago(text)).transpose()?;
     let computers = Messengers::find(session).await?.list(since_ms).await?;
     session.out.report(&View::of(session).list(&computers, since_ms))?;
-    // The keeper of a computer that left long ago may be gone for good.
+    // Removed servers do not affect the exit code, because their unlock servers may be gone for good.
     Ok(exit(computers.iter().filter(|computer| !computer.is_removed)))
 }
 
@@ -66,7 +66,7 @@ fn exit<'a>(computers: impl IntoIterator<Item = &'a ComputerLock>) -> Exit {
     if computers.into_iter().all(|computer| silent_keepers(computer).is_empty()) { Exit::Done } else { Exit::Partial }
 }
 
-/// The number of the node that an order is for. A name means a removed node only if no current one has it.
+/// Returns the id of the node that an order is for. A name means a removed node only if no current node has that name.
 fn find(computers: &[ComputerLock], text: &str, order: Order) -> Result<u64, Failure> {
     let is_named = |computer: &&ComputerLock| computer.name == text || text.parse() == Ok(computer.node_id);
     let mut found: Vec<&ComputerLock> = computers.iter().filter(is_named).collect();

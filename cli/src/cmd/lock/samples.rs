@@ -1,4 +1,4 @@
-//! Fixed answers: a unit in good order, a stolen one with its successor, one that was opened, and one without a lock.
+//! Fixed responses: a healthy unit, a stolen unit with its successor, a unit that was unlocked, and a unit without a lock.
 
 use super::ask::{Order, Ordered, merge};
 use super::view::View;
@@ -49,7 +49,7 @@ fn computers() -> Vec<ComputerLock> {
     ]
 }
 
-/// As a node sees it that reaches only one of two keepers.
+/// The lock's state as seen by a node that reaches only one of two unlock servers.
 fn heard_by(keeper_id: u64) -> ComputerLock {
     let keepers = vec![keeper(1, "centro", keeper_id == 1), keeper(3, "cofre", keeper_id == 3)];
     ComputerLock { is_blocked: true, keepers, verdict: LockVerdict::Unknown.into(), ..silent(2, "jardins") }
@@ -68,7 +68,7 @@ pub(crate) fn allowed(lang: Lang) -> Report {
 }
 
 #[test]
-fn an_order_finds_the_current_node_of_a_name_and_refuses_what_it_cannot_change() {
+fn order_resolves_a_name_to_the_current_node_and_refuses_what_it_cannot_change() {
     let mut all = computers();
     assert_eq!(find(&all, "jardins", Order::Allow).unwrap(), 5);
     assert_eq!(find(&all, "2", Order::Block).unwrap(), 2);
@@ -80,7 +80,7 @@ fn an_order_finds_the_current_node_of_a_name_and_refuses_what_it_cannot_change()
 }
 
 #[test]
-fn not_opened_needs_every_keeper_and_opened_needs_one() {
+fn verdict_not_unlocked_needs_every_unlock_server_and_unlocked_needs_one() {
     let merged = |other| {
         let mut known = heard_by(1);
         merge(&mut known, other);

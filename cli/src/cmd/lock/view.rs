@@ -1,4 +1,4 @@
-//! How locks and their verdicts look. Pure functions of the nodes' answers.
+//! Locks and their verdicts as tables and as JSON. These are pure functions of the nodes' responses.
 
 use super::ask::{Order, Ordered, silent_keepers};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
@@ -21,7 +21,7 @@ impl<'a> View<'a> {
         Self { lang: session.out.lang, zone: &session.zone }
     }
 
-    /// A computer in good order, or one whose theft is dealt with, gets a verdict only if the reader has named the time of a theft.
+    /// A healthy server, or a stolen server whose keys were replaced, gets a verdict only if the user gave the time of a theft.
     pub(super) fn list(&self, computers: &[ComputerLock], since_ms: Option<i64>) -> Report {
         let (lang, mut footer) = (self.lang, Vec::new());
         for computer in computers.iter().filter(|computer| is_locked(computer)) {
@@ -77,7 +77,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Whether every keeper has the order.
+    /// Says whether every unlock server has received the order.
     pub(super) fn outcome(&self, computer: &ComputerLock, order: Order) -> String {
         let (lang, name, is_heard) = (self.lang, &computer.name, silent_keepers(computer).is_empty());
         match order {
@@ -89,17 +89,17 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Without the time of the theft, an ordinary power cut before it counts as an opening.
+    /// The verdict without a time of theft, in which the unlock after an earlier, ordinary power cut counts too.
     pub(super) fn verdict(&self, computer: &ComputerLock) -> Vec<String> {
         let mut lines = self.verdict_since(computer);
         lines.extend((computer.verdict() == LockVerdict::Opened).then(|| say!(self.lang, "lock-name-the-time")));
         lines
     }
 
-    /// Whether the computer was opened again, and the caveat if its disk may open without the network.
+    /// Says whether the server was unlocked again, with a caveat if its disk can be unlocked without the cluster.
     fn verdict_since(&self, computer: &ComputerLock) -> Vec<String> {
         let (lang, last_open) = (self.lang, self.zone.second(computer.last_open_ms, self.lang));
-        // Its successor may have the same name.
+        // A removed server shows its node id, because its successor may have the same name.
         let name = match computer.is_removed {
             true => format!("{} ({})", computer.name, computer.node_id),
             false => computer.name.clone(),
@@ -175,7 +175,7 @@ pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: L
     (!groups.is_empty()).then(|| say!(lang, "lock-states", groups = groups.join("; ")))
 }
 
-/// For JSON. `None` for an off-site node, which is never locked.
+/// Returns the lock's state for JSON. `None` for an off-site node, which is never locked.
 pub(crate) fn member_state(member: &Member) -> Option<&'static str> {
     member.keyed.then(|| state_key(state_of(member)))
 }

@@ -1,4 +1,4 @@
-//! Changes of members: tried first, shown, asked about, decided, and followed until they are so.
+//! Membership changes: each gets a dry run, is shown and confirmed, is committed, and is followed until it is complete.
 
 use super::{find, leader, rank};
 use crate::cmd::lock::Leaving;
@@ -21,11 +21,11 @@ use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Between two looks at what is done.
+/// The interval for polling a change's progress.
 const PAUSE: Duration = Duration::from_millis(300);
-/// Between two lines about the copying of files.
+/// The interval between progress lines while files are copied.
 const PROGRESS_EVERY: Duration = Duration::from_secs(2);
-/// Several elections with the slow timers.
+/// Long enough for several elections with the slow timers.
 const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Some nodes and a reason.
@@ -41,7 +41,7 @@ pub(crate) struct ChangeArgs {
     yes: bool,
 }
 
-/// Gives nodes a vote, or takes it.
+/// Promotes nodes to voters, or demotes them to learners.
 pub(super) async fn to(args: ChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (_, members) = leader(&cluster).await?;
@@ -63,14 +63,14 @@ pub(super) fn tell_plan(session: &Session, node: &NodeStanding, to: Standing) {
     session.out.note(&plan);
 }
 
-/// Asks the leader as if it were done, and tells what would come of it.
+/// Sends the change to the leader as a dry run, and prints its consequences.
 pub(super) async fn forecast(
     cluster: &Cluster,
     session: &Session,
     request: &ChangeMembersRequest,
 ) -> Result<ChangeMembersResponse, Failure> {
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    // The removal itself asks about the files.
+    // The dry run accepts a loss of files, because the removal asks about them separately.
     let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
     let would = send(cluster, leader, trial).await?;
     let removed = request.changes.iter().filter(|change| change.to() == Standing::Removed);
@@ -88,13 +88,13 @@ pub(super) async fn forecast(
     Ok(would)
 }
 
-/// The nodes on which others depend, once the members `removed` have left.
+/// Returns the relays on which other nodes would depend after the members `removed` have left.
 pub(super) async fn hubs(cluster: &Cluster, removed: &[u64]) -> Vec<Hub> {
     Status::merge(&status::ask(cluster).await).map(|status| status.hubs(removed)).unwrap_or_default()
 }
 
-/// Decides, and follows the steps until they are done or the patience is over.
-/// It revokes `keys` last, because a node that leaves may have to vote on its own removal.
+/// Commits the change, and follows its steps until they are done or the timeout expires.
+/// Revokes `keys` last, because a leaving node may have to vote on its own removal.
 pub(super) async fn decide(
     cluster: &Cluster,
     session: &Session,
@@ -112,7 +112,8 @@ pub(super) async fn decide(
     Ok(Exit::Done)
 }
 
-/// After a failure, the lead often moves twice: to any voter, and then to a preferred one. The request follows it.
+/// Sends the request, and follows the leader. After a failure, leadership often moves twice: to any voter, then to a preferred
+/// one.
 pub(super) async fn send(
     cluster: &Cluster,
     mut leader: AdminNode,
@@ -129,8 +130,8 @@ pub(super) async fn send(
     }
 }
 
-/// Waits until a leader knows this version and has no step left. It waits for the copying of files only if `keys` leave with that
-/// node. The timeout begins anew whenever a step advances.
+/// Waits until a leader has this layout version and no steps left. Waits for a node's files to be copied only if `keys` leave
+/// with that node. The timeout restarts whenever a step advances.
 pub(super) async fn follow(
     cluster: &Cluster,
     session: &Session,
@@ -139,7 +140,7 @@ pub(super) async fn follow(
 ) -> Result<GetMembersResponse, Failure> {
     let (mut advanced, mut told) = (Instant::now(), String::new());
     loop {
-        // The leader may be the one that goes: whoever leads next is asked then.
+        // The leader itself may be leaving, so each round looks up the current leader.
         if let Ok((_, mut members)) = leader(cluster).await
             && members.layout_version >= version
         {

@@ -32,7 +32,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 const ASK_EVERY: Duration = Duration::from_millis(300);
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
-/// After the confirmation, the machine may be silent this long.
+/// After the confirmation, the new server may be silent for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
 
 /// For a network of which no machine can be called.
@@ -45,13 +45,13 @@ pub(super) struct CallArgs {
 }
 
 impl CallArgs {
-    /// The peer address of the new machine, if the network is to call it.
+    /// Returns the new server's peer address, if the cluster is to connect to that server.
     pub(super) fn address(&self) -> Option<String> {
         Some(Ports { host: self.call.as_ref()?.to_string(), first: self.port.unwrap_or(Ports::FIRST) }.peer())
     }
 }
 
-/// What the machine joins as.
+/// Whether the server joins as an additional node or as a replacement.
 pub(super) enum Place {
     New { keyed: bool, country: Option<Country> },
     Of { old: Box<NodeStanding>, country: Option<Country>, reason: String, verdicts: Map<String, Value> },
@@ -66,7 +66,7 @@ struct Inviting<'a> {
     authority: &'a Authority,
     name: Slug,
     place: Place,
-    /// What [`Self::keep_open`] sends, and the latest answer to it.
+    /// The request that [`Self::keep_open`] sends, and the latest response to it.
     request: watch::Sender<InviteRequest>,
     answer: watch::Sender<InviteResponse>,
 }
@@ -160,7 +160,7 @@ impl Inviting<'_> {
         self.answer.subscribe().wait_for(condition).await.map(|answer| answer.clone()).unwrap_or_default()
     }
 
-    /// Returns the number of the new node once the machine has its certificate.
+    /// Returns the new node's id once its server has its certificate.
     async fn welcome(&self, lifetime: Duration) -> Result<u64, Failure> {
         let applicant = timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationOver)??;
         let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
@@ -190,7 +190,7 @@ impl Inviting<'_> {
         Ok(id)
     }
 
-    /// A person answers yes or no. A script writes the code that it read on the new machine.
+    /// Confirms the applicant. A person answers yes or no; a script writes the code that it read on the new server.
     async fn confirmed_applicant(&self) -> Result<Applicant, Failure> {
         let applicant = self.wait_for(|answer| answer.applicant.is_some()).await.applicant.unwrap_or_default();
         let (code, lang) = (
@@ -237,7 +237,7 @@ impl Inviting<'_> {
         made.map_err(Failure::of_order)
     }
 
-    /// Waits for the node, and fills the number of voters.
+    /// Waits until the node has caught up, then promotes learners until the cluster has the right number of voters.
     async fn settle(&self, node: u64) -> Result<GetMembersResponse, Failure> {
         let (leader, members) = self.caught_up(node).await?;
         if matches!(self.place, Place::Of { .. }) {
@@ -257,7 +257,7 @@ impl Inviting<'_> {
         Ok(self.caught_up(node).await?.1)
     }
 
-    /// Copying may take hours, so only silence ends the wait.
+    /// Waits until the node has caught up. Copying may take hours, so the wait times out only if the node is silent.
     async fn caught_up(&self, id: u64) -> Result<(AdminNode, GetMembersResponse), Failure> {
         let (mut heard, mut told, lang) = (Instant::now(), Instant::now(), self.session.out.lang);
         while heard.elapsed() < SILENCE_MAX {
@@ -289,7 +289,7 @@ impl Inviting<'_> {
     }
 }
 
-/// The node that a new machine can most likely call, and its number: the leader, unless others reach it only by a detour.
+/// Returns the node that a new server can most likely reach, and its id: the leader, unless its peers cannot call it directly.
 async fn most_callable(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64), Failure> {
     let status = leader.get_status().await?;
     let wanted = best_host(&status);
@@ -310,12 +310,12 @@ fn best_host(leader: &GetStatusResponse) -> u64 {
     let is_direct = |link: &v1::Link| !link.reverse && link.relay_node_id == 0;
     let is_callable = |node: u64| calls(node).next().is_some() && calls(node).all(is_direct);
     let callable = leader.members.iter().filter(|member| is_callable(member.node_id));
-    // A unit comes before the off-site machine, which is trusted with less.
+    // A unit is preferred to the off-site server, which is less trusted.
     let best = callable.max_by_key(|member| (member.node_id == leader.node_id, member.keyed));
     best.map_or(leader.node_id, |member| member.node_id)
 }
 
-/// Whether only machines of the same local network or VPN can call this peer address.
+/// Whether only servers in the same local network or VPN can reach this peer address.
 fn is_local(address: &str) -> bool {
     let ip = Ports::of_peer(address).and_then(|ports| ports.host.parse::<Ipv4Addr>().ok());
     ip.is_some_and(|ip| ip.is_private() || matches!(ip.octets(), [100, 64..=127, ..]))
@@ -329,7 +329,7 @@ fn show(
     session: &Session,
 ) -> Result<(), Failure> {
     let (out, until_ms) = (&session.out, when::now_ms().saturating_add_unsigned(lifetime.as_secs() * 1_000));
-    // The machine writes its own configuration, which says Brazil unless this flag names another country.
+    // The new server writes its own configuration, which says Brazil unless this flag names another country.
     let abroad = country.filter(|country| country.is_abroad()).map(|country| format!(" --country {country}"));
     let command = format!("plantaod join {invitation}{}", abroad.unwrap_or_default());
     out.remark(&say!(

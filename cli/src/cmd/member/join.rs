@@ -1,5 +1,5 @@
-//! Nodes that come: by themselves, or in the place of another. Each needs a token, which is shown once, on the standard
-//! output alone, and a command that somebody runs on the new computer.
+//! Adds nodes, as additional members or as replacements. Each node needs a token, which is shown once and only on standard
+//! output, and a command that somebody runs on the new server.
 
 use super::invite::{self, CallArgs, Place};
 use super::removal::{self, HasteArgs, RemoveArgs};
@@ -91,7 +91,7 @@ pub(crate) struct ReinitArgs {
     confirm: Option<String>,
 }
 
-/// A token for a node.
+/// Runs `member add`.
 pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name {
         let (_, members) = leader(&session.admin()?.0).await?;
@@ -122,20 +122,20 @@ fn question(session: &Session) -> Question {
     if session.may_ask() { Question::Ask } else { Question::Skip }
 }
 
-/// A learner, or a node that is still to come, takes the place of another.
+/// Runs `member replace`: a learner, or a node that has yet to join, replaces another node.
 pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (_, members) = leader(&cluster).await?;
     let old = find_to_remove(&members, &args.old)?;
     let with = args.with.as_ref().map(|with| find(&members, with)).transpose()?;
     if old.standing() == Standing::Leaving {
-        // Its successor has its place already, so a repeated command only follows the removal.
+        // The old node has already been replaced, so a repeated command only follows its removal.
         let ReplaceArgs { reason, haste, confirm, .. } = args;
         let node = old.node_id.to_string();
         return removal::remove(RemoveArgs { node, reason, allow_fewer_voters: false, haste, confirm }, session).await;
     }
     let Some(new) = with else {
-        // With --call, the new machine joins only if it can be called.
+        // With `--call`, the new server joins only if the cluster can connect to it.
         if args.call.address().is_none() {
             removal::refuse_hub(session, old).await?;
         } else {
@@ -169,7 +169,7 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
     change::decide(&cluster, session, request, &keys).await
 }
 
-/// `removal` takes the old node out once the new one has its place.
+/// Replaces a node by invitation. `removal` removes the old node once the new node has taken its place.
 async fn by_invitation(
     args: ReplaceArgs,
     old: &NodeStanding,
@@ -180,7 +180,7 @@ async fn by_invitation(
     let (lang, listed) = (session.out.lang, args.authority.listed());
     let keys = MachineKeys::find(session, vec![old.clone()], listed.as_ref()).await?;
     keys.announce(session);
-    // If the old node answers, this may be its machine, and no new key may stay behind on it.
+    // If the old node answers, this computer may be its server, and no new key may stay behind there.
     let is_exchanged = keys.include_own(session) && !is_reached(session, old.node_id).await?;
     let exchanged = access::managed(session).filter(|_| is_exchanged);
     match exchanged {
@@ -216,13 +216,13 @@ async fn by_invitation(
     until_unsealed(|_| old.keyed, session).await
 }
 
-/// Blocks the computer that is replaced, if it is locked.
+/// Blocks automatic unlocking of the replaced server, if it is locked.
 async fn block(session: &Session, old: &NodeStanding) -> Result<Leaving, Failure> {
     let (_, status) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
     Ok(Leaving::block(session, &status.members, &[old.node_id]).await)
 }
 
-/// Waits until the units that answer and are `meant` have the root key. A unit without it cannot work.
+/// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
 async fn until_unsealed(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
     let began = tokio::time::Instant::now();
     loop {
@@ -239,7 +239,7 @@ async fn until_unsealed(meant: impl Fn(&str) -> bool, session: &Session) -> Resu
     }
 }
 
-/// Asks the node itself: the leader may have heard it a moment before it was switched off.
+/// Asks the node itself, because the leader may have heard from it just before it was switched off.
 async fn is_reached(session: &Session, node: u64) -> Result<bool, Failure> {
     let (cluster, _) = session.admin()?;
     let asked = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
@@ -247,8 +247,8 @@ async fn is_reached(session: &Session, node: u64) -> Result<bool, Failure> {
     Ok(statuses.into_iter().flatten().flatten().any(|status| status.node_id == node))
 }
 
-/// The command ends before the new node comes. A machine that still works keeps its certificates until then, and so does the
-/// caller, who has more to do.
+/// Replaces a node by token. The command ends before the new node joins. An old server that still works keeps its certificates
+/// until then, and so does the caller, who has more steps to do.
 async fn by_token(args: ReplaceArgs, old: &NodeStanding, is_silent: bool, session: &Session) -> Result<Exit, Failure> {
     let keys = MachineKeys::find(session, vec![old.clone()], args.authority.listed().as_ref()).await?;
     let at_once = is_silent && !keys.include_own(session);
@@ -265,7 +265,7 @@ async fn by_token(args: ReplaceArgs, old: &NodeStanding, is_silent: bool, sessio
     Ok(Exit::Done)
 }
 
-/// A token for a node that takes the place of this one once it has caught up.
+/// Creates a token for a new node that replaces the named node once it has caught up.
 pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (leader, members) = leader(&cluster).await?;
@@ -287,7 +287,7 @@ pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, 
     Ok(Exit::Done)
 }
 
-/// The token and the command that spends it.
+/// Reports the token and the command that uses it.
 fn token(session: &Session, token: &str, not_after_ms: i64, members: &GetMembersResponse) -> Report {
     let lang = session.out.lang;
     let leader = members.nodes.iter().find(|node| node.node_id == members.leader_id);
@@ -311,7 +311,7 @@ fn token(session: &Session, token: &str, not_after_ms: i64, members: &GetMembers
     }
 }
 
-/// Somebody will paste it.
+/// Whether an address is safe inside a command that somebody will paste into a shell.
 pub(super) fn plain(address: &str) -> bool {
     address.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':' | '[' | ']'))
 }

@@ -1,5 +1,5 @@
-//! `plantao member`: who is a member, who votes, and how that changes. What is safe is decided by the cluster; here the plan is
-//! shown, asked about, sent to the leader, and followed until it is so.
+//! `plantao member`: shows and changes the members and the voters. The cluster decides which changes are safe. This module shows
+//! the plan, asks for confirmation, sends the change to the leader, and follows it until it is complete.
 //!
 //! ```text
 //! promote, demote, remove, replace ─► asked as a trial ─► plan, question ─► decided ─► steps, until they are done
@@ -28,7 +28,7 @@ use plantao_text::say;
 use std::collections::BTreeMap;
 use view::{Picture, View};
 
-/// A node answers if the leader heard it within this time.
+/// A node counts as reachable if the leader heard from it within this time.
 const ANSWERS_MS: u64 = 2_000;
 
 /// Who is a member.
@@ -68,7 +68,6 @@ pub(crate) struct ShowArgs {
     node: String,
 }
 
-/// Runs it.
 pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         MemberCommand::List(args) => {
@@ -121,14 +120,14 @@ async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure
         .ok_or(Failure::Connect { why })
 }
 
-/// The node that leads, and the members as it has them.
+/// Returns the leader and its view of the members.
 async fn leader(cluster: &Cluster) -> Result<(AdminNode, GetMembersResponse), Failure> {
     let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
     let members = leader.get_members().await?;
     Ok((leader, members))
 }
 
-/// A node by its name, its number, or the beginning of its name. Of nodes with one name the one that was not removed.
+/// Finds a node by name, id or name prefix. Among nodes with the same name, the node that was not removed wins.
 fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
     let number = text.parse::<u64>().ok();
     if let Some(node) = members.nodes.iter().find(|node| Some(node.node_id) == number) {
@@ -161,19 +160,19 @@ fn find_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a
     leaving.map_or_else(|| find(members, text), Ok)
 }
 
-/// Whether the leader has just heard this node.
+/// Whether the leader has recently heard from this node.
 fn answers(members: &GetMembersResponse, node: &NodeStanding) -> bool {
     node.node_id == members.leader_id || node.last_contact_ms.is_some_and(|silent| silent <= ANSWERS_MS)
 }
 
-/// A unit's node that is silent may hold provisional work that no other node has.
+/// Warns that a unit's unreachable node may hold provisional work that no other node has.
 fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
     if node.keyed && !answers(members, node) {
         session.advise(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
     }
 }
 
-/// The nodes of this name or number whose machines are gone: they were removed, or are silent.
+/// Returns the nodes with this name or id whose servers are gone: removed or unreachable.
 pub(crate) async fn gone(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
     let (_, members) = leader(&session.admin()?.0).await?;
     let found =
@@ -227,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_found_by_name_number_or_the_beginning_of_its_name() {
+    fn node_is_found_by_name_id_or_name_prefix() {
         let members = members();
         let number = |text: &str| find(&members, text).map(|node| node.node_id);
         assert_eq!(number("centro").unwrap(), 1);
@@ -239,9 +238,9 @@ mod tests {
         assert!(matches!(number(""), Err(Failure::NotFound { .. })));
     }
 
-    /// Two operators at once: a script must tell "wait" from "never like this".
+    /// When two operators act at once, a script must distinguish "retry later" from a permanent refusal.
     #[test]
-    fn each_refusal_of_members_has_its_exit_code() {
+    fn each_membership_refusal_has_its_exit_code() {
         for code in [1203, 1721, 1722, 1723, 2621, 2623, 2624, 2626] {
             assert_eq!(Exit::of_code(code), Exit::Refused, "{code}");
         }

@@ -1,4 +1,4 @@
-//! Removes a node. One that answers stays until other nodes have its files. The operator first sees which files rely on it.
+//! Removes a node. A reachable node stays until other nodes have its files. The operator first sees which files rely on the node.
 
 use super::change::{self, hubs};
 use super::{answers, find_to_remove, leader, warn_of_outbox};
@@ -115,7 +115,7 @@ pub(super) async fn leaving(session: &Session, node: &NodeStanding) -> Result<Ma
     Ok(keys)
 }
 
-/// No command would work any more once a hub has left.
+/// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
 pub(super) async fn refuse_hub(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
     if node.standing() != Standing::Leaving
         && hubs(&session.admin()?.0, &[]).await.iter().any(|hub| hub.name == node.name)

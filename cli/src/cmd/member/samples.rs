@@ -1,4 +1,4 @@
-//! Fixed answers: three members and a learner in good order, and a change that is half done.
+//! Fixed responses: three healthy members and a learner, and a membership change that is half done.
 
 use super::view::{Picture, View};
 use crate::golden::{MOMENT, zone};

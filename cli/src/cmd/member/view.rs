@@ -1,4 +1,4 @@
-//! How members look: tables for people, JSON for programs. Pure functions of the leader's answer.
+//! Members as tables and as JSON. These are pure functions of the leader's response.
 
 use super::rank;
 use crate::ids;
@@ -12,32 +12,28 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Entries that a healthy follower may lack at any moment.
 const BEHIND_ENTRIES: u64 = 200;
-/// A node that the leader has not heard for longer counts as lost: as in `status`.
+/// A node counts as lost if the leader has not heard from it for longer than this. `status` uses the same limit.
 const SILENT_MS: u64 = 5_000;
 
-/// A few entries can hold a whole import, so their age counts too.
+/// Checks the age of the missing entries as well as their number, because a few entries can hold a whole import.
 pub(super) fn is_up_to_date(node: &NodeStanding) -> bool {
     let is_recent = node.lag_ms.is_some_and(|age| age <= SILENT_MS);
     node.lag_entries.is_some_and(|lag| lag == 0 || (lag <= BEHIND_ENTRIES && is_recent))
 }
 
-/// How members are shown.
 pub(super) struct View<'a> {
-    /// In which language.
     pub(super) lang: Lang,
-    /// On which clock.
     pub(super) zone: &'a Zone,
-    /// What the context calls this network.
+    /// The context's name for this cluster.
     pub(super) label: &'a str,
-    /// Now.
     pub(super) now_ms: i64,
 }
 
-/// The members as one node has them, and what each node says of its version.
+/// One node's view of the members, and the version that each node reports.
 pub(super) struct Picture {
     pub(super) members: GetMembersResponse,
     pub(super) versions: BTreeMap<u64, String>,
-    /// How many nodes may fail by what the links allow, which may be fewer than the number of voters does.
+    /// How many nodes may fail given the links between them. This can be fewer than the number of voters allows.
     pub(super) spare_by_links: Option<usize>,
 }
 
@@ -94,7 +90,7 @@ fn standing_name(standing: Standing) -> &'static str {
 }
 
 impl Picture {
-    /// All members; those that were removed if wanted.
+    /// Lists the members. With `all`, removed nodes are included.
     pub(super) fn list(&self, view: &View<'_>, all: bool) -> Report {
         let shown = |node: &&NodeStanding| all || node.standing() != Standing::Removed || node.member;
         let nodes: Vec<&NodeStanding> = self.members.nodes.iter().filter(shown).collect();
@@ -119,7 +115,6 @@ impl Picture {
         Report { kind: "member_list", head: self.head(), items: Items::Many("members", items), table }
     }
 
-    /// One node.
     pub(super) fn one(&self, view: &View<'_>, id: u64) -> Report {
         let lang = view.lang;
         let node = self.members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
@@ -236,7 +231,7 @@ impl Picture {
         self.members.nodes.iter().filter(|node| node.voter).count()
     }
 
-    /// How many voters more may be lost now; `None`: only a leader knows who answers.
+    /// Returns how many more voters may fail. `None` without a leader, because only a leader knows which nodes answer.
     fn spare(&self) -> Option<usize> {
         let leader = self.members.leader_id;
         let answers = |node: &&NodeStanding| {
@@ -323,7 +318,7 @@ impl Picture {
         }
     }
 
-    /// What is still to be done with it, else how it is.
+    /// Returns the node's pending step, or else its state.
     fn state(&self, node: &NodeStanding, lang: Lang) -> (String, Tone) {
         if let Some(step) = self.members.steps.iter().find(|step| step.node_id == node.node_id) {
             let waits = text!("member-waits", to = rank(step.to()), waits = waits(step));

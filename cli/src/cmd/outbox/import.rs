@@ -4,7 +4,7 @@
 //! each *.request, by name ─► the node ─► taken, or there already
 //!                               └► needs a part ─► the same request with that file ─► …
 //! ```
-//! The files are sealed, and this tool opens none of them. It changes nothing in the directory.
+//! The files are encrypted, and the CLI decrypts none of them. The command changes nothing in the directory.
 
 use super::ask;
 use crate::exit::Exit;
@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 
 const REQUEST_BYTES_MAX: u64 = 128 << 10;
 const PART_BYTES_MAX: u64 = 2 << 20;
-/// The largest file has 2,048 chunks and a thumbnail. The rest is for a node that restarts meanwhile.
+/// The largest file has 2,048 chunks and a thumbnail. The factor of three allows for a node that restarts meanwhile.
 const PARTS_MAX: usize = 3 * 2_049;
 
 /// From where, and through whom.
@@ -35,7 +35,7 @@ pub(super) struct ImportArgs {
     node: Option<String>,
 }
 
-/// What became of the requests of a directory.
+/// The results for the requests of a directory.
 #[derive(Default)]
 pub(super) struct Tally {
     pub(super) taken: u32,
@@ -47,9 +47,9 @@ pub(super) struct Tally {
 
 /// Why a request was not imported.
 enum Stop {
-    /// The next request may do better.
+    /// Only this request failed, so the import continues.
     File(String),
-    /// No request would.
+    /// The node would fail every request, so the import stops.
     Node(Failure),
 }
 
@@ -72,7 +72,7 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
         bar.inc(1);
     }
     bar.finish_and_clear();
-    // What was done is told before the reason why the rest was not.
+    // Reports the imported requests before the error that stopped the rest.
     session.out.report(&view(lang, &name, &tally))?;
     if tally.taken + tally.already_waiting > 0 {
         session.advise(&say!(lang, "outbox-see-delivery", node = name));
@@ -84,7 +84,7 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     }
 }
 
-/// The requests of the directory, or else of its folder `outbox`, in the order in which they were made.
+/// Lists the requests in the directory, or else in its folder `outbox`, oldest first.
 fn find_requests(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
     let mut files =
         requests_in(directory).map_err(|source| Failure::ReadFile { path: directory.to_owned(), source })?;
@@ -116,7 +116,7 @@ fn requests_in(directory: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// The node of this name, or else the one that can deliver soonest.
+/// Returns the node with this name, or else the node that can deliver soonest.
 async fn choose(session: &Session, name: Option<&str>) -> Result<(AdminNode, String), Failure> {
     let rank = |state| match state {
         OutboxState::Ready => 0,
@@ -154,12 +154,12 @@ async fn send(node: &AdminNode, file: &Path) -> Result<ImportResult, Stop> {
     refused(Phrase("cli-node-asks-for-more-parts").local())
 }
 
-/// A node must not make this tool read anything but the parts beside a request.
+/// A node must not be able to make the CLI read anything but the parts beside a request.
 fn is_part_name(name: &str) -> bool {
     name.strip_suffix(".part").is_some_and(|stem| stem.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-'))
 }
 
-/// Only plain files: a link on a foreign disk could lead to a file of this computer.
+/// Reads only regular files, because a symlink on a foreign disk could point to a file of this computer.
 fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     if !fs::symlink_metadata(path)?.is_file() {
         return Err(io::Error::other(Phrase("cli-not-plain-file").local()));

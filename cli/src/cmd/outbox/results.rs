@@ -1,4 +1,4 @@
-//! `plantao outbox result`: what became of provisional requests. The exit code lets a script wait for the decision.
+//! `plantao outbox result`: the results of provisional requests. The exit code lets a script wait for the decision.
 
 use crate::cmd::image::text_or_null;
 use crate::exit::Exit;
@@ -19,7 +19,7 @@ pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Fail
     Ok(exit(&results))
 }
 
-/// A request that still waits comes first, so that a script can repeat the command until the code changes.
+/// A request that is still waiting takes precedence, so that a script can repeat the command until the exit code changes.
 fn exit(results: &[RequestResult]) -> Exit {
     let ranked = [
         (ResultState::Waiting, Exit::Provisional),
@@ -98,7 +98,7 @@ mod tests {
     use ResultState::{Confirmed, Discarded, Pending, Resolved, Unspecified, Waiting};
 
     #[test]
-    fn only_requests_that_all_took_effect_are_a_success() {
+    fn exit_code_is_0_only_if_every_request_took_effect() {
         let code = |states: &[ResultState]| {
             let result = |state: &ResultState| RequestResult { state: (*state).into(), ..RequestResult::default() };
             exit(&states.iter().map(result).collect::<Vec<_>>()).code()

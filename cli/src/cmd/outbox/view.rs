@@ -1,4 +1,4 @@
-//! How outboxes look: pure functions of messages, held by golden files.
+//! Outboxes as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::cmd::image::text_or_null;
 use crate::ids;
@@ -9,7 +9,6 @@ use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, Outb
 use plantao_text::{Lang, say, size};
 use serde_json::{Map, Value, json};
 
-/// How outboxes are shown.
 pub(super) struct Shown<'a> {
     pub(super) lang: Lang,
     pub(super) zone: &'a Zone,
@@ -131,7 +130,7 @@ impl Shown<'_> {
         }
     }
 
-    /// Why the node is in its state, and what to do.
+    /// Explains the node's state, and says what to do.
     fn advice(&self, outbox: &GetOutboxResponse) -> impl Iterator<Item = String> {
         let (lang, node) = (self.lang, &outbox.node_name);
         let since = self.zone.minute(outbox.cut_off_since_ms, lang);

@@ -1,4 +1,4 @@
-//! How pending items look: pure functions of messages, held by golden files.
+//! Pending items as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::cmd::agenda::{People, slot_value};
 use crate::cmd::image::text_or_null;
@@ -13,7 +13,7 @@ use plantao_proto::public::v1::{
 use plantao_text::{Lang, codes, say, size};
 use serde_json::{Map, Value, json};
 
-/// An item as the admin plane lists it, so that all roles get one list.
+/// Converts an item to the admin plane's summary, so that all roles get the same list.
 pub(super) fn summary(item: &Pending, unit: String) -> PendingSummary {
     PendingSummary {
         id: item.id.clone(),
@@ -67,7 +67,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
     }
 }
 
-/// `people.zone` is that of the item's unit.
+/// `people.zone` must be the time zone of the item's unit.
 pub(super) fn show(people: &People<'_>, item: &Pending, unit: String) -> Report {
     let (lang, summary) = (people.lang, summary(item, unit));
     let mut fields: Vec<(Phrase, String)> = vec![
@@ -105,7 +105,7 @@ fn lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
     say!(lang, "outbox-lost-period", from = zone.minute(from_ms, lang), to = zone.minute(to_ms, lang))
 }
 
-/// What the item means, and the commands that the caller may use on it.
+/// Explains the item, and lists the commands that the caller may use on it.
 fn advice(people: &People<'_>, item: &Pending) -> Vec<String> {
     let (lang, id) = (people.lang, ids::text(&item.id));
     let meaning = match item.topic() {

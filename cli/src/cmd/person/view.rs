@@ -13,7 +13,7 @@ use plantao_proto::public::v1::{Person, PersonState, Unit};
 use plantao_text::{Lang, say};
 use serde_json::{Map, Value, json};
 
-/// `token` is that of a new invitation for the only person in `people`.
+/// `token` belongs to a new invitation for the only person in `people`.
 pub(super) async fn report(
     people: &[Person],
     token: Option<String>,

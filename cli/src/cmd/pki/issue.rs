@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 const DAY_SECONDS: u64 = 86_400;
-/// Outlasts an election, and still lets an operator issue certificates while the network is down.
+/// Outlasts an election, and still lets an operator issue certificates while the cluster is down.
 const RECORD_TIME_MAX: Duration = Duration::from_secs(10);
 const REQUEST_BYTES_MAX: u64 = 16 << 10;
 
@@ -82,14 +82,14 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     Ok(())
 }
 
-/// Tells the network of a certificate that needs no lease, so that `pki list`, `pki revoke` and histories know its name.
-/// The certificate works without that.
+/// Records a certificate that needs no lease in the cluster, so that `pki list`, `pki revoke` and histories know its name. The
+/// certificate also works without this record.
 async fn record(issued: &IssuedRecord, session: &Session) -> bool {
     let Ok((network, _)) = session.admin() else { return false };
     matches!(tokio::time::timeout(RECORD_TIME_MAX, network.admit(issued.into())).await, Ok(Ok(())))
 }
 
-/// What to issue, and the name of its files.
+/// Returns the certificate request, and the name for its files.
 fn request(args: &IssueArgs, authority: &Authority) -> Result<(Request, Slug), Failure> {
     let cluster = authority.cluster().clone();
     let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {

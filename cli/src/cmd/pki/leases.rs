@@ -1,4 +1,4 @@
-//! Certificates as the network knows them: list, admit again, revoke. None of it needs the authority.
+//! Lists, readmits and revokes certificates by the cluster's own records. None of this needs the CA.
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -16,7 +16,7 @@ use plantao_text::{Lang, say};
 use serde_json::{Map, json};
 use std::collections::BTreeMap;
 
-/// `--due` shows what ends within this time.
+/// `--due` shows the certificates that expire within this many days.
 const DUE_DAYS: u32 = 10;
 const SERIAL_DIGITS_MIN: usize = 8;
 
@@ -43,7 +43,7 @@ pub(super) async fn list(only_due: bool, session: &Session) -> Result<Exit, Fail
 pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
     let (network, _) = session.admin()?;
     let mut found = find(&network, &args.whom).await?;
-    // The one that was used last, not every key that ever had this name.
+    // Admits only the most recently used certificate, not every key that ever had this name.
     found.sort_by_key(|known| (known.revoked_ms.is_none(), of(known).leased, known.lease_days_left));
     let lapsed: Vec<_> =
         found.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left == Some(0)).collect();
@@ -83,7 +83,7 @@ async fn show(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit, Fai
     session.list(&view(session.out.lang, &session.zone, all, &machines(&session.admin()?.0).await))
 }
 
-/// The name of the node on whose machine each identity is. Empty if no node answers.
+/// Maps each identity to the name of the node on whose server it is. Empty if no node answers.
 pub(super) async fn machines(network: &Cluster) -> BTreeMap<String, String> {
     let mut asked: FuturesUnordered<_> = network.admin_nodes().iter().map(AdminNode::get_members).collect();
     while let Some(answer) = asked.next().await {
@@ -120,7 +120,7 @@ pub(super) fn view(
                 Some(days) => ("valid", say!(lang, "install-lease-left", days)),
                 None => ("valid", say!(lang, "install-lease-valid")),
             };
-            // `setup` leaves one such certificate: it admitted the operator's leased one.
+            // `setup` leaves one unleased certificate behind, with which it admitted the operator's leased certificate.
             let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
             let told = if is_replaced { say!(lang, "install-lease-provisional", state = told) } else { told };
             let machine = machines.get(&identity);

@@ -1,4 +1,4 @@
-//! What an operator has made, and what stays valid after the revocation of that operator's own certificate.
+//! The certificates, invitations and proposals that an operator made, which stay valid after that operator's revocation.
 
 use super::leases;
 use crate::failure::Failure;
@@ -9,7 +9,8 @@ use plantao_proto::admin::v1::Certificate;
 use plantao_proto::public::v1::{self, RotationStage};
 use plantao_text::say;
 
-/// Names it, and ends it if the caller agrees. `--yes` alone ends nothing, because a script that revokes one certificate does not expect that.
+/// Lists what the revoked operators made, and cancels it if the caller agrees. `--yes` alone cancels nothing, because a script
+/// that revokes one certificate does not expect that.
 pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session: &Session) -> Result<(), Failure> {
     let who = |one: &Certificate| one.identity.parse::<Identity>().ok();
     let operators = Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.kind() == Some(Kind::Operator)));
@@ -20,7 +21,7 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
     session.out.line(&say!(lang, "change-steps-ended"));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
     let mut known = session.admin()?.0.certificates().await?;
-    // Nodes and pages make their own keys.
+    // Nodes and web apps generate their own keys, so the operator cannot have kept a copy.
     let is_portable = |who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web) && !operators.contains(&who);
     known.retain(|one| one.revoked_ms.is_none() && who(&leases::of(one)).is_some_and(is_portable));
     let [keys, unknown] = [&is_theirs as &dyn Fn(&[u8]) -> bool, &<[u8]>::is_empty]
@@ -64,7 +65,8 @@ pub(super) async fn settle(revoked: &[Certificate], ends: Option<bool>, session:
     if let Some(rotation) = rotation {
         calls.client().cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id: rotation.id }).await?;
     }
-    // A new link, which nobody gets, ends the former one. The person may have worked here for years.
+    // A reset invalidates the old link, and nobody gets the new one. The account stays, because the person may have worked here
+    // for years.
     for person in people.iter().filter_map(|person| plantao_client::Id::from_wire(&person.id).ok()) {
         calls.client().reset(person).await?;
     }

@@ -1,5 +1,5 @@
-//! The nodes as somebody sees them who renews, rotates or takes back: each node's own certificate, and whether this is a
-//! moment to touch any. What a node takes is the node's to check.
+//! The state of the nodes for a renewal, a rotation or a revocation: each node's certificate, and whether it is safe to change
+//! certificates. Each node validates what it is sent.
 
 use crate::exit::Exit;
 use crate::failure::{Failure, chain};
@@ -23,17 +23,17 @@ pub(super) struct Seen {
     pub(super) certificate: GetCertificateResponse,
 }
 
-/// All that the context names.
+/// All nodes that the context names.
 pub(super) struct Nodes {
-    /// What the network is called for the person at the terminal.
+    /// The cluster's name for the user.
     pub(super) label: String,
-    /// By number, each once.
+    /// Sorted by node id, without duplicates.
     pub(super) seen: Vec<Seen>,
-    /// Address or name, and why nothing was heard.
+    /// The address or name of each node that did not answer, and the reason.
     pub(super) silent: Vec<(String, String)>,
 }
 
-/// What one node did with what it was given.
+/// The result of installing something on one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Done {
     pub(super) node: String,
@@ -44,7 +44,7 @@ impl Nodes {
     /// Asks every node of the context.
     ///
     /// # Errors
-    /// No node answers, or one of another network than the authority's does.
+    /// No node answers, or a node belongs to another cluster than the CA's.
     pub(super) async fn look(session: &Session, authority: &Authority) -> Result<Self, Failure> {
         let (cluster, label) = session.admin()?;
         let asked = cluster.admin_nodes().iter().map(|admin| async move {
@@ -85,10 +85,10 @@ impl Nodes {
         Ok(Self { label, seen, silent })
     }
 
-    /// Whether certificates may be touched: every member answers and knows a leader.
+    /// Checks that certificates may be changed: every member answers and knows a leader.
     ///
     /// # Errors
-    /// [`Failure::NotNow`], with what is in the way.
+    /// [`Failure::NotNow`], with the obstacle.
     pub(super) fn calm(&self) -> Result<(), Failure> {
         if let Some((node, why)) = self.silent.first() {
             return Err(Failure::NotNow { why: format!("{node}: {why}") });
@@ -101,7 +101,7 @@ impl Nodes {
         }
     }
 
-    /// Gives every node the authority's bundle of roots.
+    /// Sends the CA's bundle of roots to every node.
     pub(super) async fn push_roots(&self, authority: &Authority) -> Vec<Done> {
         let roots_pem = authority.roots_pem();
         self.each(|one| async move {
@@ -111,7 +111,7 @@ impl Nodes {
         .await
     }
 
-    /// Gives every node these lists.
+    /// Sends these revocation lists to every node.
     pub(super) async fn push_lists(&self, pem: &str) -> Vec<Done> {
         self.each(|one| async move {
             let request = InstallRevocationsRequest { lists_pem: pem.to_owned() };
@@ -121,7 +121,7 @@ impl Nodes {
         .await
     }
 
-    /// One after the other, so that what goes wrong goes wrong on one node only; the silent ones are told as failed.
+    /// Works on one node at a time, so that a fault affects only one node. Unreachable nodes are reported as failed.
     async fn each<'a, F: Future<Output = Result<String, Failure>>>(
         &'a self,
         call: impl Fn(&'a Seen) -> F,
@@ -136,7 +136,7 @@ impl Nodes {
     }
 }
 
-/// What a failure says beyond its kind.
+/// Returns a failure's details, without the text for its kind.
 pub(super) fn why(failure: &Failure) -> String {
     match failure {
         Failure::Unavailable { why }
@@ -147,7 +147,7 @@ pub(super) fn why(failure: &Failure) -> String {
     }
 }
 
-/// The table of what the nodes did.
+/// Returns the table of each node's result.
 pub(super) fn done_view(kind: &'static str, head: Map<String, Value>, lang: Lang, done: &[Done]) -> Report {
     let items = done.iter().map(|one| {
         json!({
@@ -175,7 +175,7 @@ pub(super) fn done_view(kind: &'static str, head: Map<String, Value>, lang: Lang
     }
 }
 
-/// Shows what the nodes did; a node that did not is a failure of the whole.
+/// Prints each node's result. If any node failed, the whole command fails.
 pub(super) fn report(
     session: &Session,
     kind: &'static str,

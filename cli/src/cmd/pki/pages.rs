@@ -1,4 +1,4 @@
-//! The pages of the units during a change of the root. Each page calls its own node, which passes the messages.
+//! Updates the units' web apps during a root rotation. Each web app calls its own node, which passes the messages on.
 //!
 //! A web app runs as another user than its node, and has no admin port. So it calls `FollowRoot`, adopts its node's roots, and
 //! submits a certificate request when its own root differs. The CLI fetches the request with `ListPages` and answers with
@@ -19,11 +19,11 @@ use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
 
 const ASK_EVERY: Duration = Duration::from_millis(300);
-/// A page calls every two seconds. It needs two calls to confirm new roots, and four to confirm a new certificate.
+/// A web app polls every two seconds. It needs two calls to confirm new roots, and four to confirm a new certificate.
 const TRUST_TIME_MAX: Duration = Duration::from_secs(10);
 const RENEWAL_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// The pages that call the nodes that answer.
+/// Returns the web apps that are connected to the reachable nodes.
 async fn calling(nodes: &Nodes) -> Vec<(&Seen, CallingPage)> {
     let mut all = Vec::new();
     for one in &nodes.seen {
@@ -32,7 +32,7 @@ async fn calling(nodes: &Nodes) -> Vec<(&Seen, CallingPage)> {
     all
 }
 
-/// Waits until every page trusts `root`. Returns the names of the nodes whose page does not.
+/// Waits until every web app trusts `root`. Returns the names of the nodes whose web app does not.
 pub(super) async fn await_trust(
     nodes: &Nodes,
     authority: &Authority,
@@ -60,9 +60,9 @@ pub(super) async fn await_trust(
     }
 }
 
-/// The pages that call with a certificate under another root, and the authority's record of it.
+/// Returns the web apps whose certificate is under another root, each with the CA's record of that certificate.
 ///
-/// A thief of the old root can forge a page's certificate. Its fingerprint is in no record, so it is never renewed.
+/// A thief of the old root can forge a web app's certificate. Its fingerprint is in no record, so it is never renewed.
 pub(super) async fn under_old_root<'a>(
     nodes: &'a Nodes,
     authority: &Authority,
@@ -77,11 +77,11 @@ pub(super) async fn under_old_root<'a>(
     Ok(old.collect())
 }
 
-/// Gives each of those pages a certificate under the root that signs, and waits until it calls with it.
+/// Gives each web app under an old root a certificate under the signing root, and waits until the web app uses it.
 pub(super) async fn renew(session: &Session, nodes: &Nodes, authority: &Authority) -> Result<Vec<Done>, Failure> {
     let (until, root) = (Instant::now() + RENEWAL_TIME_MAX, authority.root());
     let name = |node: &Seen| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
-    // By the serial number of the old certificate.
+    // Keyed by the serial number of the old certificate.
     let mut done: BTreeMap<String, Done> = BTreeMap::new();
     loop {
         let mut old = under_old_root(nodes, authority, &root).await?;

@@ -1,11 +1,11 @@
-//! `plantao pki renew`: in files, as ever; and with `--nodes` over the admin plane, where each node makes its own key and
-//! this tool, which stands where the authority is kept, signs.
+//! `plantao pki renew`: renews certificates in files or, with `--nodes`, over the admin plane. There each node generates its own
+//! key, and the CLI signs on the computer that has the CA.
 //!
 //! ```text
 //! every member answers, a leader is known, the hour is right ─► for each node that is due:
 //!     look again ─► RequestCertificate ─► the authority signs ─► InstallCertificate ─► the node shows the new one
 //! ```
-//! One node after the other: what goes wrong goes wrong on one, and the rest keep what they have.
+//! Nodes are renewed one at a time, so that a fault affects one node and the rest keep their certificates.
 
 use super::nodes::{Done, Nodes, Seen, report, why};
 use super::{issued_view, parse};
@@ -47,7 +47,7 @@ pub(crate) struct RenewArgs {
     leased: bool,
 }
 
-/// Hours of a day, `[from, to)`; over midnight when `from` is the later one.
+/// A range of hours, `[from, to)`. It spans midnight if `from` is later than `to`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Window {
     from: String,
@@ -73,14 +73,13 @@ impl std::str::FromStr for Window {
 }
 
 impl Window {
-    /// Whether a minute of the day, as `02:30`, lies in it.
+    /// Whether a time of day, such as `02:30`, is inside the window.
     fn has(&self, minute: &str) -> bool {
         let (from, to) = (self.from.as_str(), self.to.as_str());
         if from < to { (from..to).contains(&minute) } else { minute >= from || minute < to }
     }
 }
 
-/// Runs it.
 pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Failure> {
     let authority = args.authority.open(session)?;
     let (Some(out), Some(name)) = (&args.out, &args.name) else {
@@ -133,7 +132,7 @@ async fn nodes(args: &RenewArgs, authority: &Authority, session: &Session) -> Re
     report(session, "renewal", Map::new(), &done)
 }
 
-/// Renews these nodes' certificates, one after the other, and stops at the first that is not renewed.
+/// Renews these nodes' certificates one at a time, and stops at the first failure.
 pub(super) async fn renew(session: &Session, authority: &Authority, due: &[&Seen], terms: Option<Terms>) -> Vec<Done> {
     let mut done: Vec<Done> = Vec::new();
     for one in due {
@@ -153,7 +152,7 @@ async fn renew_one(
     one: &Seen,
     terms: Option<Terms>,
 ) -> Result<String, Failure> {
-    // The node before may have fallen over its new certificate.
+    // The previous node may have failed because of its new certificate.
     Nodes::look(session, authority).await?.calm()?;
     let shown = one.admin.get_certificate(GetCertificateRequest {}).await?;
     let identity = parse("identity", &shown.identity)?;
@@ -165,7 +164,7 @@ async fn renew_one(
     };
     wanted.terms = terms.unwrap_or(wanted.terms);
     if wanted.names.is_empty() {
-        // Other gRPC libraries compare names.
+        // Adds the node's host name, because other gRPC libraries verify it.
         let own = one.status.members.iter().find(|member| member.node_id == one.status.node_id);
         wanted.names.extend(own.and_then(|member| Ports::of_peer(&member.peer_address)?.host.parse().ok()));
     }
@@ -181,7 +180,7 @@ async fn renew_one(
     Ok(session.zone.minute(installed.not_after_ms, session.out.lang))
 }
 
-/// Nodes that have a revocation list get a new one from half of its life on, and the newest when theirs is older.
+/// If the CA uses revocation lists, sends new lists when any node's list is outdated or past half of its lifetime.
 async fn refresh_lists(authority: &Authority, nodes: &Nodes, done: &mut Vec<Done>) -> Result<(), Failure> {
     if !authority.has_lists()? {
         return Ok(());
@@ -205,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_window_may_go_over_midnight() {
+    fn window_may_span_midnight() {
         let window = |text: &str| text.parse::<Window>();
         let night = window("02:00-05:00").unwrap();
         assert!(night.has("02:00") && night.has("04:59") && !night.has("05:00") && !night.has("14:00"));

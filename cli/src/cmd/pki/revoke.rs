@@ -1,4 +1,4 @@
-//! `plantao pki revoke` and `plantao pki crl`: taking certificates back, and the signed lists by which nodes know.
+//! `plantao pki revoke` and `plantao pki crl`: revokes certificates, and signs the revocation lists that nodes check.
 
 use super::leases;
 use super::nodes::{Nodes, report};
@@ -59,7 +59,6 @@ pub(crate) struct CrlArgs {
     days: u64,
 }
 
-/// Takes back.
 pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, Failure> {
     if args.machine {
         return revoke_machine(&args, session).await;
@@ -81,7 +80,8 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
         head.insert("revoked".to_owned(), revoked.iter().map(super::value).collect());
         let done = nodes.push_lists(&lists.pem).await;
         if nodes.seen.iter().any(|one| one.status.leader_id != 0) {
-            // For nodes that are away or join later. The list alone decides the result: it works without a majority.
+            // Also records the revocation in the cluster, for nodes that are down or join later. Only the list, which needs no
+            // majority, must succeed.
             let _ = session.admin()?.0.revoke(certificates.clone()).await;
             settle_legacy(&args, &certificates, session).await?;
         }
@@ -104,7 +104,7 @@ async fn revoke_in_network(args: &RevokeArgs, session: &Session) -> Result<Exit,
     session.list(&leases::view(session.out.lang, &session.zone, found, &machines))
 }
 
-/// The revocation has succeeded, and may have ended this very run's access. So only `--cascade` can fail the command.
+/// The revocation has succeeded, and may have ended this run's own access, so an error fails the command only with `--cascade`.
 async fn settle_legacy(args: &RevokeArgs, revoked: &[Certificate], session: &Session) -> Result<(), Failure> {
     let settled = super::legacy::settle(revoked, (args.cascade || args.yes).then_some(args.cascade), session).await;
     if settled.is_err() && !args.cascade {
@@ -140,7 +140,7 @@ fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Ses
     session.confirm(yes, &text!("cli-ask", label))
 }
 
-/// Signs new lists.
+/// Signs new revocation lists.
 pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failure> {
     let authority = args.authority.open(session)?;
     let lists = sign(&authority, args.days, session)?;
@@ -189,7 +189,7 @@ fn head_of(lists: &SignedLists) -> Map<String, serde_json::Value> {
     head
 }
 
-/// Whole or not at all: a node may be reading it.
+/// Replaces the file atomically, because a node may be reading it.
 pub(super) fn write(file: &std::path::Path, text: &str) -> Result<(), Failure> {
     let mut temporary = file.as_os_str().to_owned();
     temporary.push(".new");

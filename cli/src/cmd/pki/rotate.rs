@@ -1,5 +1,5 @@
-//! `plantao pki rotate-ca start|switch|finish`: another root for the network, without a moment in which somebody is
-//! refused. Each step checks that the one before is done everywhere, and may be repeated until it is.
+//! `plantao pki rotate-ca start|switch|finish`: replaces the cluster's root without ever refusing a valid caller. Each step
+//! checks that the previous step is complete everywhere, and is safe to repeat.
 //!
 //! ```text
 //! start   new root beside the old, the bundle of both on every node and page    (then: the bundle to people and programs)
@@ -58,7 +58,6 @@ pub(crate) struct FinishArgs {
     leave_behind: bool,
 }
 
-/// Runs one.
 pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         RotateCommand::Start(args) => start(&args, session).await,
@@ -82,7 +81,7 @@ async fn start(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
 
 async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut authority, nodes) = open(args, session).await?;
-    // Repeated after a switch that was cut in two, the root that signs is the new one already.
+    // If an interrupted switch is repeated, the signing root is already the new root.
     let root = authority.next_root().unwrap_or(authority.root());
     if let Some(one) = nodes.seen.iter().find(|one| !one.certificate.trusted_roots.iter().any(|known| is(known, &root)))
     {
@@ -115,7 +114,7 @@ async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
     let left = left(session, &nodes, &authority, &root).await?;
     name_left(session, &left);
     session.out.note(&text!("pki-switched", others = left.len()));
-    // Only a successor has records without a fingerprint, and `pki renew` finds a certificate by that.
+    // Only a successor CA has records without a fingerprint, and `pki renew` needs the fingerprint to find a certificate.
     let is_adopted = |record: &IssuedRecord| {
         record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
     };
@@ -174,7 +173,7 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// The authority, and the nodes in a moment in which they may be touched.
+/// Opens the CA, and returns it with the nodes if it is safe to change their certificates.
 async fn open(args: &StepArgs, session: &Session) -> Result<(Authority, Nodes), Failure> {
     let authority = args.authority.open(session)?;
     let nodes = Nodes::look(session, &authority).await?;
@@ -182,17 +181,17 @@ async fn open(args: &StepArgs, session: &Session) -> Result<(Authority, Nodes), 
     Ok((authority, nodes))
 }
 
-/// Lists of every root that is trusted now, where nodes have any.
+/// Sends the nodes a revocation list for every trusted root, if the CA uses such lists.
 async fn lists(authority: &Authority, nodes: &Nodes) -> Result<Vec<Done>, Failure> {
     if !authority.has_lists()? {
         return Ok(Vec::new());
     }
     let lists = authority.sign_lists(LIST_LIFETIME, SystemTime::now())?;
-    // A successor cannot sign for the lost root, and nodes keep that root's list while they trust it.
+    // A successor CA cannot sign for the lost root, and nodes keep that root's list while they trust it.
     Ok(if lists.without_key.is_empty() { nodes.push_lists(&lists.pem).await } else { Vec::new() })
 }
 
-/// This tool has to reach the nodes under their new certificates.
+/// Checks that the CLI trusts `root`, because it must reach the nodes under their new certificates.
 fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
     let ca = context::resolve(&session.global)?.context.ca;
     let pem = std::fs::read(&ca).map_err(|source| Failure::ReadFile { path: ca.clone(), source })?;
@@ -203,7 +202,7 @@ fn trusted_here(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
     Err(Failure::NotThisStep { why })
 }
 
-/// Gives the authority's roots to a context that `setup` made. The files of any other context are its owner's business.
+/// Copies the CA's roots into a context that `setup` created. The files of any other context are left to their owner.
 fn take_roots(session: &Session, authority: &Authority) -> Result<(), Failure> {
     if let Some(context) = access::managed(session) {
         super::revoke::write(&context.ca, authority.roots_pem())?;
@@ -240,7 +239,7 @@ async fn known(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
     Ok(session.admin()?.0.certificates().await?)
 }
 
-/// Who would lose access with the old root, as `pki revoke` takes their names.
+/// Returns the identities that would lose access with the old root, in the form that `pki revoke` accepts.
 async fn left(
     session: &Session,
     nodes: &Nodes,
@@ -249,7 +248,7 @@ async fn left(
 ) -> Result<Vec<String>, Failure> {
     let (issued, known) = (authority.list()?, known(session).await?);
     let mut left = not_renewed(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
-    // A certificate that was signed for a page helps only once the page uses it.
+    // A certificate that was signed for a web app counts only once the web app uses it.
     left.extend(pages::under_old_root(nodes, authority, root).await?.into_iter().map(|(.., record)| record.identity));
     let is_unique = |name: &str| left.iter().filter(|other| short(other) == name).count() == 1;
     Ok(left.iter().map(|one| if is_unique(short(one)) { short(one) } else { one.as_str() }.to_owned()).collect())
@@ -257,7 +256,7 @@ async fn left(
 
 /// The people and programs that have a working certificate, but none under `root`.
 ///
-/// Either side may have revoked one. The network may also know one that was signed with another copy of the authority.
+/// The CA or the cluster may have revoked a certificate. The cluster may also know certificates from another copy of the CA.
 fn not_renewed(issued: &[IssuedRecord], known: &[KnownCertificate], root: &str, now: i64) -> BTreeSet<String> {
     let rows = || known.iter().filter_map(|known| Some((known, known.certificate.as_ref()?)));
     let runs = |known: &KnownCertificate| known.revoked_ms.is_none() && known.lease_days_left != Some(0);
@@ -290,7 +289,8 @@ fn explain_operators(session: &Session, left: &[String]) {
     }
 }
 
-/// No node accepts them any more, so `pki list` must not call them valid. A caller who was left behind cannot do it.
+/// Revokes the old root's certificates, so that `pki list` does not show them as valid. A caller under the old root cannot do
+/// this.
 async fn revoke_old(session: &Session, authority: &Authority) -> Result<(), Failure> {
     let (issued, root) = (authority.list()?, Some(authority.root().to_string()));
     let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
@@ -318,7 +318,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_those_are_left_who_work_under_the_old_root_alone() {
+    fn only_identities_without_a_valid_certificate_under_the_new_root_are_left() {
         let record = |serial: &str, name: &str, root: &str, marks: &str| IssuedRecord {
             serial: serial.into(),
             identity: format!("spiffe://clinica/unit/rede/integration/{name}"),

@@ -1,4 +1,4 @@
-//! People and programs: whom a name means, and how lists show them.
+//! Finds people and programs by name, and shows them in lists.
 
 use super::view::toned;
 use crate::cluster::ClusterCalls;
@@ -10,12 +10,12 @@ use plantao_proto::public::v1::{KnownActor, ListActorsRequest};
 use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
-/// Former people and programs too.
+/// Lists all people and programs, including former ones.
 pub(super) async fn all(cluster: &ClusterCalls) -> Result<Vec<KnownActor>, Failure> {
     Ok(cluster.client().list_actors(ListActorsRequest { read: Some(cluster.read()) }).await?.actors)
 }
 
-/// By id, login or UNIT/ROLE/NAME. If none of these fits, by the bare name of a certificate.
+/// Finds an actor by id, login or `UNIT/ROLE/NAME`, or else by the bare name of a certificate.
 pub(super) fn find<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor, Failure> {
     let mut found: Vec<_> = actors.iter().filter(|one| one.login == text || ids::text(&one.id) == text).collect();
     if found.is_empty() {
@@ -43,7 +43,7 @@ pub(super) fn roles(lang: Lang, roles: &[String]) -> String {
     roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
 }
 
-/// Whom a list leaves out.
+/// Returns the footnotes that say which actors a list omits.
 pub(super) fn limits(lang: Lang, is_partial: bool) -> impl Iterator<Item = String> {
     is_partial
         .then(|| say!(lang, "privacy-only-own-units"))
@@ -98,7 +98,7 @@ mod tests {
     use crate::golden::id;
 
     #[test]
-    fn a_name_means_one_actor_or_is_refused() {
+    fn name_resolves_to_one_actor_or_is_refused() {
         let actor = |byte, login: &str| KnownActor {
             id: id(byte),
             login: login.into(),

@@ -1,4 +1,4 @@
-//! `plantao privacy due`: is anything due?
+//! `plantao privacy due`: lists the data protection duties that are due.
 
 use super::view::{day, if_set, toned};
 use crate::exit::Exit;
@@ -17,7 +17,7 @@ pub(super) async fn run(session: &Session) -> Result<Exit, Failure> {
     Ok(if desk.duties.iter().any(|duty| duty.due) { Exit::Degraded } else { Exit::Done })
 }
 
-/// Its key, its sentence, and the words after `plantao privacy` that deal with it.
+/// Returns a duty's JSON key, its sentence, and the `plantao privacy` subcommand that deals with it.
 fn describe(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
     let Duty { number, count, .. } = *duty;
     let show = format!("incident show {number}");

@@ -1,4 +1,5 @@
-//! `plantao privacy inventory`: the record of processing (LGPD art. 37). The network counts, and the officer states the rest.
+//! `plantao privacy inventory`: the record of processing (LGPD art. 37). The cluster supplies the counts, and the officer the
+//! rest.
 
 use super::view::{Change, SignedFiles, toned};
 use super::{actors, residency};
@@ -148,7 +149,7 @@ pub(super) const fn lock_word(state: LockState) -> &'static str {
     }
 }
 
-/// Its texts are sentences, so the table has one field on each line.
+/// The inventory's texts are sentences, so the table has one field on each line.
 pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
     let statement = inventory.statement.clone().unwrap_or_default();
     let stated = |text: &str| {

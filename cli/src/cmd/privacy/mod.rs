@@ -1,4 +1,4 @@
-//! `plantao privacy`: the data protection officer's desk, with one file for each subject. The node checks every right.
+//! `plantao privacy`: the data protection officer's commands, with one file for each subject. The node checks every permission.
 //! Erasure, retention and keys have commands of their own.
 
 mod actors;
@@ -54,7 +54,6 @@ enum PrivacyCommand {
     Review(review::ReviewArgs),
 }
 
-/// Runs one of them.
 pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Failure> {
     let running: LocalBoxFuture<'_, _> = match args.command.unwrap_or(PrivacyCommand::Due) {
         PrivacyCommand::Due => Box::pin(due::run(session)),

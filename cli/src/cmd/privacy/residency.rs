@@ -91,7 +91,7 @@ fn wire(place: &Residence) -> Place {
     if is_node(place) { Place::NodeId(place.node_id) } else { Place::CopyId(place.copy_id.clone()) }
 }
 
-/// Disks that take turns at one mount point have the same name, so only their ids tell them apart.
+/// Finds a node or a copy. Disks that alternate at one mount point have the same name, so only their ids distinguish them.
 fn find(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
     let has_id = |place: &Residence| id(place) == text || text.len() >= ID_DIGITS_MIN && id(place).starts_with(text);
     let has_name = |place: &Residence| place.name.trim_end_matches('/') == text.trim_end_matches('/');
@@ -124,7 +124,7 @@ pub(super) fn value(place: &Residence) -> Value {
     })
 }
 
-/// Its line in the inventory.
+/// Returns the row of a node or a copy in the inventory.
 pub(super) fn summary(lang: Lang, place: &Residence) -> Vec<Cell> {
     let state = state(lang, place);
     let parts: Vec<&str> =

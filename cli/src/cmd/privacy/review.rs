@@ -70,7 +70,7 @@ async fn read(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResp
 async fn sign(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let (remarks, lang) = (input::value(args.remarks.unwrap_or_default())?, session.out.lang);
     if !args.yes {
-        // A person signs what they have just seen.
+        // Shows the current list first, so that a person signs what they have just seen.
         let today = read(0, cluster).await?.actors;
         if session.may_ask() {
             session.out.line(actors::table(lang, &today).text(lang, session.out.style, false).trim_end());

@@ -1,4 +1,4 @@
-//! One clinic's desk, for the golden files. Texts that people type carry control characters.
+//! One clinic's privacy data, for the golden files. The texts that people type contain control characters.
 
 use super::incident::view::{self as incident, Draft};
 use super::view::{self, Change, SignedFiles};
@@ -16,7 +16,7 @@ const HOUR_MS: i64 = 3_600_000;
 
 type Sample = fn(Lang) -> Report;
 
-/// Each with the name of its golden file.
+/// All samples, each with the name of its golden file.
 pub(crate) const ALL: [(&str, Sample); 17] = [
     ("due", due_now),
     ("due-nothing", nothing_due),

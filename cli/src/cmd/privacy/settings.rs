@@ -1,4 +1,4 @@
-//! `plantao privacy settings`: the limits of alerts, and the calendar of deadlines.
+//! `plantao privacy settings`: the alert thresholds, and the calendar for deadlines.
 
 use super::view::day;
 use crate::cmd::erasure::view::yes_or_no;
@@ -71,7 +71,7 @@ impl SettingsArgs {
     }
 }
 
-/// `MM-DD` or `YYYY-MM-DD`, as the wire has it.
+/// Parses a holiday into its wire format, `MM-DD` or `YYYY-MM-DD`.
 fn holiday(text: &str) -> Result<String, &'static str> {
     let date = |text: &str| Date::strptime("%Y-%m-%d", when::birth_date(text)).ok();
     // In a leap year, every day of the calendar exists.
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_holiday_is_a_day_of_the_calendar_in_either_order() {
+    fn holiday_must_be_a_valid_date_in_either_field_order() {
         for (typed, sent) in [("25/01", "01-25"), ("01-25", "01-25"), ("29/02", "02-29"), ("09/02/2027", "2027-02-09")]
         {
             assert_eq!(holiday(typed).as_deref(), Ok(sent));

@@ -1,4 +1,4 @@
-//! What the views of the desk share: days, signed files, and the result of a write.
+//! Helpers that the privacy views share: dates, signed files, and the result of a write.
 
 use crate::cmd::drill::view::verify_with;
 use crate::failure::Failure;
@@ -10,12 +10,12 @@ use plantao_text::Lang;
 use serde_json::{Map, Value, json};
 use std::path::Path;
 
-/// A day of the wire as its reader writes it.
+/// Formats a date from the wire in the user's language.
 pub(super) fn day(lang: Lang, day: &str) -> String {
     when::birth_date_told(day, lang)
 }
 
-/// For a field in which 0 or the empty text means none.
+/// Returns `None` for a field's default value, such as 0 or the empty string.
 pub(super) fn if_set<T: Default + PartialEq>(value: T) -> Option<T> {
     (value != T::default()).then_some(value)
 }
@@ -24,7 +24,7 @@ pub(super) fn toned(text: impl Into<String>, tone: Tone) -> Cell {
     Cell { text: text.into(), tone }
 }
 
-/// The paths of a report, its signature and the network's key, if `--out` asked for them.
+/// The paths of a report, its signature and the cluster's key, if `--out` asked for them.
 pub(super) struct SignedFiles(pub(super) Option<[String; 3]>);
 
 impl SignedFiles {
@@ -41,17 +41,17 @@ impl SignedFiles {
         json!({ "report": report, "signature": signature, "public_key": key })
     }
 
-    /// The command that checks them.
+    /// Returns the command that verifies the signature.
     pub(super) fn advice(&self, lang: Lang) -> Option<String> {
         self.0.as_ref().map(|paths| verify_with(lang, paths))
     }
 }
 
-/// What a write did.
+/// The result of a write.
 pub(super) struct Change {
     /// Noun and verb, as `incident.open`.
     pub(super) action: &'static str,
-    /// Of the request, alert, incident or review.
+    /// The number of the request, alert, incident or review.
     pub(super) number: Option<u32>,
     pub(super) changed: bool,
 }
@@ -72,7 +72,7 @@ impl Change {
     }
 }
 
-/// A spreadsheet that was written to `file`.
+/// Reports a spreadsheet that was written to `file`.
 pub(super) fn sheet(lang: Lang, file: &str, rows: usize, advice: String) -> Report {
     let fields = vec![(Phrase("file"), file.into()), (Phrase("rows"), rows.to_string().into())];
     Report {

@@ -1,11 +1,11 @@
-//! The command line of `plantao computer`. A value that cannot be used is refused here, before the network is asked.
+//! The command line of `plantao computer`. Invalid values are refused here, before any request to the cluster.
 
 use crate::when;
 use clap::{Args, Subcommand, ValueEnum};
 use plantao_message::Phrase;
 
 const HOUR_MS: u64 = 3_600_000;
-/// The bounds of the network.
+/// These limits match the cluster's.
 const EVERY_MS_MAX: u64 = 366 * 24 * HOUR_MS;
 const QUOTA_BYTES_MIN: u64 = 1 << 20;
 
@@ -128,7 +128,7 @@ pub(crate) enum Os {
     Windows,
 }
 
-/// The network has the same rule. It also lets a name stand in a script without quotes.
+/// Validates a computer's name by the cluster's rule. A valid name also needs no quotes in a script.
 fn name(text: &str) -> Result<String, &'static str> {
     let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     let is_name = (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-');
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_and_times_are_held_to_the_bounds_of_the_network() {
+    fn sizes_and_durations_must_be_within_the_cluster_limits() {
         let sizes = ["1MiB", "100 GiB", "2t", "5GB", "2097152"].map(|text| quota_bytes(text).ok());
         assert_eq!(sizes, [1 << 20, 100 << 30, 2 << 40, 5_000_000_000, 2 << 20].map(Some));
         for text in ["", "100", "GiB", "1.5GiB", "-1GiB", "1MB", "99999999999TiB"] {

@@ -1,4 +1,4 @@
-//! Gets a computer's passwords from the network. A confirmation counts once, so all that can fail comes before it.
+//! Gets a computer's passwords from the cluster. A confirmation is valid once, so every step that can fail comes before it.
 //!
 //! ```text
 //! find the page ─► ask ─► a manager confirms (not in a trial) ─► renew an expired account ─► collect
@@ -15,10 +15,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// A page repeats its offer every 15 seconds, and every 3 seconds until its node has taken it.
+/// A web app repeats its offer every 15 seconds, and every 3 seconds until its node has accepted it.
 const PAGE_WAIT_MAX: Duration = Duration::from_secs(18);
 
-/// The unit whose page is wanted.
+/// The unit whose web app is wanted.
 #[derive(Clone, Copy)]
 pub(super) struct Unit<'a> {
     pub(super) id: &'a [u8],
@@ -31,7 +31,7 @@ impl<'a> Unit<'a> {
     }
 }
 
-/// The page of the node `via`, or else that of the unit.
+/// Finds the web app of the node `via`, or else the unit's web app.
 pub(super) async fn find_page(
     unit: Unit<'_>,
     via: Option<&str>,
@@ -62,14 +62,14 @@ fn choose<'a>(servers: &'a [RepositoryServer], unit: Unit<'_>, via: Option<&str>
     }
 }
 
-/// Replaces the password of the account.
+/// Replaces the password of a computer's account.
 pub(super) async fn renew(name: &str, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
     cluster.renew_account(&header(session)?, v1::RenewAccountRequest { header: None, name: name.into() }).await?;
     session.advise(&say!(session.out.lang, "computer-account-renewed", name));
     Ok(())
 }
 
-/// Asks, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
+/// Requests a handover, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
 pub(super) async fn obtain(
     (name, server): (&str, RepositoryServer),
     wait_ms: u64,
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_of_another_unit_is_used_only_when_it_is_named() {
+    fn web_app_of_another_unit_is_used_only_when_named() {
         let server = |(node, unit): (&str, &[u8])| RepositoryServer {
             node: node.into(),
             unit_id: unit.to_vec().into(),

@@ -1,4 +1,4 @@
-//! `plantao computer`: the clinic's other computers, which restic backs up into the network (docs/operations/computers.md).
+//! `plantao computer`: the clinic's other computers, which restic backs up into the cluster (docs/operations/computers.md).
 //!
 //! ```text
 //! add, renew, restore ─► handover (a manager confirms) ─► script (templates/) ─► the standard output
@@ -33,10 +33,9 @@ use view::Change;
 
 const QUOTA_BYTES_DEFAULT: u64 = 100 << 30;
 const EVERY_MS_DEFAULT: u64 = 24 * 3_600_000;
-/// The most that the network allows. A repair reads the header of every pack.
+/// The longest time that the cluster allows. A repair reads the header of every pack.
 const REPAIR_MS: u32 = 3_600_000;
 
-/// Runs one of them.
 pub(crate) async fn run(command: ProtectCommand, session: &Session) -> Result<Exit, Failure> {
     let run = Run { cluster: &session.operator_cluster()?, session };
     match command {
@@ -58,7 +57,7 @@ pub(crate) async fn run(command: ProtectCommand, session: &Session) -> Result<Ex
     }
 }
 
-/// The computers that make backups, for other commands.
+/// Lists the computers that make backups, for other commands.
 pub(crate) async fn in_use(cluster: &ClusterCalls) -> Result<Vec<Computer>, Failure> {
     let mut computers = cluster.computers().await?.computers;
     computers.retain(|computer| computer.state() != BackupState::Removed);
@@ -121,13 +120,13 @@ impl Run<'_> {
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
 
-    /// The old password ends at once, and not after the manager's answer: it may be in the wrong hands.
+    /// Invalidates the old password before the manager confirms, because it may be in the wrong hands.
     async fn renew(&self, name: &str, sources: &Sources, delivery: &Delivery) -> Result<Exit, Failure> {
         let (cluster, session) = (self.cluster, self.session);
         let (list, computer) = (script::list(sources, delivery.os)?, self.find(name).await?);
         let server = find_page(Unit::of(&computer), delivery.via.as_deref(), cluster, session).await?;
         handover::renew(name, cluster, session).await?;
-        // If this fails, the list names the computer only once its backup is late.
+        // If this fails, the to-do list names the computer only once its backup is late.
         let _ = super::todo::tick_off(&plantao_text::todo::renewal_id(name), session).await;
         let access = handover::obtain((name, server), delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
@@ -140,7 +139,7 @@ impl Run<'_> {
             return Err(Failure::NoBackup);
         }
         let server = find_page(Unit::of(&computer), delivery.via.as_deref(), cluster, session).await?;
-        // restic reads every index file, so one that has not left a lost unit would block the older snapshots too.
+        // restic reads every index file, so an index that exists only on a lost unit would block the older snapshots too.
         let is_stranded = delivery.via.is_some() && computer.waiting_bytes > 0;
         let as_of_ms = asked_ms.or(Some(computer.last_protected_ms).filter(|ms| is_stranded && *ms != 0));
         if computer.state() == BackupState::NeedsRepair {
@@ -170,7 +169,7 @@ impl Run<'_> {
     }
 
     async fn repair(&self, name: &str) -> Result<Exit, Failure> {
-        // The network itself says why it refuses a removed computer.
+        // For a removed computer, the cluster gives its own reason for the refusal.
         if !matches!(self.find(name).await?.state(), BackupState::NeedsRepair | BackupState::Removed) {
             return Err(Failure::NoRepairNeeded);
         }
@@ -184,7 +183,7 @@ impl Run<'_> {
         self.report(name, change).await
     }
 
-    /// The first round also ends the time in which restic may delete, so the rounds come to an end.
+    /// Restores deleted files in rounds. The first round also ends restic's permission to delete, so the loop terminates.
     async fn undelete(&self, name: &str, since: Option<&str>) -> Result<Exit, Failure> {
         let session = self.session;
         let since_ms = since.map(|text| session.zone.ago(text)).transpose()?.unwrap_or(0);
@@ -256,7 +255,7 @@ impl Run<'_> {
     }
 }
 
-/// A shell creates the file of `> script.sh` readable for everybody. A file system without modes keeps it so.
+/// A shell creates the file of `> script.sh` readable by everybody. On a file system without permissions it stays so.
 fn make_output_private() {
     let output = std::io::stdout().as_fd().try_clone_to_owned().map(std::fs::File::from);
     if let Ok(file) = output

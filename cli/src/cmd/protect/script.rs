@@ -1,4 +1,4 @@
-//! Fills in the scripts of `templates/`. There `{{português|English}}` is a text in both languages, and `@KEY@` a value.
+//! Fills in the scripts of `templates/`. In a template, `{{português|English}}` is a text in both languages, and `@KEY@` a value.
 //!
 //! Users' paths and names never become code. Each is one line of a list, which the script holds in a literal block and reads
 //! as data. Every other value is limited to characters that need no quoting.
@@ -14,17 +14,17 @@ use plantao_text::Lang;
 const DAY_MINUTES: u64 = 24 * 60;
 /// After the last patient, and before most computers are switched off for the night. A missed run follows the next start.
 const EVENING: &str = "20:00";
-/// Windows PowerShell reads a file without it in the computer's code page, which would change every path with an accent.
+/// Without a BOM, Windows PowerShell reads a file in the computer's code page, which would change every path with an accent.
 const BYTE_ORDER_MARK: char = '\u{feff}';
-/// A backup that fails is started so often.
+/// The most attempts that a failing backup gets.
 const STARTS_MAX: u64 = 6;
 const PAUSE_SECONDS_MAX: u64 = 10 * 60;
-/// Shorter than a working day, so that the failures of a morning do not use up the starts of the evening.
+/// Shorter than a working day, so that the failures of a morning do not use up the attempts of the evening.
 const STARTS_WINDOW_SECONDS_MAX: u64 = 8 * 3_600;
 
 /// The snapshots that a restore offers, by restic's ids.
 pub(super) struct Choice {
-    /// Empty if none is complete.
+    /// Empty if no snapshot is complete.
     pub(super) complete: String,
     pub(super) newer_incomplete: Vec<String>,
 }
@@ -36,12 +36,12 @@ impl Choice {
     }
 }
 
-/// As restic shows it.
+/// Returns a snapshot's id as restic shows it.
 pub(super) fn short_id(snapshot: &ComputerSnapshot) -> String {
     hex(snapshot.id.get(..4).unwrap_or_default())
 }
 
-/// What restic needs to open the repository of a computer.
+/// The address and secrets that restic needs to open a computer's repository.
 pub(super) struct Access {
     pub(super) computer: String,
     pub(super) server: RepositoryServer,
@@ -51,7 +51,7 @@ pub(super) struct Access {
 }
 
 impl Access {
-    /// As restic takes it, with the password of the account.
+    /// Returns the repository's URL for restic, including the account's password.
     pub(super) fn repository(&self) -> String {
         let Self { computer, server, secrets, as_of_ms } = self;
         let time = as_of_ms.map(|ms| format!("at/{ms}/")).unwrap_or_default();
@@ -72,7 +72,7 @@ impl Access {
         as_file(os, self.render(installer, lang, &[&more[..], &repeats].concat()))
     }
 
-    /// The script that brings a backup back.
+    /// The script that restores a backup.
     pub(super) fn restorer(&self, (os, lang): (Os, Lang), choice: &Choice) -> String {
         let template = match os {
             Os::Linux => include_str!("templates/restore.sh"),
@@ -97,7 +97,7 @@ impl Access {
     }
 }
 
-/// A page chooses its own address and certificate, and root will run the script that holds them.
+/// Validates a web app's address and certificate. The web app chooses both, and root will run the script that contains them.
 pub(super) fn check_server(server: &RepositoryServer) -> Result<(), Failure> {
     if !server.address.is_empty() && is_made_of(&server.address, ".-_:[]") && is_made_of(&server.ca_pem, "+/=- \r\n") {
         return Ok(());
@@ -116,7 +116,7 @@ fn is_made_of(text: &str, signs: &str) -> bool {
     text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
 }
 
-/// One line for each source. It begins with its kind, so no line can end the block that holds the list.
+/// Returns one line for each source. Each line begins with its kind, so no line can end the block that holds the list.
 pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
     let Sources { folder, postgres, mariadb, firebird, sqlite, omit } = sources;
     if !omit.is_empty() && folder.is_empty() {
@@ -146,11 +146,11 @@ pub(super) fn list(sources: &Sources, os: Os) -> Result<String, Failure> {
 fn objection(kind: &str, name: &str, os: Os) -> Option<&'static str> {
     let is_whole_on_windows =
         matches!(name.as_bytes(), [b'A'..=b'Z' | b'a'..=b'z', b':', b'\\' | b'/', ..] | [b'\\', b'\\', _, ..]);
-    // pg_dump would take it as a connection string, and show its password to every user of the computer.
+    // `pg_dump` would take such a name as a connection string, and show its password to every user of the computer.
     let is_connection = kind == "postgres" && (name.contains('=') || name.contains("://"));
     Some(match (kind, os) {
         _ if name.trim().is_empty() || escape::shown(name) != name => Phrase("cli-empty-or-line-break").local(),
-        // Windows PowerShell does not escape it in the arguments of a program.
+        // Windows PowerShell does not escape a double quote in the arguments of a program.
         (_, Os::Windows) if name.contains('"') => Phrase("cli-on-windows-cannot-double-quote").local(),
         ("folder" | "omit", Os::Linux) if !name.starts_with('/') => Phrase("cli-folder-on-linux-needs-whole").local(),
         ("sqlite", Os::Windows) => Phrase("cli-on-windows").local(),
@@ -161,8 +161,8 @@ fn objection(kind: &str, name: &str, os: Os) -> Option<&'static str> {
     })
 }
 
-/// For systemd's `OnCalendar` and for `New-ScheduledTaskTrigger`. Only a calendar catches up on a missed run, so the period is
-/// shortened to one that divides an hour or a day, to a day, or to a week.
+/// Returns the schedules for systemd's `OnCalendar` and for `New-ScheduledTaskTrigger`. Only a calendar schedule catches up on a
+/// missed run, so the period is rounded down to a divisor of an hour or a day, to a day, or to a week.
 fn schedule(every_ms: u64) -> (String, String) {
     let dividing = |whole: u64, most: u64| (1..=most).rev().find(|part| whole.is_multiple_of(*part)).unwrap_or(1);
     let repeated = |minutes: u64| format!("-Once -At '00:00' -RepetitionInterval (New-TimeSpan -Minutes {minutes})");
@@ -177,8 +177,8 @@ fn schedule(every_ms: u64) -> (String, String) {
     }
 }
 
-/// The starts that a failing backup gets, the seconds between two, and the seconds for which they count. All of them fit into
-/// half a period, so that the next period begins afresh.
+/// Returns the attempts for a failing backup, the seconds between attempts, and the window in which attempts are counted. The
+/// window is at most half a period, so that the next period begins afresh.
 fn repeats(every_ms: u64) -> [u64; 3] {
     let half_period = if every_ms == 0 { u64::MAX } else { (every_ms / 2_000).max(30) };
     let window = half_period.min(STARTS_WINDOW_SECONDS_MAX);
@@ -202,7 +202,7 @@ fn in_language(template: &str, lang: Lang) -> String {
     })
 }
 
-/// In one pass, so that a path with `@PASSWORD@` in it stays that path.
+/// Substitutes in one pass, so that a path that contains `@PASSWORD@` stays unchanged.
 fn fill(template: &str, values: &[(&str, &str)]) -> String {
     let (mut text, mut rest) = (String::new(), template);
     while let Some((before, after)) = rest.split_once('@') {
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn no_mark_of_a_template_is_left_in_a_script() {
+    fn no_template_placeholder_is_left_in_a_script() {
         for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
             for script in [access().installer(form, "", 0), access().restorer(form, &Choice::of(&Default::default()))] {
                 let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_script_cannot_hold_is_refused() {
+    fn values_that_a_script_cannot_hold_are_refused() {
         for path in ["", "exames", "C:\\Exames", "/a\nEND_OF_SOURCES", "/a\r", "/a\u{2028}"] {
             assert!(folder(path, Os::Linux).is_err(), "{path:?}");
         }
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn backups_run_at_least_as_often_as_the_network_expects() {
+    fn backups_run_at_least_as_often_as_the_cluster_expects() {
         let calendars = [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| schedule(minutes * 60_000).0);
         assert_eq!(calendars, ["20:00", "*:0/20", "0/1:00", "0/6:00", "20:00", "20:00", "Fri 20:00"]);
         assert_eq!(schedule(1_000).0, "*:0/1");

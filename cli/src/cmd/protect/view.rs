@@ -13,7 +13,7 @@ use serde_json::{Map, Value, json};
 
 const DAY_MS: i64 = 24 * 3_600_000;
 
-/// What a command did to a computer.
+/// The change that a command made to a computer.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Change {
     Set { is_changed: bool, has_other_period: bool },
@@ -60,7 +60,7 @@ pub(super) fn changed(reader: &Reader<'_>, computer: &Computer, change: Change) 
                 say!(lang, "computer-try-policy"),
                 command(&format!("restic forget {policy} --dry-run")),
                 say!(lang, "computer-then-prune"),
-                // With `forget --prune`, restic may prune the data of a snapshot that the network did not let it delete.
+                // With `forget --prune`, restic may prune the data of a snapshot that the cluster did not let it delete.
                 command(&format!("restic forget {policy}")),
                 command("restic prune"),
                 say!(lang, "computer-on-windows", linux = program, windows = on_windows),
@@ -103,9 +103,9 @@ pub(super) fn changed(reader: &Reader<'_>, computer: &Computer, change: Change) 
     Report { kind: "computer_change", head, items: Items::One("computer", value(computer)), table }
 }
 
-/// Every backup of a month, then fewer. Each rule counts time and not snapshots, so fake snapshots push out no recent one.
-/// restic counts from its newest snapshot, so the month grows until it includes the last protected one. Without the grouping,
-/// the snapshots of an earlier list of folders would never age.
+/// Returns restic's retention policy: every backup of a month, then fewer. Each rule counts time and not snapshots, so fake
+/// snapshots cannot push out a recent one. restic counts from its newest snapshot, so the month is extended to include the last
+/// protected snapshot. Without the grouping option, the snapshots of an earlier list of folders would never expire.
 fn policy(computer: &Computer) -> String {
     let behind_ms =
         if computer.last_protected_ms == 0 { 0 } else { computer.last_backup_ms - computer.last_protected_ms };
@@ -113,7 +113,7 @@ fn policy(computer: &Computer) -> String {
     format!("--group-by host --keep-within {days}d --keep-within-weekly 6m --keep-within-monthly 2y")
 }
 
-/// Which snapshot the script of a restore takes, and which it passes over.
+/// Says which snapshot the restore script takes, and which it skips.
 pub(super) fn choice(reader: &Reader<'_>, found: &ListSnapshotsResponse) -> Vec<String> {
     let lang = reader.lang;
     let taken = match &found.last_complete {
@@ -128,7 +128,7 @@ pub(super) fn choice(reader: &Reader<'_>, found: &ListSnapshotsResponse) -> Vec<
         .collect()
 }
 
-/// Only for programs: people get the script itself.
+/// The JSON report for programs. People get the script itself.
 pub(super) fn access(access: &Access, script: &str, choice: Option<&Choice>) -> Report {
     let head = [
         ("computer", json!(access.computer)),

@@ -1,5 +1,5 @@
-//! `plantao quorum recover`: a survivor that runs goes on alone. Whether it may is checked by that node, which asks the others
-//! itself; here what may be lost is shown, confirmed with the network's name, and followed until the node is back.
+//! `plantao quorum recover`: a running survivor continues without the lost majority. That node asks its peers and decides whether
+//! it may. The CLI shows what may be lost, has the user type the cluster's name, and waits until the node is back.
 
 use crate::cmd::status::{self, Status};
 use crate::exit::Exit;
@@ -16,7 +16,7 @@ use serde_json::{Map, json};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Between two looks at the node.
+/// The interval for polling the node.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Who goes on, and why.
@@ -34,7 +34,6 @@ pub(crate) struct RecoverArgs {
     confirm: Option<String>,
 }
 
-/// Runs it.
 pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin()?;
     let (node, before) = find(Session::nodes(&cluster), &args.keep).await?;
@@ -63,7 +62,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
     session.confirm_name(args.confirm.as_deref(), Named::Network, &before.cluster_name, &label)?;
     let done = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
         Ok(done) => done,
-        // The node may have stopped before its answer was here: its incarnation tells.
+        // The node may have stopped before its response arrived. Its incarnation will show whether it recovered.
         Err(error) if error.code().is_none() => would,
         Err(error) => return Err(Failure::of_order(error)),
     };
@@ -74,7 +73,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
     Ok(Exit::Done)
 }
 
-/// Units behind a lost hub may be running with confirmed writes of their own, which a recovery would discard.
+/// Units behind a lost relay may still be running with acknowledged writes of their own, which a recovery would discard.
 async fn refuse_for_lost_hub(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
     let known = crate::context::resolve(&session.global)?.context.nodes;
     let Some(hub) = Status::merge(&status::ask(cluster).await).and_then(|status| status.lost_hub(&known)) else {
@@ -85,7 +84,7 @@ async fn refuse_for_lost_hub(cluster: &Cluster, session: &Session) -> Result<(),
     Err(Failure::BadValue { field: "--keep", why: why.to_owned() })
 }
 
-/// The node of that name or number, and what it says of itself. It must answer: nobody else can do it for it.
+/// Returns the node with this name or id, and its status. The node must answer, because no other node can recover for it.
 async fn find(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStatusResponse), Failure> {
     let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
     let mut found = nodes.into_iter().zip(asked).filter_map(|(node, answer)| Some((node, answer.ok()?)));
@@ -94,7 +93,7 @@ async fn find(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStat
     found.find(|(_, status)| is_it(status)).ok_or_else(not_there)
 }
 
-/// Until it leads in the new incarnation.
+/// Waits until the node is the leader in the new incarnation.
 async fn follow(node: &AdminNode, incarnation: u32, session: &Session) -> Result<(), Failure> {
     let deadline = Instant::now() + Duration::from_secs(session.global.timeout);
     loop {
@@ -151,7 +150,7 @@ fn report(lang: Lang, node: &GetStatusResponse, told: &RecoverQuorumResponse, do
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples {
-    //! One of three survives.
+    //! Fixed responses for golden files: one of three nodes survives.
     use super::*;
     use crate::golden::MOMENT;
     use plantao_proto::admin::v1::recover_quorum_response::Voice;

@@ -1,5 +1,5 @@
-//! `plantao undo plan|apply`: undo. What goes back, and in which order, is decided by the node; here it is asked for, shown,
-//! confirmed and followed.
+//! `plantao undo plan|apply`. The node decides what is restored, and in which order. This module requests the plan, shows it,
+//! asks for confirmation, and follows the progress.
 
 mod scope;
 pub(crate) mod view;
@@ -21,7 +21,7 @@ use plantao_text::say;
 use scope::ScopeArgs;
 use view::Shown;
 
-/// Digits of a plan's number in a command: enough to tell two plans apart.
+/// Digits of a plan's number in a command: enough to distinguish two plans.
 const PLAN_DIGITS: usize = 8;
 
 /// Undo.
@@ -51,7 +51,6 @@ fn plan_number(text: &str) -> Result<String, &'static str> {
     if is_one { Ok(text.to_lowercase()) } else { Err("8 to 64 hexadecimal digits") }
 }
 
-/// Runs one of them.
 pub(crate) async fn run(command: RestoreCommand, session: &Session) -> Result<Exit, Failure> {
     let ended = match command {
         RestoreCommand::Plan(args) => plan(&args, session).await,
@@ -83,7 +82,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
         return Ok(shown.exit());
     }
     if !args.yes && !session.out.quiet {
-        // Who has the plan's number has seen the plan.
+        // A user who gives the plan's number has already seen the plan, so a summary is enough.
         let table = shown.question(&people, args.plan.is_none());
         let wide = session.out.format == Format::Wide;
         session.out.line(table.text(session.out.lang, session.out.style, wide).trim_end());
@@ -98,7 +97,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
         at_ms: shown.asked.at_ms,
         reason: args.reason,
         restore_id: Id::random().map_err(|error| Failure::Work { why: chain(&error) })?.to_wire(),
-        // Who was neither asked nor named a plan wants the scope back, whatever changed a moment ago.
+        // With `--yes` and no `--plan`, the user wants the scope restored even if the plan has just changed.
         plan_digest: if args.yes && args.plan.is_none() {
             Default::default()
         } else {

@@ -1,4 +1,4 @@
-//! What is to be undone, as people type it.
+//! The scope of an undo, as people type it on the command line.
 
 use crate::cluster::ClusterCalls;
 use crate::escape::shell_word;
@@ -52,7 +52,7 @@ struct Of {
     changed_by: Option<String>,
 }
 
-/// A command line as the network understands it.
+/// The scope with its names and times resolved.
 #[derive(Debug)]
 pub(super) struct Asked {
     pub(super) scope: RestoreScope,
@@ -68,13 +68,13 @@ impl ScopeArgs {
         self.at.as_deref().or(self.since.as_deref()).expect("clap requires one of them")
     }
 
-    /// Refuses a mistyped time, which needs no network.
+    /// Refuses a mistyped time before contacting the cluster.
     pub(super) fn check_times(&self, zone: &Zone) -> Result<(), Failure> {
         self.of.day.as_deref().map(|day| zone.day(day)).transpose()?;
         zone.parse(self.time()).map(drop)
     }
 
-    /// Asks the network what the names mean, and reads the times in the zone of the unit that they lead to.
+    /// Has the cluster resolve the names, and parses the times in the time zone of the unit that the names belong to.
     pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<Asked, Failure> {
         let (mut scope, name) = (self.objects(cluster).await?, self.of.changed_by.as_deref());
         let request =
@@ -128,7 +128,7 @@ impl ScopeArgs {
         })
     }
 
-    /// The command that undoes the same, without its reason.
+    /// Returns the command that undoes the same scope, without its reason.
     pub(super) fn command(&self, global: &Global) -> String {
         let of = &self.of;
         let module = of.module.and_then(|module| Some(module.to_possible_value()?.get_name().to_owned()));

@@ -17,12 +17,12 @@ use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// What came back so far.
+/// The counts of the items that have been restored so far.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Done(Counts);
 
 impl Done {
-    /// How many these are.
+    /// Counts a batch of restored items, and returns its size.
     pub(super) fn add(&mut self, restored: &Restored) -> u64 {
         let count = restored.ids.len() as u64;
         add(&mut self.0, restored.module(), count);
@@ -39,16 +39,16 @@ fn add(counts: &mut Counts, module: Module, count: u64) {
     }
 }
 
-/// A plan, and what was asked for.
+/// A plan, and the request that produced it.
 #[derive(Debug)]
 pub(super) struct Shown {
     pub(super) asked: Asked,
     pub(super) plan: RestorePlan,
-    /// The command that applies it, without its reason.
+    /// The command that applies the plan, without its reason.
     pub(super) command: String,
 }
 
-/// Things of each kind.
+/// The number of items of each kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 struct Counts {
     appointments: u64,
@@ -57,7 +57,7 @@ struct Counts {
 }
 
 impl Counts {
-    /// Such as "357 appointments, 3 patients and 1 record".
+    /// Returns a text such as "357 appointments, 3 patients and 1 record".
     fn text(self) -> Text {
         let counted = [
             (self.appointments > 0).then(|| text!("undo-appointments", count = self.appointments)),
@@ -74,7 +74,7 @@ impl Counts {
 }
 
 impl Shown {
-    /// Whether all that was asked for is as it was: what was made since stays in any case.
+    /// Succeeds if the whole scope is restored. Items that were created later always stay, and do not count as failures.
     pub(super) fn exit(&self) -> Exit {
         let stays = |item: &RestoreItem| item.obstacle() == RestoreObstacle::MadeSince;
         let is_whole = self.plan.items.iter().all(stays) && self.plan.summary.denied.is_empty();
@@ -89,7 +89,7 @@ impl Shown {
         item.action() != RestoreAction::Leave
     }
 
-    /// `undo plan`.
+    /// The report of `undo plan`.
     pub(super) fn plan_report(&self, people: &People<'_>) -> Report {
         let mut footer = self.would_do(people.lang);
         if self.plan.items.iter().any(|item| Self::is_to_do(&item)) {
@@ -100,13 +100,13 @@ impl Shown {
         self.report("restore_plan", None, people, footer)
     }
 
-    /// Before a confirmation: the plan, or only what it comes to.
+    /// The table before a confirmation: the whole plan, or only its summary.
     pub(super) fn question(&self, people: &People<'_>, whole: bool) -> Table {
         let footer = self.would_do(people.lang);
         if whole { Table { footer, ..self.table(people) } } else { self.summary(people.lang, footer) }
     }
 
-    /// `undo apply`.
+    /// The report of `undo apply`.
     pub(super) fn done_report(&self, people: &People<'_>, done: Done) -> Report {
         let lang = people.lang;
         let mut footer = Vec::new();
@@ -141,7 +141,7 @@ impl Shown {
         lines.into_iter().flatten().map(|say| lang.say(say)).chain(self.limits(lang)).collect()
     }
 
-    /// What stands in the way of the caller or the network, not of a single item.
+    /// Lists the obstacles that concern the caller or the cluster rather than a single item.
     fn limits(&self, lang: Lang) -> Vec<String> {
         let summary = &self.plan.summary;
         let mut by_roles: BTreeMap<Vec<String>, Counts> = BTreeMap::new();
@@ -165,13 +165,13 @@ impl Shown {
         lines
     }
 
-    /// The time that is restored, in the zone in which it was read.
+    /// Returns the title: the time that is restored, in the time zone in which it was parsed.
     fn title(&self, lang: Lang) -> String {
         let Asked { zone, at_ms, .. } = &self.asked;
         say!(lang, "undo-title", at = format!("{}, {}", zone.minute(*at_ms, lang), zone.names_at(*at_ms)))
     }
 
-    /// Without items. It still says the time: a wrong zone is one reason to find nothing.
+    /// The table of a plan without items. It still shows the time, because a wrong time zone is one reason to find nothing.
     fn summary(&self, lang: Lang, footer: Vec<String>) -> Table {
         Table { pairs: true, footer: [vec![self.title(lang)], footer].concat(), ..Table::default() }
     }
@@ -203,9 +203,9 @@ impl Shown {
         Report { kind, head, items, table }
     }
 
-    /// What goes back first, then what stays.
+    /// Lists the items to restore first, then the items that stay.
     fn table(&self, people: &People<'_>) -> Table {
-        // A patient whose own data goes back is called as before: the name may be what was overwritten.
+        // A patient whose own data is restored is shown under the earlier name, because the name may be what was overwritten.
         let own = self.plan.items.iter().filter(|item| !item.patient_name_then.is_empty());
         let names: BTreeMap<&[u8], &str> =
             own.map(|item| (item.patient_id.as_ref(), item.patient_name_then.as_str())).collect();
@@ -249,7 +249,7 @@ fn subject(people: &People<'_>, item: &RestoreItem) -> String {
     }
 }
 
-/// As it is, and what becomes of it.
+/// Returns an item's current state, and its state after the restore.
 fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
     let lang = people.lang;
     let plain = |text: String| Cell { text, tone: Tone::Plain };
@@ -274,12 +274,12 @@ fn sides(people: &People<'_>, item: &RestoreItem) -> (String, Cell) {
     (now, then)
 }
 
-/// Only the service or the confirmation differs, which a plan does not show.
+/// Whether only the service or the confirmation differs, which a plan does not show.
 fn is_only_amended(item: &RestoreItem) -> bool {
     item.now.as_ref().map(slot_value) == item.then.as_ref().map(slot_value)
 }
 
-/// `23/12/2026 09:00 (-03) agendado`, with professional and room where the other side has another one.
+/// Formats a booking as `23/12/2026 09:00 (-03) agendado`, with the professional and the room if they differ in `other`.
 fn place(people: &People<'_>, one: &Appointment, other: Option<&Appointment>) -> String {
     let slot = one.slot.clone().unwrap_or_default();
     let other = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
@@ -343,7 +343,7 @@ fn value(item: &RestoreItem) -> Value {
 
 #[cfg(test)]
 pub(crate) mod samples {
-    //! The day after somebody cancelled an agenda, as reception sees it.
+    //! Fixed plans: the day after somebody cancelled an agenda, as reception sees it.
     use super::*;
     use crate::golden::{MOMENT, at, id, zone};
     use crate::names::Names;

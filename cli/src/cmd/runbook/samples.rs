@@ -1,4 +1,4 @@
-//! A fixed network of two units and an off-site node, and networks in which somebody else leads, or nobody.
+//! A fixed cluster of two units and an off-site node, and variants with another leader or with no leader.
 
 use super::*;
 use crate::golden::{MOMENT, commands_in, shell_words, zone};
@@ -47,7 +47,7 @@ fn named(answers: &[GetStatusResponse], contacts: &[&str]) -> Network {
     }
 }
 
-/// Three nodes in good order, with somebody to call.
+/// The runbook of three healthy nodes, with contacts.
 pub(crate) fn clinic() -> String {
     let answers = [answer(1, NodeRole::Leader, three()), answer(2, NodeRole::Voter, three())];
     let pages = runbook::pages(&named(&answers, &["Operação: 11 5555-0100", "DPO: dpo@estetica-sul.example"]));
@@ -78,7 +78,7 @@ fn every_command_of_a_runbook_is_understood() {
     }
 }
 
-// Whoever reads "jardins assume" at night relies on it.
+// The person on duty relies on the runbook's line about which node takes over.
 #[test]
 fn units_take_over_before_the_off_site_node_and_never_a_learner() {
     let mut members = three();
@@ -90,7 +90,7 @@ fn units_take_over_before_the_off_site_node_and_never_a_learner() {
 }
 
 #[test]
-fn a_deposed_leader_is_not_believed_and_without_one_nobody_leads() {
+fn deposed_leader_is_ignored_and_no_leader_is_invented() {
     let mut deposed = answer(3, NodeRole::Leader, three());
     deposed.term = 17;
     assert_eq!(named(&[deposed, answer(1, NodeRole::Leader, three())], &[]).leader, Some(1));
@@ -101,7 +101,7 @@ fn a_deposed_leader_is_not_believed_and_without_one_nobody_leads() {
 
 /// Names become parts of file names and of commands.
 #[test]
-fn a_name_of_a_server_is_no_path_and_no_command() {
+fn node_name_cannot_inject_a_path_or_a_command() {
     let evil = vec![member(9, "../../etc/passwd`rm -rf`$(x)\u{1b}[2J", NodeRole::Leader, true)];
     let pages = runbook::pages(&named(&[answer(9, NodeRole::Leader, evil)], &[]));
     for page in &pages {

@@ -16,31 +16,31 @@ use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-/// A node that runs was heard within this time: a heartbeat's interval, and a slow line.
+/// A running node has been heard within this time: one heartbeat interval, plus the latency of a slow link.
 pub(super) const FRESH_MS: u64 = 500;
 /// How much longer than the admin ports a public port may take.
 const COMPUTERS_WAIT: Duration = Duration::from_secs(1);
 /// The evidence of a node that has just started reaches the others within this time.
 const SETTLES_WITHIN: Duration = Duration::from_secs(2);
 
-/// What one endpoint said.
+/// The status of one endpoint.
 pub(crate) struct Asked {
     /// `host:port`.
     pub(crate) address: String,
-    /// Its answer, or why there is none.
+    /// The response, or why there is none.
     pub(crate) answer: Result<GetStatusResponse, String>,
 }
 
-/// In the order of the context.
+/// Returns the responses in the order of the context's endpoints.
 pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
     let until = Instant::now() + cluster.policy().read_deadline;
     let mut asked = ask_once(cluster, Duration::ZERO).await;
     if has_silent(&asked) && is_vouched_for(&asked) {
-        // A node died this instant, or only its admin port is closed to us. A second look tells which.
+        // Either a node has just died, or only its admin port is unreachable from here. A second round shows which.
         sleep(Duration::from_millis(FRESH_MS)).await;
         asked = ask_once(cluster, Duration::ZERO).await;
     }
-    // A far node misses the short wait, and its first connection may run out of time.
+    // A node behind a high-latency link misses the short timeout, and its first connection may time out.
     while has_silent(&asked) && misses_a_far_node(&asked) && Instant::now() + Duration::from_millis(FRESH_MS) < until {
         sleep(Duration::from_millis(FRESH_MS)).await;
         asked = ask_once(cluster, until - Instant::now()).await;
@@ -48,7 +48,7 @@ pub(crate) async fn ask(cluster: &Cluster) -> Vec<Asked> {
     asked
 }
 
-/// As [`ask`], and again while all nodes answer, and an alarm is new or only some of them have it.
+/// As [`ask`], but repeats while all nodes answer and an alarm is new or known to only some of them.
 async fn ask_until_settled(cluster: &Cluster) -> Vec<Asked> {
     let until = Instant::now() + SETTLES_WITHIN;
     loop {
@@ -80,7 +80,7 @@ fn has_answered(asked: &[Asked], node: u64) -> bool {
     answers(asked).any(|one| one.node_id == node)
 }
 
-/// Whether a node that gave no answer was heard by another one a moment ago.
+/// Whether a node that did not answer was recently heard by another node.
 fn is_vouched_for(asked: &[Asked]) -> bool {
     let is_hearsay = |node: u64, heard_ms: u64| node != 0 && heard_ms <= FRESH_MS && !has_answered(asked, node);
     answers(asked).any(|one| match one.role() {
@@ -91,12 +91,12 @@ fn is_vouched_for(asked: &[Asked]) -> bool {
     })
 }
 
-/// Whether a node that gave no answer is reached by another one over a long line.
+/// Whether a node that did not answer is reached by another node over a high-latency link.
 fn misses_a_far_node(asked: &[Asked]) -> bool {
     answers(asked).flat_map(far_nodes).any(|node| !has_answered(asked, node))
 }
 
-/// As [`ask`], and the computers that make backups. Only the public port lists those, and a status must not depend on it.
+/// As [`ask`], and also lists the computers that make backups. That needs the public port, on which a status must not depend.
 pub(super) async fn with_computers(cluster: &Cluster, session: &Session) -> (Vec<Asked>, Vec<Computer>) {
     let mut listing = pin!(async { session.operator_cluster().ok()?.computers_of_any_node().await });
     let mut asking = pin!(ask_until_settled(cluster));
@@ -108,7 +108,7 @@ pub(super) async fn with_computers(cluster: &Cluster, session: &Session) -> (Vec
     (asked, in_use.collect())
 }
 
-/// Waits for the slower nodes for `patience_min` at least.
+/// Waits at least `patience_min` for the slower nodes.
 async fn ask_once(cluster: &Cluster, patience_min: Duration) -> Vec<Asked> {
     let attempt_timeout = cluster.policy().attempt_timeout.max(patience_min);
     let cluster = &cluster.with_policy(RetryPolicy { attempt_timeout, ..cluster.policy().clone() });

@@ -1,4 +1,4 @@
-//! Shows the claims that the nodes have judged, for `status` and `doctor`.
+//! Shows the health claims that the nodes have evaluated, for `status` and `doctor`.
 
 use super::Status;
 use plantao_message::Text;
@@ -10,7 +10,7 @@ use plantao_text::warnings::Kind;
 use plantao_text::{Lang, say};
 use serde_json::{Value, json};
 
-/// A row with more subjects gives their number, if nothing is wrong with them.
+/// A row with more subjects than this shows only their number, if nothing is wrong with them.
 const NAMES_MAX: usize = 5;
 
 /// The claims of `source`, refined by what each node says about itself.
@@ -66,7 +66,7 @@ impl Status {
         self.claims.iter().filter(|claim| claim.weight() == Weight::Alarm)
     }
 
-    /// A line with the remedy for each alarm that has no other.
+    /// Returns a line with the remedy for each alarm that no warning explains.
     pub(super) fn unexplained_alarms(&self) -> impl Iterator<Item = Text> {
         let answers = || self.nodes.iter().filter_map(|node| node.own.as_ref());
         let is_explained = move |claim: &Claim| {

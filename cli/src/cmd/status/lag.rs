@@ -1,11 +1,12 @@
-//! How old a member's data is, from the leader's word and its own.
+//! Computes the age of a member's data from the leader's response and the member's own.
 
 use plantao_proto::admin::v1::Member;
 
-/// Two answers are this far apart at most, so a smaller overestimate is normal under load.
+/// The two responses are at most this far apart, so a smaller overestimate is normal under load.
 const TOLERANCE_MS: u64 = 1_000;
 
-/// A new leader still searches for what a member has, and meanwhile overstates its age. `None`: nobody knows it yet.
+/// A new leader overstates a member's lag while it still probes for the matching index. Returns `None` if the lag is not yet
+/// known.
 pub(super) fn behind_ms(member: &Member, own_index: u64, leader_index: u64) -> Option<u64> {
     let (unnoticed, missing) = (own_index.saturating_sub(member.matched_index), leader_index.saturating_sub(own_index));
     match member.behind_ms? {
@@ -20,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_searching_leader_invents_no_age_and_real_lag_stays() {
+    fn probing_leader_does_not_inflate_lag_and_real_lag_is_kept() {
         let member = Member { matched_index: 100, behind_ms: Some(25_000), ..Member::default() };
         let ages = [203, 201, 102, 100].map(|own_index| behind_ms(&member, own_index, 203));
         assert_eq!(ages, [Some(0), None, Some(25_000), Some(25_000)]);

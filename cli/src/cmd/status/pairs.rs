@@ -64,7 +64,7 @@ impl Pair {
 }
 
 impl Status {
-    /// Each pair of nodes of which at least one told about the other.
+    /// Returns each pair of nodes in which at least one node reported on the other.
     pub(crate) fn pairs(&self) -> Vec<Pair> {
         let ends: BTreeSet<(u64, u64)> = self.links.keys().map(|&(from, to)| (from.min(to), from.max(to))).collect();
         let pair = |(one, other): (u64, u64)| {
@@ -82,14 +82,14 @@ impl Status {
         hubs.map(|hub| Hub { name: self.name(hub.node), strands: hub.strands.map(names) }).collect()
     }
 
-    /// Nothing is broken, so this is advice and does not fail `--check`.
+    /// Describes the relays. Nothing is broken, so this is only advice and does not fail `--check`.
     pub(super) fn hubs_told(&self, lang: Lang) -> Vec<String> {
         let is_cut = self.links.values().any(|link| link.cut);
         let told = |hub: &Hub| if is_cut { say!(lang, "link-hub-during-cut", name = hub.name) } else { hub.told(lang) };
         self.hubs(&[]).iter().filter(|hub| is_cut || !self.accepts(&hub.risk_id())).map(told).collect()
     }
 
-    /// A silent hub, behind which silent units may be running unseen. The context knows it, or a unit that used it.
+    /// Finds an unreachable relay behind which units may be running unseen, from the context or from a unit that used the relay.
     pub(crate) fn lost_hub(&self, known: &[KnownNode]) -> Option<u64> {
         let is_silent = |id: u64| self.node(id).is_some_and(|node| !node.alive);
         let (behind_nat, relays): (Vec<&KnownNode>, Vec<&KnownNode>) = known.iter().partition(|node| node.behind_nat);
@@ -97,7 +97,7 @@ impl Status {
             relays.iter().all(|relay| is_silent(relay.id)) && behind_nat.iter().any(|unit| is_silent(unit.id));
         let by_context = relays.last().filter(|_| is_unseen).map(|relay| relay.id);
         let told = self.nodes.iter().filter_map(|node| node.own.as_ref()).map(|own| own.lost_hub_node_id);
-        // Any node takes a detour for a moment after another one restarts, and that makes no hub.
+        // Any node briefly uses a detour after another node restarts, so a reported relay counts only if some unit is behind NAT.
         by_context.or(told.filter(|hub| is_silent(*hub) && !behind_nat.is_empty()).max())
     }
 
@@ -109,13 +109,13 @@ impl Status {
             .with_unfit(self.nodes.iter().filter(|node| node.member.disk_fails).map(id))
     }
 
-    /// Whether a node runs but reaches no other, so that the network cannot count on it.
+    /// Whether a node is running but reaches no other node, so that the cluster cannot count on it.
     fn is_cut_off(&self, node: &Node) -> bool {
         let mut own = self.links.values().filter(|link| link.from_node_id == node.member.node_id);
         self.is_stranded(node) && !own.any(|link| link.reachable || link.relay_node_id != 0)
     }
 
-    /// Whether some node reaches this one at its address.
+    /// Whether some peer reaches node `id` directly at its address.
     pub(super) fn is_called(&self, id: u64) -> bool {
         self.links
             .values()
@@ -126,7 +126,7 @@ impl Status {
         self.node(id).map_or_else(|| id.to_string(), Node::name)
     }
 
-    /// From the one or two directions of a pair.
+    /// Classifies a pair's connection from its one or two directed links.
     fn way(&self, links: &[&Link]) -> Way {
         let relay = links.iter().find(|link| link.relay_node_id != 0).map(|link| self.name(link.relay_node_id));
         if links.iter().any(|link| link.cut) {

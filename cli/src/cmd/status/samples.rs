@@ -1,4 +1,4 @@
-//! Fixed answers: three nodes in good order, and the same with one of them lost.
+//! Fixed responses: three healthy nodes, and the same cluster with one node lost.
 
 use super::*;
 use crate::golden::{MOMENT, refused, zone};
@@ -141,8 +141,7 @@ fn degraded() -> Vec<Asked> {
     asked(vec![Ok(leader), Ok(sealed), Err(&refused())])
 }
 
-/// The units do not reach each other, the off-site node reaches both; the off-site node's word on the units' calls is
-/// a little older.
+/// The units cannot reach each other, but the off-site node reaches both. Its report of the units' links is slightly older.
 fn cut() -> Vec<Asked> {
     let mut asked = healthy();
     for one in &mut asked {
@@ -187,7 +186,7 @@ pub(crate) fn no_quorum(lang: Lang) -> Report {
 }
 
 #[test]
-fn check_tells_good_from_degraded_from_lost() {
+fn check_exit_code_distinguishes_healthy_degraded_and_no_quorum() {
     let exit = |asked: &[Asked]| Status::merge(asked).unwrap().exit();
     assert_eq!(exit(&healthy()), Exit::Done);
     assert_eq!(exit(&degraded()), Exit::Degraded);
@@ -200,7 +199,7 @@ fn check_tells_good_from_degraded_from_lost() {
 }
 
 #[test]
-fn a_node_that_the_leader_hears_is_not_called_silent() {
+fn node_that_the_leader_hears_is_not_reported_as_silent() {
     let mut asked = healthy();
     asked[2].answer = Err("timed out".into());
     let told = Status::merge(&asked).unwrap().warnings(&|_| String::new());
@@ -216,7 +215,7 @@ fn a_cut_link_is_tested_towards_the_end_that_can_be_called() {
     assert!(matches!(&told[..], [link] if link.english().ends_with("nc -vz 10.0.0.1 7001")), "{told:?}");
 }
 
-// `resume` and `switchover` need a leader, and no node is stopped that could be started.
+// `resume` and `switchover` need a leader, and no node is down, so the usual remedies do not apply.
 #[test]
 fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
     let told = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
@@ -242,9 +241,9 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
     assert!(!over.contains("failover"), "{over}");
 }
 
-// Forwarded ports that are gone, a firewall rule: one direction is named as one.
+// A lost port forwarding or a firewall rule cuts one direction, and the warning must say which.
 #[test]
-fn a_link_is_told_once_and_with_its_direction() {
+fn cut_link_is_reported_once_with_its_direction() {
     let told = |asked: &[Asked]| {
         let cut = Status::merge(asked).unwrap().cut_links(&|at| (MOMENT - at).to_string());
         cut.iter().map(|say| Lang::En.say(say)).collect::<Vec<_>>()
@@ -252,7 +251,7 @@ fn a_link_is_told_once_and_with_its_direction() {
     let mut asked = cut();
     let [both] = told(&asked).try_into().unwrap();
     assert!(both.contains("centro (leader) ⇄ jardins") && both.contains("42000"), "{both}");
-    // The node itself says that its own calls are answered again: its word counts.
+    // The node reports that its own calls succeed again, and its own report wins.
     let jardins = asked[1].answer.as_mut().unwrap();
     jardins.links[2] = Link { reachable: true, cut: false, ..jardins.links[2] };
     let [one] = told(&asked).try_into().unwrap();
@@ -261,7 +260,7 @@ fn a_link_is_told_once_and_with_its_direction() {
 }
 
 #[test]
-fn a_deposed_leader_is_not_believed() {
+fn deposed_leader_is_ignored() {
     let mut asked = healthy();
     let mut deposed = own(3, NodeRole::Leader, 918_000);
     deposed.term = 17;
@@ -274,9 +273,9 @@ fn a_deposed_leader_is_not_believed() {
     assert!(status.find("moema").is_none());
 }
 
-// What a script and a person at night decide by: seconds, clocks, whose view it is.
+// Scripts and people on duty decide by the lag in seconds, the clock offsets, and whose view the status shows.
 #[test]
-fn ages_and_clocks_are_worth_a_word_only_when_they_matter() {
+fn lag_and_clock_offset_are_reported_only_above_their_thresholds() {
     let told = |change: &dyn Fn(&mut GetStatusResponse)| {
         let mut asked = healthy();
         change(asked[0].answer.as_mut().unwrap());
@@ -300,7 +299,7 @@ fn ages_and_clocks_are_worth_a_word_only_when_they_matter() {
 }
 
 #[test]
-fn a_voter_without_evidence_is_no_spare_although_no_warning_says_why() {
+fn voter_without_evidence_of_storing_is_no_spare_even_without_a_warning() {
     let mut asked = healthy();
     let claim = |node_id, subject: &str| Claim {
         kind: "saves".into(),
@@ -327,7 +326,7 @@ fn a_voter_without_evidence_is_no_spare_although_no_warning_says_why() {
 }
 
 #[test]
-fn without_a_leader_only_a_slow_disk_takes_the_spare_away() {
+fn without_a_leader_only_a_slow_disk_reduces_the_failure_margin() {
     let spare = |cause: &str| {
         let claim = Claim { kind: "saves".into(), node_id: 3, state: 2, cause: cause.into(), ..Default::default() };
         let answer = |id| {
@@ -341,7 +340,7 @@ fn without_a_leader_only_a_slow_disk_takes_the_spare_away() {
 }
 
 #[test]
-fn only_an_address_goes_into_a_command() {
+fn listener_test_command_accepts_only_a_plain_address() {
     assert_eq!(super::listener_test("[fd00::2]:7402"), "nc -vz fd00::2 7402");
     for bad in ["", "10.0.0.2", "x;reboot:1", "$(reboot):1", "x:1 2"] {
         assert_eq!(super::listener_test(bad), "plantao status -o wide", "{bad}");

@@ -1,4 +1,4 @@
-//! How a status looks: the table for people, the JSON for programs. What it says is decided in the parent.
+//! A status as a table and as JSON. The parent module decides the content.
 
 use super::{BEHIND_ENTRIES, Node, Status};
 use crate::cmd::{door, lock};
@@ -10,27 +10,22 @@ use plantao_proto::admin::v1::{GetStatusResponse, LeadPause, Link, NodeCopies, N
 use plantao_text::{Lang, say, span};
 use serde_json::{Map, Value, json};
 
-/// How a status is shown.
 pub(crate) struct View<'a> {
-    /// In which language.
     pub(crate) lang: Lang,
-    /// On which clock.
     pub(crate) zone: &'a Zone,
-    /// What the context calls this network.
+    /// The context's name for this cluster.
     pub(crate) label: &'a str,
-    /// Now.
     pub(crate) now_ms: i64,
 }
 
 impl Status {
-    /// The whole as a report.
     pub(crate) fn view(&self, view: &View<'_>) -> Report {
         let warnings = self.warnings(&|at| view.zone.second(at, view.lang));
         let word = match self.exit() {
-            // Nothing is broken, so `--check` passes: scripts wait with it for their first node.
+            // Nothing is broken, so `--check` passes. Scripts use `--check` to wait for their first node.
             Exit::Done if self.spare() == Some(0) => Phrase("fragile"),
             Exit::Done => Phrase("ok"),
-            // An election takes seconds; a lost majority is another matter.
+            // An election takes only seconds, so it gets another word than a lost majority.
             Exit::NoLeader if self.is_electing() => Phrase("electing"),
             Exit::NoLeader if self.spare().is_some() => Phrase("no-leader"),
             Exit::NoLeader => Phrase("no-quorum"),
@@ -282,7 +277,7 @@ impl Node {
     }
 }
 
-/// What a node has of the images that it should have; never 100 % before all is there. `None`: it should have none.
+/// Formats the share of its assigned images that a node has, never rounded up to 100 %. `None` if no images are assigned.
 fn share(copies: &NodeCopies, lang: Lang) -> Option<String> {
     let permille = copies.received_chunks.saturating_mul(1_000).checked_div(copies.expected_chunks)?;
     let comma = if lang == Lang::PtBr { ',' } else { '.' };
@@ -321,7 +316,7 @@ fn role_name(role: NodeRole) -> &'static str {
     }
 }
 
-/// How long a certificate still lasts.
+/// Formats a certificate's remaining lifetime.
 fn life_left(days: i64) -> Text {
     if days < 730 { text!("cli-days", days = days) } else { text!("cli-years", years = (days + 182) / 365) }
 }

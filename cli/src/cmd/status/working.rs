@@ -30,7 +30,7 @@ impl Status {
         })
     }
 
-    /// Whether nobody can write for a patient, even if a node leads.
+    /// Whether no node can write patient data, even if there is a leader.
     pub(super) fn has_stopped(&self) -> bool {
         let opens = |node: &Node| {
             node.member.keyed

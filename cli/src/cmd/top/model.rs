@@ -1,4 +1,4 @@
-//! What `top` shows, and how keys and answers change it. Pure: moments come from outside.
+//! The state that `top` shows, and how keys and responses change it. The code is pure: callers pass the time in.
 
 use crate::escape;
 use crate::output::{Cell, Table, Tone};
@@ -8,11 +8,10 @@ use std::time::Instant;
 
 /// Points of a sparkline: two minutes at one every two seconds.
 pub(super) const POINTS_MAX: usize = 60;
-/// Nodes whose history is kept: above any network.
+/// The most nodes whose history is kept, which is more than any cluster has.
 const HISTORIES_MAX: usize = 64;
 const FILTER_CHARACTERS_MAX: usize = 32;
 
-/// A key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Key {
     Char(char),
@@ -20,19 +19,19 @@ pub(super) enum Key {
     Escape,
     Backspace,
     Interrupt,
-    /// The terminal has another size: the next picture fits itself to it.
+    /// The terminal was resized, and the next frame adapts to it.
     Resized,
 }
 
-/// What one round of questions brought.
+/// The data of one polling round.
 pub(super) struct Told<'a> {
-    /// As in `status`.
+    /// The table of nodes, as in `status`.
     pub(super) table: &'a Table,
-    /// Entries that each node lacks; `None`: not known.
+    /// The entries that each node lacks, or `None` if unknown.
     pub(super) lags: Vec<(String, Option<u64>)>,
-    /// Both ends, and whether it works.
+    /// Each link's two ends, and whether the link works.
     pub(super) links: Vec<(String, String, bool)>,
-    /// Requests of programs that each node has answered since its start.
+    /// The client requests that each node has answered since its start.
     pub(super) requests: BTreeMap<String, u64>,
 }
 
@@ -47,9 +46,9 @@ pub(super) struct Row {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct History {
     lags: VecDeque<Option<u64>>,
-    /// Requests a second.
+    /// Requests per second.
     rates: VecDeque<Option<u64>>,
-    /// The last count of requests, and when.
+    /// The last count of requests, and when it was read.
     counted: Option<(u64, Instant)>,
 }
 
@@ -62,7 +61,7 @@ pub(super) struct Model {
     rows: Vec<Row>,
     nodes: BTreeMap<String, History>,
     links: Vec<(String, String, bool)>,
-    /// What is wrong first.
+    /// The status lines, with problems first.
     pub(super) alerts: Vec<String>,
     pub(super) filter: String,
     pub(super) typing: bool,
@@ -70,7 +69,6 @@ pub(super) struct Model {
 }
 
 impl Model {
-    /// Nothing known yet.
     pub(super) fn new(lang: Lang) -> Self {
         Self {
             lang,
@@ -86,7 +84,7 @@ impl Model {
         }
     }
 
-    /// Takes what the nodes said at `now`.
+    /// Adds the responses that arrived at `now`.
     pub(super) fn update(&mut self, told: &Told<'_>, now: Instant) {
         let table = told.table;
         self.title = escape::shown(table.title.as_deref().unwrap_or_default());
@@ -99,7 +97,7 @@ impl Model {
         self.rows = table.rows.iter().map(row).collect();
         self.alerts = worst_first(&table.footer);
         self.links = told.links.iter().map(|(a, b, works)| (escape::shown(a), escape::shown(b), *works)).collect();
-        // On a small screen the end of the list is not seen.
+        // Cut links come first, because a small screen truncates the list.
         self.links.sort_by_key(|(_, _, works)| *works);
         let mut before = std::mem::take(&mut self.nodes);
         for (node, lag) in told.lags.iter().take(HISTORIES_MAX) {
@@ -108,19 +106,19 @@ impl Model {
             note(&mut history.lags, *lag);
             let count = told.requests.get(node).copied();
             note(&mut history.rates, count.and_then(|count| rate(history.counted?, count, now)));
-            // A node that is silent for a while has a rate again at its second answer: over the time of its silence it
-            // would be an average that never was.
+            // After a silence, a node has a rate again only from its second response. An average over the silence would be
+            // misleading.
             history.counted = count.map(|count| (count, now));
             self.nodes.insert(name, history);
         }
     }
 
-    /// Nobody answered. The last picture stays, under what is wrong.
+    /// Handles a round in which no node answered. The last data stays on the screen, with these alerts.
     pub(super) fn lost(&mut self, alerts: Vec<String>) {
         self.alerts = worst_first(&alerts);
     }
 
-    /// Takes a key; `false`: the end.
+    /// Handles a key, and returns `false` if `top` should exit.
     pub(super) fn key(&mut self, key: Key) -> bool {
         match key {
             Key::Interrupt => return false,
@@ -147,12 +145,12 @@ impl Model {
         self.filter.is_empty() || name.to_lowercase().contains(&self.filter.to_lowercase())
     }
 
-    /// The rows that the filter leaves.
+    /// Returns the rows that match the filter.
     pub(super) fn rows(&self) -> Vec<&Row> {
         self.rows.iter().filter(|row| row.cells.first().is_some_and(|name| self.shows(name))).collect()
     }
 
-    /// The links that the filter leaves, cut ones first.
+    /// Returns the links that match the filter, cut links first.
     pub(super) fn links(&self) -> Vec<&(String, String, bool)> {
         self.links.iter().filter(|(from, to, _)| self.shows(from) || self.shows(to)).collect()
     }
@@ -162,7 +160,7 @@ impl Model {
         self.over_time(|history| &history.lags)
     }
 
-    /// Each node's requests a second over time, oldest first.
+    /// Each node's requests per second over time, oldest first.
     pub(super) fn rates(&self) -> Vec<(&str, Vec<Option<u64>>)> {
         self.over_time(|history| &history.rates)
     }
@@ -173,14 +171,14 @@ impl Model {
     }
 }
 
-/// Requests a second since the last count. A count that fell is a node that started anew.
+/// Returns the requests per second since the last count. A lower count means that the node restarted.
 fn rate((before, at): (u64, Instant), count: u64, now: Instant) -> Option<u64> {
     let ms = now.saturating_duration_since(at).as_millis().max(1);
     let more = u128::from(count.checked_sub(before)?);
     u64::try_from(more * 1_000 / ms).ok()
 }
 
-/// The lines of a status with what is wrong before what is well: on a small screen the end of the list is not seen.
+/// Sorts the lines of a status with problems first, because a small screen truncates the list.
 fn worst_first(lines: &[String]) -> Vec<String> {
     let mut lines: Vec<String> = lines.iter().map(|line| escape::shown(line)).collect();
     lines.sort_by_key(|line| match line.chars().next() {
@@ -208,7 +206,7 @@ pub(super) mod tests {
         (node.to_owned(), entries)
     }
 
-    /// The network of the golden files, twice, four seconds apart.
+    /// A model that has polled the golden files' cluster twice, four seconds apart.
     pub(crate) fn model(lang: Lang) -> Model {
         let mut model = Model::new(lang);
         let start = Instant::now();
@@ -252,7 +250,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn keys_filter_help_and_end() {
+    fn keys_set_the_filter_toggle_help_and_quit() {
         let mut model = model(Lang::En);
         assert!(model.key(Key::Char('/')) && model.key(Key::Char('q')) && model.key(Key::Char('\u{7}')));
         assert_eq!((model.rows().len(), model.filter.as_str()), (0, "q"), "a letter of the filter ends nothing");
@@ -270,7 +268,7 @@ pub(super) mod tests {
 
     // What an operator has to see must not be the part that a small terminal cuts off.
     #[test]
-    fn what_is_wrong_stands_first() {
+    fn problems_are_listed_first() {
         let mut model = model(Lang::En);
         assert!(model.alerts[0].starts_with('■') && model.alerts[1].starts_with('▲'), "{:?}", model.alerts);
         assert_eq!(model.links()[0].1, "cofre\\u{1b}");

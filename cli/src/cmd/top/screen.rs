@@ -1,4 +1,4 @@
-//! How `top` looks: a pure function of the model. Colour only repeats marks and words.
+//! Draws `top` as a pure function of the model. Colour only repeats what marks and words already say.
 //!
 //! ```text
 //! title
@@ -7,7 +7,7 @@
 //! ┌ alerts ─────────────────────────────┐
 //! keys
 //! ```
-//! Where there is no room for all of a list, its lower edge says how much is missing.
+//! If a list does not fit, its lower border says how many items are hidden.
 
 use super::model::{Model, Row};
 use crate::output::Tone;
@@ -19,22 +19,20 @@ use ratatui::style::{Color, Style};
 use ratatui::text::Line;
 use ratatui::widgets::{Block, Clear, Paragraph, Sparkline, Table, Wrap};
 
-/// Rows of a panel of histories: one for each of so many nodes.
+/// The most rows of a history panel, which has one row for each node.
 const HISTORY_ROWS_MAX: u16 = 8;
-/// Both edges of a panel.
+/// The rows or columns that a panel's two borders take.
 const EDGES: u16 = 2;
-/// Rows that the alerts keep, edges included, however many nodes there are.
+/// The rows reserved for alerts, borders included, however many nodes there are.
 const ALERT_ROWS_MIN: u16 = 6;
-/// Between two columns.
 const COLUMN_GAP: u16 = 2;
-/// Characters of a node's name beside its line.
+/// The width of a node's name beside its sparkline.
 const NAME_CHARACTERS: usize = 10;
 
-/// Draws it.
 pub(super) fn draw(frame: &mut Frame<'_>, model: &Model) {
     let rows = model.rows();
     let count = u16::try_from(rows.len()).unwrap_or(u16::MAX);
-    // On a small screen the nodes go before their histories, and what is wrong before both.
+    // On a small screen, alerts get space first, then the nodes, then their histories.
     let room = frame.area().height.saturating_sub(ALERT_ROWS_MIN + 2);
     let node_rows = count.saturating_add(EDGES + 1).min(room).max(EDGES + 2);
     let history = count.clamp(1, HISTORY_ROWS_MAX).saturating_add(EDGES).min(room.saturating_sub(node_rows));
@@ -73,7 +71,7 @@ fn panel(model: &Model, word: Phrase) -> String {
     format!(" {} ", model.lang.word(word))
 }
 
-/// A panel for a list of `count` things; its lower edge tells how many find no room.
+/// Returns a panel for a list of `count` items. Its lower border says how many items do not fit.
 fn list(title: String, area: Rect, count: usize, other_rows: u16) -> Block<'static> {
     let room = usize::from(area.height.saturating_sub(EDGES + other_rows));
     let block = Block::bordered().title(title);
@@ -106,7 +104,7 @@ fn draw_nodes(frame: &mut Frame<'_>, model: &Model, rows: &[&Row], area: Rect) {
         let longest = cells.chain(model.heads.get(at)).map(|text| text.chars().count()).max();
         u16::try_from(longest.unwrap_or(0)).unwrap_or(u16::MAX)
     };
-    // Whole columns or none, the last ones left out first: half a name or half a number misleads.
+    // Columns that do not fit are dropped whole, the last first, because half a name or half a number misleads.
     let mut left = area.width.saturating_sub(EDGES);
     let fits = |width: &u16| {
         let fits = *width <= left;
@@ -130,7 +128,7 @@ fn draw_histories(frame: &mut Frame<'_>, title: &str, nodes: &[(&str, Vec<Option
         let [label, line] = Layout::horizontal([Constraint::Length(18), Constraint::Min(1)]).areas(row);
         let short: String = name.chars().take(NAME_CHARACTERS).collect();
         frame.render_widget(Line::from(format!("{short:<NAME_CHARACTERS$} {last:>6}")), label);
-        // The newest points stand at the right end.
+        // The newest points are at the right end.
         let from = points.len().saturating_sub(usize::from(line.width));
         frame.render_widget(Sparkline::default().data(points[from..].iter().copied()), line);
     }
@@ -191,7 +189,7 @@ pub(crate) mod samples {
         text + &format!("== help, en\n{}", drawn(&help, 80, 24))
     }
 
-    /// A terminal may be of any size, and is while somebody drags its corner.
+    /// A terminal can have any size, especially while somebody drags its corner.
     #[test]
     fn every_size_of_a_terminal_is_drawn() {
         let mut model = model(Lang::PtBr);

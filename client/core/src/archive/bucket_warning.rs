@@ -1,4 +1,4 @@
-//! What an operator should know about a bucket that works. None of it stops a copy or a restore.
+//! Warnings for operators about a working bucket. No warning stops a backup or a restore.
 
 use plantao_message::text;
 

@@ -1,4 +1,4 @@
-//! A head with all files that it names, and the periods that those files can rebuild.
+//! A catalog is a signed head with all files that the head lists. This module also computes the restorable periods.
 
 use super::erasures::ErasedKey;
 use super::head::Head;
@@ -11,30 +11,30 @@ use crate::time::format_rfc3339;
 use bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Files of one kind and of this span share a list, so a run writes one short list and a head of some 200 lines.
+/// Files of one kind within this time span share a list, so a run writes one short list and a head of some 200 lines.
 const LIST_SPAN_MS: i64 = DAY_MS / 4;
 /// Keeps a list far below the size limit of a file.
 const LIST_FILES_MAX: usize = 10_000;
-/// Holds each head and each list of a series once more.
+/// The folder with a second copy of each head and each list of a series.
 pub(super) const SPARE: &str = "spare/";
 const FOLDERS: [&str; 2] = ["", SPARE];
 
-/// A time without a gap: each of its milliseconds can be rebuilt.
+/// A time range without gaps: a restore can go to any millisecond in it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Period {
-    /// The time of the snapshot with which it begins.
+    /// The time of the snapshot that begins the period.
     pub from_ms: i64,
-    /// Its end.
+    /// The latest restorable time.
     pub to_ms: i64,
-    /// The index of that snapshot.
+    /// The log index of the snapshot that begins the period.
     pub first: u64,
-    /// The last index.
+    /// The last restorable log index.
     pub last: u64,
 }
 
-/// The periods of files of one history, from old to new. The last one lasts at least until `until_ms`.
+/// Returns the restorable periods of one history's files, oldest first. The last period lasts at least until `until_ms`.
 pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<Period> {
-    // Each file continues the rows at one index. Only a snapshot can begin a period.
+    // Each file continues the state from one log index. Only a snapshot can begin a period.
     let mut steps: Vec<(u64, &FileName)> = Vec::new();
     for file in files {
         match file.kind {
@@ -45,7 +45,7 @@ pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64)
     }
     steps.sort_unstable();
     let mut periods: Vec<Period> = Vec::new();
-    // How far the files so far reach, as index and time.
+    // The highest log index, with its time, that the files so far cover.
     let mut reach = (0, i64::MIN);
     for (begins_at, file) in steps {
         reach = reach.max((file.last, file.time_ms));
@@ -63,20 +63,20 @@ pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64)
     periods
 }
 
-/// One version of a series: a head and its files, verified up to the network key that the head names.
+/// One version of a series: a head and its files, verified up to the cluster key that the head names.
 #[derive(Clone, Debug)]
 pub struct Catalog {
-    /// Its head.
+    /// The signed head.
     pub head: Head,
     /// Every file, with its SHA-256.
     pub files: BTreeMap<FileName, Digest>,
-    /// Lists that cannot be read; their files are not in `files`.
+    /// The paths of unreadable lists. Their files are missing from `files`.
     pub lost_lists: Vec<String>,
-    /// Lists written by early releases give none.
+    /// The length of each file. Lists written by early releases have no lengths.
     lengths: BTreeMap<FileName, u64>,
-    /// Whether the place that holds it has the mark of [`Head::aside_path`].
+    /// Whether the disk or bucket has the marker file at [`Head::aside_path`].
     pub(super) is_set_aside: bool,
-    /// Lists, signature and head by their paths in the series, in the order of writing.
+    /// The lists, the signature and the head, with their paths in the series, in write order.
     index: Vec<(String, Bytes)>,
 }
 
@@ -86,7 +86,7 @@ impl Catalog {
         Self::sign_with_lengths(head, files, BTreeMap::new(), signer)
     }
 
-    /// As [`Self::sign`]. The lengths let a copy notice a short file without reading it.
+    /// Like [`Self::sign`], and also lists file lengths, so that a check detects a truncated file without reading it.
     pub fn sign_with_lengths(
         head: Head,
         files: BTreeMap<FileName, Digest>,
@@ -108,7 +108,7 @@ impl Catalog {
                 group.iter().map(|(name, digest)| sums::lines(digest, &name.path(digest), lengths.get(*name).copied()));
             lines.collect::<String>()
         });
-        // `sha256sum` refuses a list that has only comments, so each of these names the grant once more.
+        // `sha256sum` refuses a list that has only comments, so each erasure list also has a line for the grant file.
         let [(grant_path, grant), ..] = head.grant.files();
         let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(|keys| {
             keys.iter().map(ErasedKey::line).chain([sums::line(&sha256(&grant), grant_path)]).collect::<String>()
@@ -180,17 +180,17 @@ impl Catalog {
         self.index.last() == other.index.last()
     }
 
-    /// What it can rebuild.
+    /// Returns the periods that this catalog can restore.
     pub fn periods(&self) -> Vec<Period> {
         periods(self.files.keys(), self.head.until_ms)
     }
 
-    /// Path in the place and digest of each encrypted file.
+    /// Yields the path in the place and the digest of each encrypted file.
     pub fn content_files(&self) -> impl Iterator<Item = (String, Digest)> {
         self.content_lengths().map(|(path, digest, _)| (path, digest))
     }
 
-    /// The same, with each length that the lists give.
+    /// Like `content_files`, and also yields each file's length if its list has one.
     pub(super) fn content_lengths(&self) -> impl Iterator<Item = (String, Digest, Option<u64>)> {
         let series = self.head.series();
         self.files.iter().map(move |(name, digest)| {
@@ -198,12 +198,12 @@ impl Catalog {
         })
     }
 
-    /// Snapshots and entries.
+    /// Yields the snapshot files and log files.
     pub(super) fn history_files(&self) -> impl Iterator<Item = &FileName> {
         self.files.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
     }
 
-    /// Drops the files with these paths in the place, and the other parts of their snapshots.
+    /// Removes these files from the catalog, and with them the other parts of their snapshots.
     pub(super) fn forget_files(&mut self, paths: &[String]) {
         let series = format!("{}/", self.head.series());
         let names = paths.iter().filter_map(|path| FileName::parse(path.strip_prefix(&series)?));
@@ -211,7 +211,7 @@ impl Catalog {
         self.files.retain(|name, _| !forgotten.contains(&(name.kind, name.first, name.last)));
     }
 
-    /// Path in the place and bytes of all other files, in the order of writing: the head comes last.
+    /// Returns the path in the place and the bytes of each unencrypted file, in write order. The head comes last.
     pub fn index_files(&self) -> Vec<(String, Bytes)> {
         let series = self.head.series();
         let mut files =
@@ -222,7 +222,7 @@ impl Catalog {
         files
     }
 
-    /// The paths of the files from which a restore rebuilds the newest rows, without the history before the last snapshot.
+    /// Returns the paths that a restore of the newest state needs, without the history before the last snapshot.
     pub fn newest_paths(&self) -> Vec<String> {
         let snapshot = self.files.keys().rfind(|name| name.kind == FileKind::Snapshot).map_or(0, |name| name.last);
         let named = self.files.keys().zip(self.content_files());
@@ -230,7 +230,7 @@ impl Catalog {
         needed.map(|(_, (path, _))| path).chain(self.index_files().into_iter().map(|(path, _)| path)).collect()
     }
 
-    /// The path of every file that belongs to it.
+    /// Yields the path of every file of this catalog.
     pub fn paths(&self) -> impl Iterator<Item = String> {
         let index = self.index_files().into_iter().map(|(path, _)| path);
         self.content_files().map(|(path, _)| path).chain(index).chain([self.head.chunk_count_path()])

@@ -1,5 +1,5 @@
-//! What a copy records about its chunks. Only the rows say which chunks a restore needs, and they are encrypted, so these
-//! records let a check without a key notice that one is short or gone.
+//! A backup copy's lists and counts of its chunks. Only the encrypted rows say which chunks a restore needs, so these records let
+//! a check detect a truncated or missing chunk without a key.
 //!
 //! ```text
 //! chunks/lists/DIGEST.sha256     "# bytes N" and a line of sha256sum, for each chunk
@@ -17,12 +17,12 @@ use std::collections::BTreeMap;
 /// The folder of the lists.
 pub(super) const FOLDER: &str = "chunks/lists";
 
-/// The lengths of a listed chunk.
+/// The expected and the actual length of a listed chunk.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Lengths {
-    /// What its list says. Lists written by early releases say nothing.
+    /// The length in the chunk list. Lists written by early releases have no lengths.
     pub(super) listed: Option<u64>,
-    /// Of its file, if there is one.
+    /// The length of the chunk's file, or `None` if the file is missing.
     pub(super) found: Option<u64>,
 }
 
@@ -54,24 +54,24 @@ impl ChunkListing {
 }
 
 impl Place {
-    /// The paths of the lists that name the chunks of this copy.
+    /// Returns the paths of this copy's chunk lists.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn chunk_lists(&self) -> Result<Vec<String>, Error> {
         Ok(self.list(FOLDER).await?.into_keys().filter(|path| super::is_read_by_a_restore(path)).collect())
     }
 
-    /// The chunks that those lists name.
+    /// Returns the ids of all chunks in this copy's chunk lists.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn chunks_in_lists(&self) -> Result<Vec<[u8; 32]>, Error> {
         Ok(ChunkListing::of(self).await?.chunks.into_keys().collect())
     }
 }
 
-/// The lines of a chunk in a list.
+/// Formats a chunk's entry for a chunk list.
 pub(super) fn lines(id: &[u8; 32], chunk: &[u8]) -> String {
     sums::lines(&sha256(chunk), &chunk_path(id), Some(chunk.len() as u64))
 }
@@ -81,10 +81,10 @@ pub(super) fn list_path(list: &[u8]) -> String {
     format!("chunks/{}", sums::list_path(&sha256(list)))
 }
 
-/// The chunks of a copy when it got a head.
+/// The numbers of listed and missing chunks at the time when a head was written to a copy.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct ChunkCount {
-    /// Forgetting chunks lowers it first, so fewer listed chunks mean a lost list.
+    /// A lower bound for the listed chunks. Deleting chunks lowers this count first, so a shortfall means a lost list.
     pub(super) listed: u64,
     pub(super) missing: u64,
 }

@@ -3,8 +3,8 @@
 //! ```text
 //! open ─► reread ─► admit ─► add_files ─► add_chunks … ─► commit: read back, lists, head ─► finish: read back, check ─► prune
 //! ```
-//! Until the head is written, the copy restores what it restored before, and the next run keeps every file that arrived.
-//! The node may be in an attacker's hands, so nothing that it sends replaces or removes a young file.
+//! Until the new head is written, the copy restores its previous state, and the next run reuses every file that arrived. An
+//! attacker may control the node, so nothing that the node sends can replace or delete a recent file.
 
 use super::catalog::Catalog;
 use super::chunk_lists::{self, ChunkCount, ChunkListing, Lengths};
@@ -20,59 +20,59 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Files on their way at once, so that the network does not wait for each sync.
+/// Number of concurrent transfers, so that the download does not wait for each disk sync.
 const TRANSFERS_MAX: usize = 4;
-/// Chunks of one list. An interrupted run reads those of its last list again.
+/// Maximum number of chunks in one list. After an interrupted run, the chunks of the last list are read again.
 const LISTED_CHUNKS_MAX: usize = 1_000;
-/// Heads that stay at any age: a disk from the drawer keeps what it had when it is attached to a damaged network.
+/// Pruning keeps this many heads at any age, so an old disk keeps its backup when it is attached to a damaged cluster.
 const HEADS_MIN: usize = 2;
 
-/// Each run reads all chunks of a disk that has no more than this: ten seconds of a USB disk.
+/// Each run rereads all chunks if they total at most this size, which a USB disk reads in ten seconds.
 const SMALL_DISK_BYTES: u64 = 1 << 30;
 
 /// How to check the files that a copy already has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Recheck {
-    /// They count by their names and lengths. A run on a disk still reads all rows and a quarter of the chunks.
+    /// Checks only names and lengths. A run on a disk still reads all row files and a quarter of the chunks.
     Names,
-    /// They are read, and damaged ones are copied again.
+    /// Reads every file, and copies damaged files again.
     Content,
 }
 
-/// What to do if the copy holds a history that the network's does not continue.
+/// The action to take if the copy holds a history that the cluster's history does not continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OtherHistories {
-    /// Nothing is written.
+    /// Refuses the backup, and writes nothing.
     Refuse,
-    /// They stay on the copy, but a restore gives one of them only if it is asked to.
+    /// Keeps the other histories on the copy. A restore uses them only on request.
     SetAside,
 }
 
-/// What a run has done so far.
+/// The counters of a backup run.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Progress {
-    /// Files that it wrote.
+    /// The number of files written.
     pub written_files: u64,
-    /// Their bytes.
+    /// The total size of the files written.
     pub written_bytes: u64,
-    /// Those of them that replaced a damaged file.
+    /// The number of written files that replaced a damaged file.
     pub repaired_files: u64,
-    /// Bytes that the copy holds of the current archive, whether written or found.
+    /// The bytes of the current archive that the copy holds, whether this run wrote them or found them.
     pub held_bytes: u64,
-    /// Chunks that no node could give.
+    /// The number of chunks that no node could supply.
     pub missing_chunks: u64,
 }
 
-/// A copy that this program alone writes to.
+/// A backup copy that is open for writing. No other program writes to it meanwhile.
 pub struct ArchiveCopy {
     place: Place,
     survey: Survey,
-    /// Chunks that are in a list.
+    /// The chunks that the copy's chunk lists name.
     chunks: BTreeMap<[u8; 32], Lengths>,
     damaged_lists: Vec<String>,
     /// Files that failed their checksums in this run, and were not replaced yet.
     damaged: BTreeSet<String>,
-    /// The record of reads that the disk gets if this run leaves no damage. A bucket has none.
+    /// The read schedule to save on the disk if this run leaves no damage. `None` for a bucket.
     reads: Option<Reads>,
     /// [`SMALL_DISK_BYTES`], except in tests.
     pub(super) small_disk_bytes: u64,
@@ -97,7 +97,7 @@ impl Checksum {
     }
 }
 
-/// What became of one file.
+/// The outcome of copying one file.
 enum Transfer {
     Kept(Bytes),
     Written(Bytes),
@@ -106,10 +106,10 @@ enum Transfer {
 }
 
 impl Place {
-    /// The time of the oldest file with patients' keys that lies here now, whether a head names it or not.
+    /// Returns the time of the oldest file with patients' keys in this place, even if no head lists that file.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn keys_from_ms(&self) -> Result<Option<i64>, Error> {
         let paths = self.list("archive").await?.into_keys();
         let names = paths.filter_map(|path| FileName::parse(split_series(&path)?.1.trim_end_matches(".new")));
@@ -118,10 +118,10 @@ impl Place {
 }
 
 impl ArchiveCopy {
-    /// Writes nothing yet.
+    /// Opens a copy for a backup run, without writing anything yet.
     ///
     /// # Errors
-    /// The place is in use, unfit or unreadable.
+    /// The disk or bucket is in use, unsuitable or unreadable.
     pub async fn open(place: Place, recheck: Recheck) -> Result<Self, Error> {
         let lock = place.backend.claim().await?;
         let survey = Survey::of(&place).await?;
@@ -141,12 +141,12 @@ impl ArchiveCopy {
         })
     }
 
-    /// Reads the files that are due, so that the run replaces the damaged ones. On a disk, those are all rows, because one flipped
-    /// bit can cost the whole restore, and a quarter of the chunks. The first damaged file makes all chunks due.
-    /// Gives the number of damaged files.
+    /// Verifies the files that are due, so that the run replaces damaged files, and returns how many are damaged. On a disk, all
+    /// row files are due, because one flipped bit can break the whole restore, and so is a quarter of the chunks. Any damage
+    /// makes all chunks due.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn reread(&mut self, now_ms: i64, on_bytes: OnBytes<'_>) -> Result<usize, Error> {
         let (is_disk, is_asked) = (!self.place.is_bucket(), self.recheck == Recheck::Content);
         if !is_disk && !is_asked {
@@ -167,7 +167,7 @@ impl ArchiveCopy {
         };
         let due = Vec::from_iter(rows.chain(chunks(&is_due)));
         let mut damaged = find_damaged(&self.place, due, on_bytes).await?;
-        // A check finds damaged heads and lists, and files that are short or gone. It fails for a copy without a head.
+        // `check` finds damaged heads and lists, and truncated or missing files. It fails for a copy without a head.
         let checked = self.check().await.map(|found| found.damaged);
         let has_damage = !damaged.is_empty() || !checked.as_ref().is_ok_and(Vec::is_empty);
         if has_damage {
@@ -180,20 +180,20 @@ impl ArchiveCopy {
         Ok(found)
     }
 
-    /// Its most recent catalog.
+    /// Returns the copy's most recent catalog.
     pub fn newest(&self) -> Option<&Catalog> {
         self.survey.catalogs.last()
     }
 
-    /// Where it lies.
+    /// Returns the disk or bucket that holds the copy.
     pub fn place(&self) -> &Place {
         &self.place
     }
 
-    /// Checks that a restore from this copy would give the state of `catalog` once it is committed.
+    /// Checks that, after `catalog` is committed, a restore from this copy would give the state of `catalog`.
     ///
     /// # Errors
-    /// The copy is another network's, holds another history, or is ahead of the node.
+    /// The copy belongs to another cluster, holds another history, or is ahead of the node.
     pub fn admit(&self, catalog: &Catalog, others: OtherHistories) -> Result<(), Error> {
         self.check_network(catalog)?;
         let (place, series) = (self.place.to_string(), catalog.head.series());
@@ -219,7 +219,7 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// The histories here that the one of `catalog` does not continue.
+    /// Returns the histories on this copy that the history of `catalog` does not continue.
     fn other_histories(&self, catalog: &Catalog) -> Vec<History> {
         let series = catalog.head.series();
         let rest = self.survey.catalogs.iter().filter(|ours| ours.head.series() != series);
@@ -231,7 +231,7 @@ impl ArchiveCopy {
     /// Copies the encrypted files of a catalog.
     ///
     /// # Errors
-    /// The copy is another network's, the place fails, or `from` lacks a file.
+    /// The copy belongs to another cluster, the disk or bucket fails, or `from` lacks a file.
     pub async fn add_files(
         &mut self,
         catalog: &Catalog,
@@ -272,24 +272,24 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// The length of a file that need not be read. A file of unknown length is read, because a pulled disk or a copy by
-    /// hand leaves short files. A bucket stores each object whole or not at all.
+    /// Returns a file's length if the file can be trusted without a read. On a disk, that needs a listed length, because an
+    /// unplugged disk or a manual copy leaves truncated files. A bucket stores each object whole or not at all.
     fn trusted_bytes(&self, path: &str, Lengths { listed, found }: Lengths) -> Option<u64> {
         let is_whole = |found: &u64| listed.map_or(*found > 0 && self.place.is_bucket(), |listed| listed == *found);
         found.filter(|found| is_whole(found) && !self.damaged.contains(path))
     }
 
-    /// Copies some chunks and lists them. A chunk that `from` lacks is counted, and does not keep the others from safety.
+    /// Copies chunks and adds them to a chunk list. A chunk that `from` lacks counts as missing, and does not stop the others.
     ///
     /// # Errors
-    /// The place or the node fails.
+    /// The disk, the bucket or the node fails.
     pub async fn add_chunks(
         &mut self,
         ids: &[[u8; 32]],
         from: &dyn Files,
         on_progress: &(dyn Fn(Progress) + Sync),
     ) -> Result<(), Error> {
-        // Their chunks get into a new list, which may have the same name.
+        // The chunks of damaged lists go into a new list, which may have the same name.
         for path in std::mem::take(&mut self.damaged_lists) {
             self.place.remove(&path).await?;
         }
@@ -324,10 +324,10 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// Copies those chunks that have turned up again, of some that an operator has accepted as lost. The others do not count.
+    /// Copies chunks that an operator has accepted as lost, if they have reappeared. Absent chunks do not count as missing.
     ///
     /// # Errors
-    /// The place or the node fails.
+    /// The disk, the bucket or the node fails.
     pub async fn add_lost_chunks(&mut self, ids: &[[u8; 32]], from: &dyn Files) -> Result<(), Error> {
         let missing_chunks = self.progress.missing_chunks;
         self.add_chunks(ids, from, &|_| ()).await?;
@@ -335,11 +335,11 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// Copies chunks that may take days, or may not fit. If the copy lacks any, it first gets its head, which counts them as
-    /// missing until [`Self::commit`].
+    /// Copies chunks that may take days, or may not fit. If the copy lacks any of them, this first writes the head, and counts
+    /// those chunks as missing until [`Self::commit`].
     ///
     /// # Errors
-    /// The place or the node fails.
+    /// The disk, the bucket or the node fails.
     pub async fn add_chunks_after_head(
         &mut self,
         catalog: &Catalog,
@@ -363,7 +363,7 @@ impl ArchiveCopy {
     /// Reads the new files back, and then writes lists and head. From then on a restore finds the new files.
     ///
     /// # Errors
-    /// The place fails or has not kept a file, or the node sent a second head under the name of one that is here.
+    /// The disk or bucket fails or has lost a written file, or the node sent a different head under an existing head's name.
     pub async fn commit(&mut self, catalog: &Catalog, on_bytes: OnBytes<'_>) -> Result<Progress, Error> {
         self.place.backend.read_back(on_bytes).await?;
         let (series, head) = (catalog.head.series(), catalog.head.path());
@@ -384,21 +384,21 @@ impl ArchiveCopy {
         Ok(self.progress)
     }
 
-    /// The copy as a restore would find it, with the damage that this run has not repaired.
+    /// Verifies the copy as a restore would find it. The result includes damage that this run has not repaired.
     ///
     /// # Errors
     /// As [`verify::verify`].
     pub async fn check(&self) -> Result<Verification, Error> {
         let is_read = !self.place.is_bucket() || self.recheck == Recheck::Content;
-        // `reread` and `commit` have read the others.
+        // `reread` and `commit` have already read the encrypted files and the chunks.
         let must_read = |path: &str| is_read && !path.ends_with(".plt") && parse_chunk_path(path).is_none();
         verify::check(&self.place, &must_read, &self.damaged, &|_, _| ()).await
     }
 
-    /// After the last write: reads it back, and checks the copy. Also gives the time since which every file of a disk was read.
+    /// Reads the last writes back and checks the copy. For a disk, also returns the time since which every file was read.
     ///
     /// # Errors
-    /// As [`Self::check`], or the disk has not kept a file.
+    /// As [`Self::check`], or the disk has lost a written file.
     pub async fn finish(&self) -> Result<(Verification, Option<i64>), Error> {
         self.place.backend.read_back(&|_, _| ()).await?;
         let found = self.check().await?;
@@ -408,10 +408,10 @@ impl ArchiveCopy {
         Ok((found, Some(reads.oldest_ms())))
     }
 
-    /// After [`Self::commit`]: notes on a disk since when the network has not named each of its other chunks.
+    /// Records since when each chunk on a disk has been absent from `named`, the cluster's chunks. Call after [`Self::commit`].
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk fails.
     pub async fn note_unnamed(&self, named: &BTreeSet<[u8; 32]>, now_ms: i64) -> Result<(), Error> {
         if self.place.is_bucket() {
             return Ok(());
@@ -422,7 +422,7 @@ impl ArchiveCopy {
     /// Sets aside every history that the committed `catalog` does not continue. No file is removed.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn set_others_aside(&mut self, catalog: &Catalog) -> Result<(), Error> {
         let others = self.other_histories(catalog);
         let is_other =
@@ -434,12 +434,12 @@ impl ArchiveCopy {
         Ok(())
     }
 
-    /// Removes files older than 30 days that neither `current` nor a head of the last 30 days names.
-    /// Chunks stay, and so do other histories: they are not this network's to remove. A history removes nothing in its
-    /// first 30 days, because it may be a rehearsal, or a restore of the wrong time.
+    /// Deletes files older than 30 days that neither `current` nor a head of the last 30 days lists. Chunks stay, and so do other
+    /// histories, which this cluster does not own. A history deletes nothing in its first 30 days, because it may be a rehearsal,
+    /// or a restore to the wrong time.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn prune(&self, current: &Catalog, now_ms: i64) -> Result<(), Error> {
         let young_ms = now_ms - i64::from(KEPT_DAYS_MIN) * DAY_MS;
         if Histories::of([current.clone()]).all().iter().any(|ours| ours.began_ms() > Some(young_ms)) {
@@ -464,10 +464,11 @@ impl ArchiveCopy {
             entries.iter().filter_map(|(path, entry)| Some((split_head(path)?, entry.written_ms))).collect();
         let mut heads: Vec<_> = heads.into_iter().map(|(head, written_ms)| (written_ms, head)).collect();
         heads.sort_unstable();
-        // `current` is not in the survey, and is one of those that stay.
+        // `current` is not in the survey, and counts as one of the `HEADS_MIN` heads that stay.
         let old = heads.partition_point(|(written_ms, _)| *written_ms < young_ms);
         let kept = &heads[old.min(heads.len().saturating_sub(HEADS_MIN - 1))..];
-        // A series names a file without a break until it drops it, so the oldest head that stays names all old files of later ones.
+        // A series lists a file in every head until it drops the file, so the oldest kept head lists all old files of later
+        // heads.
         let mut seen = BTreeSet::new();
         for (_, (series, head)) in kept.iter().filter(|(_, (series, _))| seen.insert(*series)).collect::<Vec<_>>() {
             match Catalog::load(&self.place, series, head).await {
@@ -478,7 +479,7 @@ impl ArchiveCopy {
                 Err(error) => return Err(error),
             }
         }
-        // Heads go first: after a crash none names a missing file.
+        // Heads are deleted first, so that after a crash no head lists a missing file.
         let (heads, others): (Vec<&str>, Vec<&str>) = unused.into_iter().partition(|path| split_head(path).is_some());
         for path in heads.into_iter().chain(others) {
             self.place.remove(path).await?;
@@ -502,7 +503,7 @@ impl Progress {
     }
 }
 
-/// Reads these files, each with its checksum and its length, and gives the paths of those that differ.
+/// Reads these files, and returns the paths of those that fail their checksums.
 async fn find_damaged(
     place: &Place,
     files: Vec<(String, Checksum, u64)>,

@@ -1,25 +1,25 @@
-//! The file `copy.id`, by which the network knows a copy wherever it is mounted.
+//! The file `copy.id`, by which the cluster recognises a backup copy at any mount point.
 
 use super::Error;
 use super::place::{Files as _, Place};
 use crate::Id;
 
-/// Its name in a place.
+/// The name of the id file, at the top of a copy.
 pub const COPY_ID_FILE: &str = "copy.id";
 
 impl Place {
-    /// The id of the copy that lies here, if there is one.
+    /// Returns the id of the backup copy in this place, if there is a copy.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn copy_id(&self) -> Result<Option<Id>, Error> {
         Ok(self.read(COPY_ID_FILE).await?.and_then(|bytes| std::str::from_utf8(&bytes).ok()?.trim().parse().ok()))
     }
 
-    /// Gives the copy this id, or a new one, and returns it.
+    /// Writes `id`, or a new id if `id` is `None`, and returns the written id.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn put_copy_id(&self, id: Option<Id>) -> Result<Id, Error> {
         let id = id.map_or_else(Id::random, Ok).map_err(crate::Error::Randomness)?;
         self.write_with_sum(COPY_ID_FILE, format!("{id}\n").into()).await?;

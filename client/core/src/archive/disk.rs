@@ -1,4 +1,4 @@
-//! A directory as a place. Its disk may be pulled out at any moment, or lose what it has acknowledged, so no read comes from memory.
+//! Stores an archive in a directory. The disk may be unplugged or lose acknowledged writes, so reads bypass the page cache.
 
 use super::place::{Backend, Entry, Files, OnBytes};
 use super::{Error, FILE_BYTES_MAX, Unfit};
@@ -21,10 +21,10 @@ type Written = BTreeMap<String, (blake3::Hash, u64)>;
 #[derive(Clone)]
 pub(super) struct Disk {
     root: PathBuf,
-    /// An unplugged disk leaves an empty mount point on another device, which must not get the rest of the files.
+    /// The disk's device number. Unplugging leaves an empty mount point on another device, which must not get the other files.
     device: u64,
     readers: Readers,
-    /// The files that a backup has written and not read back yet. `None` without a claim.
+    /// The files that a backup has written and not read back yet. `None` until the disk is claimed for writing.
     written: Arc<Mutex<Option<Written>>>,
 }
 
@@ -46,7 +46,7 @@ impl Disk {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Does blocking `work` on a path, if the disk is there before and after it.
+    /// Runs blocking `work` on a path, and checks before and after that the disk is still plugged in.
     async fn with<T: Send + 'static>(
         &self,
         path: &str,
@@ -89,7 +89,7 @@ impl Disk {
                 let Some(entry) = if_readable(entry)? else { break };
                 let (path, Some(about)) = (entry.path(), if_readable(entry.metadata())?) else { continue };
                 if about.is_dir() {
-                    // Such as .Trashes, @eaDir and $RECYCLE.BIN, which only another system may be able to read.
+                    // Skips folders such as .Trashes, @eaDir and $RECYCLE.BIN, which only their own system may be able to read.
                     let is_foreign = entry.file_name().to_string_lossy().starts_with(['.', '@', '$']);
                     folders.extend((!is_foreign).then_some(path));
                 } else if let Some(path) = path.strip_prefix(&self.root).ok().and_then(Path::to_str) {
@@ -112,7 +112,7 @@ fn if_there<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// A bad sector or a damaged folder costs the files in it, and the others may be good.
+/// Treats an unreadable file as missing: a bad sector or a damaged folder loses some files, but the others may be good.
 fn if_readable<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result.as_ref().err().and_then(Errno::from_io_error) {
         Some(Errno::IO | Errno::BADMSG | Errno::UCLEAN) => Ok(None),
@@ -168,7 +168,7 @@ impl Backend for Disk {
         if self.read("identity").await?.is_some() {
             return Err(Error::Unfit { place: self.name(), why: Unfit::DataDirectory });
         }
-        // A copy that already exists on FAT32 goes on for as long as it fits.
+        // A new copy on FAT32 is refused. An existing copy continues for as long as it fits.
         if self.with("archive", |disk, archive| Ok(is_fat(&disk.root) && !archive.exists())).await? {
             return Err(Error::Unfit { place: self.name(), why: Unfit::Fat });
         }

@@ -1,4 +1,4 @@
-//! The erasure list: the keys that a network has destroyed. It names no patient.
+//! The erasure list: the patient keys that a cluster has destroyed. The list identifies no patient.
 //!
 //! ```text
 //! # plantao erasures 1
@@ -21,7 +21,7 @@ const FIRST_LINE: &str = "# plantao erasures 1";
 /// One key that was destroyed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ErasedKey {
-    /// Its id.
+    /// The id of the destroyed key.
     pub key: [u8; 16],
     /// The time of the erasure.
     pub at_ms: i64,
@@ -32,25 +32,25 @@ impl ErasedKey {
         format!("# erased {} {}\n", format_rfc3339(self.at_ms).unwrap_or_default(), HEXLOWER.encode(&self.key))
     }
 
-    /// `None` for every other line.
+    /// Parses an `# erased` line. Returns `None` for any other line.
     pub(super) fn parse(line: &str) -> Option<Self> {
         let (at, key) = line.strip_prefix("# erased ")?.split_once(' ')?;
         Some(Self { key: from_hex(key)?, at_ms: parse_rfc3339(at).ok()? })
     }
 }
 
-/// The list as a file, which the clinic keeps outside the network.
+/// The erasure list as a file, which the clinic keeps outside the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ErasureList {
-    /// Whose list it is.
+    /// The id of the cluster that wrote the list.
     pub network_id: Id,
-    /// The key that it says has signed it.
+    /// The cluster key that the list claims as its signer.
     pub network_key: PublicKey,
-    /// It holds every erasure up to this time.
+    /// The list contains every erasure up to this time.
     pub until_ms: i64,
-    /// In the order in which they were signed.
+    /// The destroyed keys, in the order in which they were signed.
     pub keys: Vec<ErasedKey>,
-    /// Of [`Self::signed_text`].
+    /// The signature of [`Self::signed_text`].
     pub signature: Vec<u8>,
 }
 
@@ -58,14 +58,14 @@ impl ErasureList {
     /// A file of this size lists 250,000 patients.
     pub const BYTES_MAX: u64 = 16 << 20;
 
-    /// What the signature covers.
+    /// Returns the text that the signature covers.
     pub fn signed_text(&self) -> String {
         let (Self { network_id, network_key, .. }, until) = (self, format_rfc3339(self.until_ms).unwrap_or_default());
         let head = format!("{FIRST_LINE}\n# network-id {network_id}\n# network-key {network_key}\n# until {until}\n");
         self.keys.iter().fold(head, |text, key| text + &key.line())
     }
 
-    /// The whole file.
+    /// Returns the content of the file, including the signature.
     pub fn text(&self) -> String {
         format!("{}# signature {}\n", self.signed_text(), HEXLOWER.encode(&self.signature))
     }
@@ -75,7 +75,7 @@ impl ErasureList {
         key.verifies(self.signed_text().as_bytes(), &self.signature)
     }
 
-    /// Reads the file, also after a mail program or an editor has changed its encoding or its line ends. It verifies nothing.
+    /// Parses the file, even if a mail program or an editor changed its encoding or line ends. Does not verify the signature.
     pub fn parse(bytes: &[u8]) -> Option<Self> {
         let text = text_file::decode(bytes)?;
         let lines: Vec<&str> = text.split(['\r', '\n']).map(str::trim).filter(|line| !line.is_empty()).collect();
@@ -97,7 +97,7 @@ mod tests {
     use crate::archive::Signer;
 
     #[test]
-    fn a_list_verifies_however_it_was_saved_and_not_after_a_change() {
+    fn erasure_list_verifies_in_any_encoding_but_not_after_an_edit() {
         let signer = Signer::from_seed(&[7; 32]);
         let keys = vec![ErasedKey { key: [1; 16], at_ms: 1_500 }, ErasedKey { key: [2; 16], at_ms: 2_000 }];
         let (network_id, network_key) = (Id::from_bytes([3; 16]), signer.public());

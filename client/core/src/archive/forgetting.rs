@@ -1,9 +1,9 @@
-//! Lets a disk forget the chunks that the network no longer names, such as those of pruned backups of computers.
+//! Deletes from a backup disk the chunks that the cluster no longer references, such as those of pruned computer backups.
 //!
 //! ```text
 //! each run notes since when a chunk is unnamed ─► 60 days pass, and every head that may need it has gone ─► an operator removes it
 //! ```
-//! A captured node can call every chunk dead, so no run removes one by itself (docs/decisions/storage.md).
+//! A compromised node could report every chunk as unreferenced, so no run deletes a chunk by itself (docs/decisions/storage.md).
 
 use super::catalog::Catalog;
 use super::chunk_lists::{self, ChunkCount, ChunkListing};
@@ -16,22 +16,22 @@ use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A chunk stays for this long after the network last named it.
+/// A chunk stays for this many days after the cluster last referenced it.
 pub const UNNAMED_DAYS_MIN: u32 = 2 * KEPT_DAYS_MIN;
 const FILE: &str = "chunks/unnamed.json";
-/// Lies among the lists while chunks are removed. Writing it syncs their folder, so no removed list comes back.
+/// A marker file that exists while chunks are deleted. Writing it syncs the folder of lists, so no deleted list comes back.
 const AT_WORK: &str = "chunks/lists/forgetting";
-/// As many as fit into one file. The others are noted once these have gone.
+/// The number of unreferenced chunks that fit into one file. Further chunks are recorded after these are deleted.
 const UNNAMED_MAX: usize = 90_000;
 
 type ChunkId = [u8; 32];
 
-/// The content of [`FILE`], which has its SHA-256 beside it.
+/// The content of [`FILE`], which stores it together with its SHA-256.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Unnamed {
-    /// Of the newest head when this was written. Early releases wrote heads without this note.
+    /// The `until_ms` of the newest head when this record was written. Early releases wrote heads without updating the record.
     until_ms: i64,
-    /// By the chunks' ids in hexadecimal.
+    /// Since when each chunk has been unreferenced, by its id in hexadecimal.
     since_ms: BTreeMap<String, i64>,
 }
 
@@ -40,7 +40,7 @@ impl Unnamed {
         HEXLOWER.encode(&sha256(serde_json::json!(self).to_string().as_bytes()))
     }
 
-    /// Empty if the file is missing or damaged, so that the days begin anew.
+    /// Returns an empty record if the file is missing or damaged, so that every waiting period starts again.
     async fn read(place: &Place) -> Result<Self, Error> {
         let file = place.read(FILE).await?.and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok());
         Ok(file.filter(|(unnamed, digest)| unnamed.digest() == *digest).map(|(unnamed, _)| unnamed).unwrap_or_default())
@@ -56,7 +56,7 @@ fn newest_ms(catalogs: &[Catalog]) -> i64 {
     catalogs.iter().map(|catalog| catalog.head.until_ms).max().unwrap_or_default()
 }
 
-/// `named` has every chunk of the network, as listed after the newest of `catalogs` was made and before `now_ms`.
+/// `named` must hold every chunk of the cluster, as listed after the newest of `catalogs` was made and before `now_ms`.
 pub(super) async fn note_unnamed(
     place: &Place,
     catalogs: &[Catalog],
@@ -79,24 +79,24 @@ pub(super) async fn note_unnamed(
 /// A number of chunks, and their size.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct ChunkAmount {
-    /// How many.
+    /// The number of chunks.
     pub chunks: u64,
-    /// Of their files.
+    /// The total size of the chunks' files.
     pub bytes: u64,
 }
 
-/// What becomes of the chunks of a disk.
+/// The chunks of a disk, grouped by whether they can be deleted.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct ChunkFates {
-    /// The network named them at the last run.
+    /// Chunks that the cluster referenced at the last backup run.
     pub named: ChunkAmount,
-    /// They are unnamed, but not for long enough, or a restore from this disk may need them.
+    /// Unreferenced chunks that must stay, because the waiting period has not ended or a restore from this disk may need them.
     pub waiting: ChunkAmount,
-    /// They can go.
+    /// Chunks that can be deleted.
     pub dead: ChunkAmount,
 }
 
-/// The chunks that a disk may forget. No other program writes to the disk while this lives.
+/// A plan to delete unreferenced chunks from a disk. No other program writes to the disk while the plan exists.
 pub struct Forgetting {
     place: Place,
     /// The files that count the chunks of each head.
@@ -107,7 +107,7 @@ pub struct Forgetting {
 }
 
 impl Forgetting {
-    /// Needs no network, and writes nothing.
+    /// Finds the chunks that can be deleted. Needs no cluster, and writes nothing.
     ///
     /// # Errors
     /// The place is a bucket, is in use, has no archive or a damaged one, or its last backup noted no unused chunks.
@@ -119,7 +119,7 @@ impl Forgetting {
         let lock = place.backend.claim().await?;
         let (survey, unnamed) = (Survey::of(&place).await?, Unnamed::read(&place).await?);
         let earliest_ms = earliest_ms(&place, &survey).await?;
-        // Lower counts would hide a lost list.
+        // A damaged copy is refused, because lowering its chunk counts would hide a lost list.
         if let Some(path) = super::verify(&place, super::Recheck::Names, &|_, _| ()).await?.damaged.pop() {
             return Err(Error::Damaged { path });
         }
@@ -127,7 +127,7 @@ impl Forgetting {
         if unnamed.until_ms != until_ms && !unnamed.since_ms.is_empty() {
             return Err(unfit(Unfit::NotesOutdated));
         }
-        // The earlier of two clocks, so that neither can make a chunk look old.
+        // Uses the earlier of the local time and the newest head's time, so that neither clock can make a chunk look old.
         let old_ms = now_ms.min(until_ms) - i64::from(UNNAMED_DAYS_MIN) * DAY_MS;
         let since: BTreeMap<ChunkId, i64> =
             unnamed.since_ms.iter().filter_map(|(id, since_ms)| Some((from_hex(id)?, *since_ms))).collect();
@@ -147,16 +147,16 @@ impl Forgetting {
         Ok(Self { place, counts, dead, fates, _lock: lock })
     }
 
-    /// What [`Self::carry_out`] removes, and what stays.
+    /// Returns how many chunks [`Self::carry_out`] deletes, and how many stay.
     pub const fn fates(&self) -> ChunkFates {
         self.fates
     }
 
-    /// Lowers the counts, then takes the chunks off their lists, and then removes them. So the copy verifies after a power cut at
-    /// any step, and the next plan finds the rest.
+    /// Lowers the chunk counts, then removes the chunks from their lists, and then deletes their files. So the copy verifies
+    /// after a power cut at any step, and the next plan finds the remaining chunks.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk fails.
     pub async fn carry_out(self, on_chunk: &(dyn Fn() + Sync)) -> Result<(), Error> {
         let Self { place, counts, dead, .. } = &self;
         let listing = ChunkListing::of(place).await?;
@@ -189,7 +189,7 @@ impl Forgetting {
     }
 }
 
-/// The earliest time that any head on the disk restores, also an older head or one of a history that was set aside.
+/// Returns the earliest time that any head on the disk can restore, including older heads and histories that were set aside.
 async fn earliest_ms(place: &Place, survey: &Survey) -> Result<i64, Error> {
     let mut earliest_ms = i64::MAX;
     for (series, path) in BTreeSet::from_iter(survey.entries.keys().filter_map(|path| split_head(path))) {

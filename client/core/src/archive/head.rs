@@ -2,7 +2,7 @@
 //! after the certificate authority is lost.
 //!
 //! ```text
-//! paper ─► recovery slot ─► root key ─► network key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
+//! recovery key ─► recovery slot ─► root key ─► cluster key ─signs─► grant ─► node key ─signs─► head ─► lists ─► files
 //! ```
 
 use super::erasures::ErasedKey;
@@ -16,25 +16,25 @@ use data_encoding::HEXLOWER;
 
 const FIRST_LINE: &str = "# plantao archive 1\n";
 
-/// A network's permission for a node to write its archive.
+/// A cluster's permission for a node to write its archive.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Grant {
-    /// The network's name.
+    /// The cluster's name.
     pub network: String,
-    /// The network's id.
+    /// The cluster's id.
     pub network_id: Id,
-    /// Verifies this grant, and the reports of drills.
+    /// The cluster key, which verifies this grant and the reports of drills.
     pub network_key: PublicKey,
     /// The X25519 key to which files are encrypted.
     pub recipient: [u8; 32],
     /// The node's number.
     pub node: u64,
-    /// Verifies the node's heads.
+    /// The key that verifies the node's heads.
     pub node_key: PublicKey,
 }
 
 impl Grant {
-    /// `signer` is the private half of the network key.
+    /// Signs the grant. `signer` must be the private half of the cluster key.
     pub fn sign(self, signer: &Signer) -> SignedGrant {
         SignedGrant { signature: signer.sign(self.text().as_bytes()), grant: self }
     }
@@ -54,7 +54,7 @@ impl Grant {
     }
 }
 
-/// A grant that its own network key verifies. The reader decides whether that key is the right one.
+/// A grant whose signature matches the cluster key inside it. The reader must decide whether to trust that key.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SignedGrant {
     grant: Grant,
@@ -75,7 +75,7 @@ impl SignedGrant {
         format!("{}# grant-signature {}\n", self.grant.text(), HEXLOWER.encode(&self.signature))
     }
 
-    /// Reads those lines and verifies them.
+    /// Parses the grant at the start of a head, and verifies its signature.
     pub fn parse(text: &str) -> Option<Self> {
         let grant = Grant {
             network: field(text, "network")?.parse::<crate::identity::Slug>().ok()?.to_string(),
@@ -90,7 +90,7 @@ impl SignedGrant {
         is_signed.then_some(Self { grant, signature })
     }
 
-    /// The same as files for `openssl`. A restore needs none of them.
+    /// Returns the grant as separate files for `openssl`. A restore needs none of these files.
     pub(super) fn files(&self) -> [(&'static str, Vec<u8>); 4] {
         [
             ("grant.txt", self.grant.text().into_bytes()),
@@ -101,62 +101,62 @@ impl SignedGrant {
     }
 }
 
-/// What a head says besides its lists.
+/// The fields of a head, apart from its lists of files.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Head {
-    /// Who wrote it.
+    /// The grant of the node that wrote the head.
     pub grant: SignedGrant,
-    /// The root key under the paper passphrase.
+    /// The root key, encrypted with the recovery key.
     pub recovery_slot: Vec<u8>,
-    /// Counts the restores and quorum recoveries that led to its history, from 1.
+    /// Starts at 1, and grows with each restore or quorum recovery that led to this history.
     pub incarnation: u32,
-    /// Those restores and recoveries, from old to new. It is empty in the first history, and in heads of early releases.
+    /// The restores and quorum recoveries that led to this history, oldest first. Empty in heads of early releases.
     pub lineage: Vec<Fork>,
-    /// How many images the rows hold. It is 0 in heads of early releases.
+    /// The number of images in the archived rows. Early releases wrote 0.
     pub images: u64,
-    /// Counts the heads of the series.
+    /// The head's sequence number within its series.
     pub sequence: u64,
     /// The series holds every change up to this time, apart from its gaps.
     pub until_ms: i64,
-    /// The keys with which the network signed before each of its rotations, from old to new.
+    /// The cluster key before each key rotation, oldest first.
     pub former_keys: Vec<PublicKey>,
-    /// The erasure list. Its lines are in lists that the head names, so a head stays short.
+    /// The erasure list. It is stored in separate lists that the head names, so the head stays short.
     pub erased: Vec<ErasedKey>,
 }
 
 impl Head {
-    /// The number of the paper that opens it. Each rotation makes the next one.
+    /// Returns the number of the recovery key that decrypts this archive. Each key rotation adds one.
     pub fn paper(&self) -> u32 {
         u32::try_from(self.former_keys.len() + 1).unwrap_or(u32::MAX)
     }
 
-    /// The key with which the network began. All heads of one network state the same.
+    /// Returns the cluster's original key, which is the same in all heads of one cluster.
     pub fn first_key(&self) -> PublicKey {
         self.former_keys.first().copied().unwrap_or(self.grant.network_key)
     }
 
-    /// The folder of its series.
+    /// Returns the folder of the head's series.
     pub fn series(&self) -> String {
         Grant::series_of(self.grant.node, &self.grant.node_key)
     }
 
-    /// Its path in the series. Newer heads sort later.
+    /// Returns the head's path in its series. Newer heads sort later.
     pub fn path(&self) -> String {
         format!("heads/{:010}-{}.sha256", self.sequence, compact_time(self.until_ms))
     }
 
-    /// Its history; `None` in a head that an early release wrote after a restore or a quorum recovery.
+    /// Returns the head's history id; `None` if an early release wrote the head after a restore or a quorum recovery.
     pub fn history(&self) -> Option<HistoryId> {
         let first = || (self.incarnation == 1).then(|| HistoryId::first(self.grant.network_id));
         self.lineage.last().map(|fork| fork.history).or_else(first)
     }
 
-    /// The file in a copy that counts the chunks which came with this head.
+    /// Returns the path of the file that counts a copy's chunks as of this head.
     pub(super) fn chunk_count_path(&self) -> String {
         format!("{}/{}", self.series(), self.path().replace(".sha256", ".images"))
     }
 
-    /// The file in a copy that sets this head aside. A later head of the series is in use again.
+    /// Returns the path of the marker file that sets this head aside. The marker does not affect later heads of the series.
     pub(super) fn aside_path(&self) -> String {
         format!("{}/{}", self.series(), self.path().replace(".sha256", ".aside"))
     }
@@ -169,7 +169,7 @@ impl Head {
         (name == format!("{:010}-{}", sequence.parse::<u64>().ok()?, compact_time(until_ms))).then_some(extension)
     }
 
-    /// The time in the path of a head, for one that cannot be read.
+    /// Parses the time from a head's path, which works even if the head is unreadable.
     pub fn until_ms_of(path: &str) -> Option<i64> {
         parse_rfc3339(path.strip_suffix(".sha256")?.rsplit('-').next()?).ok()
     }
@@ -188,7 +188,7 @@ impl Head {
         )
     }
 
-    /// `None` unless the node of its grant signed exactly these bytes.
+    /// Parses a head. Returns `None` unless the node in the head's grant signed exactly these bytes.
     pub(super) fn parse(bytes: &[u8], signature: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(bytes).ok()?;
         Some(Self {

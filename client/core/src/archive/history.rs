@@ -1,5 +1,5 @@
-//! Sorts series into histories, and decides which history a restore gives. `attach`, `verify` and the restore all ask
-//! here, so they agree. Nothing here needs a key.
+//! Groups series into histories (timelines, in the manual), and chooses the history for a restore. `attach`, `verify` and the
+//! restore all use this module, so they agree. Nothing here needs a key.
 //!
 //! ```text
 //! first ───────┐                           first ───────┬───────────► first
@@ -9,52 +9,52 @@
 //! Heads of early releases state only an incarnation. Their series form one history unless they contradict
 //! each other (docs/decisions/storage.md).
 //!
-//! If that ever joins two timelines, the replay notices that the rows differ from the recorded totals, and stops.
+//! If that rule ever joins two timelines, the replay detects that the rows differ from the recorded totals, and stops.
 
 use super::catalog::{Catalog, Period, periods};
 use super::lineage::{Fork, HistoryId};
 use super::name::FileName;
 use std::cmp::Reverse;
 
-/// The series that hold the same entry at each index, and so complete each other.
+/// A timeline: the series that hold the same entry at each log index, and so can fill each other's gaps.
 #[derive(Clone, Debug)]
 pub struct History {
-    /// The name by which a person chooses it.
+    /// The id by which an operator chooses this history.
     pub id: HistoryId,
-    /// Never empty; the most recent one is the first.
+    /// The catalogs of the history's series, most recent first. Never empty.
     pub catalogs: Vec<Catalog>,
-    /// False if its heads state no identity, so that the id was derived from a series.
+    /// False if the heads state no history id, so that `id` was derived from a series.
     is_named: bool,
 }
 
 impl History {
-    /// Its incarnation.
+    /// Returns the incarnation number that the history's heads state.
     pub fn incarnation(&self) -> u32 {
         self.catalogs[0].head.incarnation
     }
 
-    /// When a restore or a quorum recovery began it; `None` for the first history of a network.
+    /// Returns when a restore or a quorum recovery began this history; `None` for a cluster's first history.
     pub fn began_ms(&self) -> Option<i64> {
         let first_file_ms = || self.files().map(|file| file.time_ms).min();
         self.lineage().last().map(|fork| fork.at_ms).or_else(first_file_ms).filter(|_| self.incarnation() > 1)
     }
 
-    /// The time of its last entry.
+    /// Returns the time of the history's last log entry.
     pub fn last_change_ms(&self) -> i64 {
         self.files().map(|file| file.time_ms).max().unwrap_or_default()
     }
 
-    /// What its own series can rebuild, from old to new.
+    /// Returns the periods that this history can restore without its ancestors, oldest first.
     pub fn periods(&self) -> Vec<Period> {
         periods(self.files(), self.until_ms())
     }
 
-    /// Whether an operator chose another history for every place that holds this one.
+    /// Whether an operator has set this history aside on every disk or bucket that holds it.
     pub fn is_set_aside(&self) -> bool {
         self.catalogs.iter().all(|catalog| catalog.is_set_aside)
     }
 
-    /// Whether `catalog` cannot be of this history: it has another node under one number, or other times for the same entries.
+    /// Whether `catalog` conflicts with this history: it has another key for a node number, or other times for the same entries.
     pub(super) fn contradicts(&self, catalog: &Catalog) -> bool {
         let theirs = &catalog.head.grant;
         let mut grants = self.catalogs.iter().map(|ours| &ours.head.grant);
@@ -62,7 +62,7 @@ impl History {
         !self.is_named && has_other_node || !self.has_times_of(catalog)
     }
 
-    /// The network's time never goes back, so within one history a later entry never has an earlier time.
+    /// Cluster time never goes back, so within one history a later entry never has an earlier time.
     fn has_times_of(&self, catalog: &Catalog) -> bool {
         let mut points: Vec<_> = self.files().chain(catalog.history_files()).collect();
         points.sort_unstable_by_key(|file| (file.last, Reverse(file.time_ms)));
@@ -85,7 +85,7 @@ impl History {
         self.catalogs.iter().map(|catalog| &catalog.head.lineage[..]).find(|all| !all.is_empty()).unwrap_or_default()
     }
 
-    /// Where the line that leads to this history leaves `ancestor`; `None` if that is no ancestor.
+    /// Returns the fork at which this history's lineage leaves `ancestor`; `None` if `ancestor` is not an ancestor.
     fn departure_from(&self, ancestor: &Self) -> Option<Departure> {
         if ancestor.incarnation() >= self.incarnation() {
             return None;
@@ -104,7 +104,7 @@ impl History {
         is_ancestor.then_some(Departure { index: Some(index), known, at_ms })
     }
 
-    /// Whether `other` is an ancestor that did not go on after this history was made from it.
+    /// Whether `other` is an ancestor that got no further entries after this history forked from it.
     fn continues(&self, other: &Self) -> bool {
         self.departure_from(other).is_some_and(|Departure { index, known, at_ms }| match known {
             Some(known) => other.last_index() <= known,
@@ -121,33 +121,33 @@ struct Departure {
     at_ms: i64,
 }
 
-/// A time that a copy cannot rebuild, between two times that it can.
+/// A time range that a copy cannot restore, between two restorable periods.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Gap {
-    /// The end of the period before it.
+    /// The end of the period before the gap.
     pub from_ms: i64,
-    /// The beginning of the period after it.
+    /// The start of the period after the gap.
     pub to_ms: i64,
 }
 
 /// Why no history was chosen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Undecided {
-    /// Several branches went on after a fork.
+    /// More than one branch got entries after a fork.
     Forked,
-    /// No history, or more than one, has an id that begins so.
+    /// The requested id prefix matches no history, or more than one.
     NoSuchId,
 }
 
-/// All histories in some places.
+/// All histories that were found on a set of disks and buckets.
 #[derive(Clone, Debug)]
 pub struct Histories(Vec<History>);
 
 impl Histories {
-    /// Sorts the catalogs of one network.
+    /// Groups the catalogs of one cluster into histories.
     pub fn of(catalogs: impl IntoIterator<Item = Catalog>) -> Self {
         let mut catalogs: Vec<Catalog> = catalogs.into_iter().collect();
-        // Named ones come first, so that the others can join them. The oldest series gives an unnamed history its id.
+        // Catalogs with a history id come first, so that the others can join them. Otherwise the oldest series supplies the id.
         catalogs.sort_by_cached_key(|one| {
             (one.head.history().is_none(), one.history_files().map(|file| file.time_ms).min(), one.head.series())
         });
@@ -174,12 +174,12 @@ impl Histories {
         Self(all)
     }
 
-    /// All of them, the highest incarnation first.
+    /// Returns all histories, highest incarnation first.
     pub fn all(&self) -> &[History] {
         &self.0
     }
 
-    /// The histories that a restore chooses from: those that are not set aside, and that no other one continues.
+    /// Returns the histories that a restore can choose from: those that are not set aside, and that no other history continues.
     pub fn branches(&self) -> Vec<&History> {
         let is_all_aside = self.0.iter().all(History::is_set_aside);
         let in_use: Vec<&History> = self.0.iter().filter(|one| is_all_aside || !one.is_set_aside()).collect();
@@ -189,7 +189,7 @@ impl Histories {
     /// The history whose id begins with `wanted`, or else the only branch.
     ///
     /// # Errors
-    /// That is not exactly one history.
+    /// No history matches, or more than one does.
     pub fn choose(&self, wanted: Option<&str>) -> Result<&History, Undecided> {
         let (found, why) = match wanted.map(str::to_lowercase) {
             None => (self.branches(), Undecided::Forked),
@@ -211,7 +211,7 @@ impl Histories {
         self.0.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
     }
 
-    /// `chosen` and then its ancestors, each with its periods. Those of an ancestor end where its child began.
+    /// Returns `chosen` and then its ancestors, each with its periods. An ancestor's periods end where its child began.
     pub fn line<'a>(&'a self, chosen: &'a History) -> Vec<(&'a History, Vec<Period>)> {
         let mut line = vec![(chosen, chosen.periods())];
         for ancestor in &self.0 {
@@ -222,19 +222,19 @@ impl Histories {
         line
     }
 
-    /// Every time to which a restore of `chosen` can go, from old to new.
+    /// Returns the restorable periods of `chosen` and its ancestors, oldest first.
     pub fn periods(&self, chosen: &History) -> Vec<Period> {
         let mut all: Vec<Period> = self.line(chosen).into_iter().flat_map(|(_, periods)| periods).collect();
         all.sort_by_key(|period| period.from_ms);
         all
     }
 
-    /// Where the copy's data from before `chosen` began ends. If `chosen` was a rehearsal, the clinic's work ends there.
+    /// Returns the last restorable time of the ancestors of `chosen`. If `chosen` was a rehearsal, the clinic's work ends there.
     pub fn ancestors_end_ms(&self, chosen: &History) -> Option<i64> {
         self.line(chosen).iter().skip(1).filter_map(|(_, periods)| Some(periods.last()?.to_ms)).max()
     }
 
-    /// The gaps between those periods. The wait for a restore is none, because nothing changed in that time.
+    /// Returns the gaps between the restorable periods. The downtime before a restore is no gap, because nothing changed then.
     pub fn gaps(&self, chosen: &History) -> Vec<Gap> {
         let mut gaps = Vec::new();
         for (history, periods) in self.line(chosen) {
@@ -251,7 +251,7 @@ impl Histories {
         gaps
     }
 
-    /// Forgets files that a check found damaged, so that periods name only what a restore can rebuild.
+    /// Drops damaged files from the catalogs, so that the periods cover only restorable times.
     pub(super) fn forget_files(&mut self, damaged: &[String]) {
         self.0.iter_mut().flat_map(|history| &mut history.catalogs).for_each(|catalog| catalog.forget_files(damaged));
     }

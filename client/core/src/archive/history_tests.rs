@@ -1,4 +1,4 @@
-//! Which history a restore gives, for heads of this program and for those that state only an incarnation.
+//! Tests which history a restore chooses, for current heads and for early heads that state only an incarnation.
 
 use super::*;
 use std::ops::RangeInclusive;
@@ -51,7 +51,7 @@ fn branches(catalogs: &[&Catalog]) -> Vec<i64> {
 }
 
 #[test]
-fn a_history_replaces_only_ancestors_that_did_not_go_on_after_its_restore() {
+fn history_supersedes_only_ancestors_without_entries_after_the_restore() {
     let (first, longer) = (series((1, 1), 1, &[], 1..=10, 1), series((2, 2), 1, &[], 5..=11, 5));
     let child = series((1, 3), 2, &[fork(2, 10, 100)], 12..=15, 100);
     let sibling = series((1, 4), 2, &[fork(2, 10, 200)], 12..=15, 200);
@@ -81,7 +81,7 @@ fn series_of_older_programs_are_one_history_unless_they_contradict_each_other() 
 }
 
 #[test]
-fn a_branch_reaches_back_through_its_ancestors_and_names_its_gaps() {
+fn branch_includes_periods_of_its_ancestors_and_reports_gaps() {
     let lineage = [fork(2, 10, 100)];
     let (early, late) = (series((1, 3), 2, &lineage, 12..=15, 100), series((4, 4), 2, &lineage, 30..=31, 200));
     let reach = |parent: Catalog| {

@@ -1,5 +1,5 @@
-//! The file `label.json`, which tells a person what a copy is called and which paper opens it, when no network is left to ask.
-//! Nothing signs it, so it only ever goes into messages.
+//! The file `label.json`, which gives a copy's name and the dates of its recovery keys, even after the cluster is lost. The file
+//! is not signed, so its content is used only in messages.
 
 use super::Error;
 use super::place::{Files as _, Place};
@@ -8,15 +8,15 @@ use std::collections::BTreeMap;
 
 pub(super) const FILE: &str = "label.json";
 const FILE_BYTES_MAX: usize = 16 << 10;
-/// As the network takes it.
+/// The cluster has the same limit for the name of a copy.
 const NAME_BYTES_MAX: usize = 64;
 
-/// What stands on a copy.
+/// The human-readable label of a backup copy.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Label {
     /// The name that is written on the disk.
     pub name: Option<String>,
-    /// When each paper was made, by its number.
+    /// The creation time of each recovery key, by the key's number.
     pub papers: BTreeMap<u32, i64>,
 }
 
@@ -28,10 +28,10 @@ impl Label {
 }
 
 impl Place {
-    /// The label of the copy that lies here. It is empty if the file is missing or damaged.
+    /// Reads the copy's label. Returns an empty label if the file is missing or damaged.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn label(&self) -> Result<Label, Error> {
         let file = self.read(FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
         let label: Label = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
@@ -41,7 +41,7 @@ impl Place {
     /// Writes the label, unless the copy has it already.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn put_label(&self, label: &Label) -> Result<(), Error> {
         self.write_with_sum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
     }

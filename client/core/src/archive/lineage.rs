@@ -1,7 +1,7 @@
 //! The identity of a history and of its ancestors, as heads state it.
 //!
-//! A *history* is one line of log entries. A network begins the first one. Each restore and each quorum recovery begins
-//! another, which shares its parent's entries up to the *fork*.
+//! A *history* (a timeline, in the manual) is one sequence of log entries. A new cluster begins the first history. Each restore
+//! and each quorum recovery begins another, which shares its parent's entries up to the *fork*.
 
 use super::sums::{from_hex, sha256};
 use crate::Id;
@@ -14,13 +14,13 @@ use std::fmt;
 pub struct HistoryId([u8; 6]);
 
 impl HistoryId {
-    /// The id that every reader derives from the same bytes.
+    /// Derives an id from `bytes`. Every reader derives the same id from the same bytes.
     pub fn of(bytes: &[u8]) -> Self {
         let digest = sha256(&[b"plantao history ", bytes].concat());
         Self(std::array::from_fn(|at| digest[at]))
     }
 
-    /// The history with which a network began.
+    /// Returns the id of a cluster's first history.
     pub fn first(network: Id) -> Self {
         Self::of(network.as_bytes())
     }
@@ -32,16 +32,16 @@ impl fmt::Display for HistoryId {
     }
 }
 
-/// The beginning of a history that is not the first. Its parent is the history of the fork before it in a lineage.
+/// The point where a history branches from its parent. The parent is the history of the previous fork in a lineage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Fork {
-    /// The history that begins.
+    /// The id of the new history.
     pub history: HistoryId,
-    /// Its incarnation, which is higher than that of each ancestor. Two histories can have the same.
+    /// The new history's incarnation, which is higher than that of each ancestor. Two histories can have the same incarnation.
     pub incarnation: u32,
-    /// The last entry that it shares with its parent.
+    /// The index of the last log entry that the new history shares with its parent.
     pub index: u64,
-    /// When it began.
+    /// When the new history began.
     pub at_ms: i64,
     /// The parent's last entry in the copies that the restore read. A restore to an earlier time leaves the entries
     /// up to here out on purpose. Quorum recoveries do not record it, and heads of early releases lack it.
@@ -49,7 +49,7 @@ pub struct Fork {
 }
 
 impl Fork {
-    /// Its line in a head.
+    /// Formats the fork as a line of a head.
     pub fn line(&self) -> String {
         let Self { history, incarnation, index, at_ms, known } = self;
         let at = format_rfc3339(*at_ms).unwrap_or_default();

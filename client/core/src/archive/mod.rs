@@ -6,8 +6,8 @@
 //!           lists/DIGEST.sha256        names the files below
 //!           snapshots/ log/ keys/ revoked/
 //!           spare/                     heads and lists once more: one bad sector must not cost all files
-//!       chunks/3f/3fa9…                sealed chunks of images, named by their digest
-//!       outbox/                        sealed provisional work that the network lacks; no head names it
+//!       chunks/3f/3fa9…                encrypted chunks of images, named by their digest
+//!       outbox/                        encrypted provisional work that the cluster lacks; no head names it
 //!       sums/                          a checksum for each file of a disk that no list names
 //! ```
 //! A place is a node's data directory, a removable disk or a bucket. No file ever changes (docs/decisions/storage.md).
@@ -59,9 +59,9 @@ pub use sums::{Digest, sha256};
 pub use survey::{Survey, is_read_by_a_restore};
 pub use verify::{Verification, verify};
 
-/// No file of an archive is longer, so each is read, verified and written as a whole.
+/// The size limit of an archive file, which lets each file be read, verified and written as a whole.
 pub const FILE_BYTES_MAX: u64 = 8 << 20;
-/// Nothing removes history that is younger than this.
+/// Pruning keeps at least this many days of history.
 pub const KEPT_DAYS_MIN: u32 = 30;
 /// Milliseconds of a day.
 pub const DAY_MS: i64 = 86_400_000;
@@ -72,16 +72,16 @@ pub enum Error {
     /// The disk or the bucket failed.
     #[error("{}", text!("client-archive-io", path))]
     Io {
-        /// Of the file or the place.
+        /// The path of the file, the directory or the bucket.
         path: String,
-        /// What the system or the server said.
+        /// The error from the operating system or the S3 server.
         #[source]
         source: std::io::Error,
     },
-    /// A file is not what the signed lists say.
+    /// A file does not match the signed lists.
     #[error("{}", text!("client-archive-damaged", path))]
     Damaged {
-        /// Below the place.
+        /// The file's path, relative to the directory or bucket.
         path: String,
     },
     /// A file that was read back differs from what was written.
@@ -90,39 +90,39 @@ pub enum Error {
         /// The path of the file.
         path: String,
     },
-    /// The files are as they were written, and the data did not come back from them.
+    /// The files are intact, but a trial restore from them failed.
     #[error("{finding}")]
     TrialFailed {
         /// The reason that the drill gives.
         finding: String,
     },
-    /// Files of two networks are never mixed.
+    /// The place holds files of another cluster. Files of two clusters are never mixed.
     #[error("{}", text!("client-archive-foreign", place))]
     Foreign {
         /// Directory or bucket.
         place: String,
     },
-    /// A restore from the place would not give the network's state.
+    /// The place holds another history, so a restore from it would not give the cluster's state.
     #[error("{}", text!("client-archive-other-history", place))]
     OtherHistory {
         /// Directory or bucket.
         place: String,
-        /// The histories that the network's does not continue.
+        /// The histories that the cluster's history does not continue.
         histories: Vec<History>,
     },
-    /// A node or its archive was put back to an earlier state, so its files cannot continue those of the place.
+    /// A node or its archive was rolled back, so the node's files cannot continue the files in the place.
     #[error("{}", text!("client-archive-rewound", place))]
     Rewound {
         /// Directory or bucket.
         place: String,
     },
-    /// There is no head.
+    /// The directory or bucket has no archive head.
     #[error("{}", text!("client-archive-empty", place))]
     Empty {
         /// Directory or bucket.
         place: String,
     },
-    /// There is no head, but a copy lies one folder further down, or the place is a part of one.
+    /// The directory has no archive head, but a subfolder or a parent folder holds a copy.
     #[error("{}", text!("client-archive-wrong-folder", place, folder))]
     WrongFolder {
         /// The directory.
@@ -130,13 +130,13 @@ pub enum Error {
         /// The directory that holds the copy.
         folder: String,
     },
-    /// One writer at a time.
+    /// Another program is writing to the directory.
     #[error("{}", text!("client-archive-in-use", place))]
     InUse {
         /// The directory.
         place: String,
     },
-    /// Something about the place must be changed first.
+    /// The directory or bucket is unsuitable, for a reason that the operator must fix first.
     #[error("{}", text!("client-archive-unfit", place))]
     Unfit {
         /// Directory or bucket.
@@ -145,7 +145,7 @@ pub enum Error {
         #[source]
         why: Unfit,
     },
-    /// The node that gives the files failed.
+    /// The call to the node that supplies the files failed.
     #[error(transparent)]
     Node(#[from] crate::Error),
 }

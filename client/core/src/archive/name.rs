@@ -1,4 +1,4 @@
-//! Names of archive files. They say enough to plan a restore or to prune without a key, and nothing about a person.
+//! Names of archive files. The names suffice to plan a restore or to prune without a key, and contain no personal data.
 //!
 //! ```text
 //! log/20261222T175501.250Z-000000001201-000000001344-00000-9f2c01ab.plt
@@ -9,10 +9,10 @@ use super::sums::{Digest, from_hex};
 use data_encoding::HEXLOWER;
 use jiff::Timestamp;
 
-/// What a file holds.
+/// The kind of content in an archive file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum FileKind {
-    /// A part of all rows at the index `last`.
+    /// One part of a snapshot of all rows at the log index `last`.
     Snapshot,
     /// The entries from `first` to `last`.
     Log,
@@ -23,10 +23,10 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// Each of them.
+    /// All kinds of archive file.
     pub const ALL: [Self; 4] = [Self::Snapshot, Self::Log, Self::Keys, Self::Revoked];
 
-    /// Its folder in a series.
+    /// Returns the folder for files of this kind within a series.
     pub const fn folder(self) -> &'static str {
         match self {
             Self::Snapshot => "snapshots",
@@ -37,24 +37,24 @@ impl FileKind {
     }
 }
 
-/// Ordered by kind, then from old to new.
+/// The parsed name of an archive file. Names sort by kind, then from old to new.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct FileName {
-    /// What it holds.
+    /// The kind of content in the file.
     pub kind: FileKind,
-    /// The last log index that it covers.
+    /// The last log index that the file covers.
     pub last: u64,
-    /// The first one; 0 if it covers everything up to `last`.
+    /// The first log index that the file covers; 0 if it covers everything up to `last`.
     pub first: u64,
-    /// The network's time at `last`.
+    /// The cluster time at the index `last`.
     pub time_ms: i64,
-    /// Counts the files that cover the same indexes, from 0.
+    /// The part number, from 0, among the files that cover the same indexes.
     pub part: u32,
 }
 
 impl FileName {
-    /// Its path in a series. The digest is part of it because a node that was put back to an older copy of its disk
-    /// archives the same indexes again, with other bytes.
+    /// Returns the file's path in its series. The path includes the digest, because a rolled-back node archives the same indexes
+    /// again, with other bytes.
     pub fn path(&self, digest: &Digest) -> String {
         let Self { kind, first, last, time_ms, part } = self;
         let (folder, digest) = (kind.folder(), HEXLOWER.encode(&digest[..4]));
@@ -78,7 +78,7 @@ impl FileName {
     }
 }
 
-/// Without colons, which the file systems of many removable disks refuse.
+/// Formats a time without colons, which the file systems of many removable disks refuse.
 pub(super) fn compact_time(time_ms: i64) -> String {
     Timestamp::from_millisecond(time_ms).unwrap_or(Timestamp::MAX).strftime("%Y%m%dT%H%M%S%.3fZ").to_string()
 }

@@ -1,4 +1,4 @@
-//! Where files of an archive lie: a directory or a bucket. Paths are relative, with `/` between their parts.
+//! A *place* is a directory or a bucket that stores archive files. Paths are relative, with `/` between their parts.
 
 use super::bucket::Bucket;
 use super::disk::Disk;
@@ -11,11 +11,11 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Entries of a directory that are looked at for a copy in one of them.
+/// The search for a copy in a subfolder looks at no more than this many directory entries.
 const FOLDERS_MAX: usize = 1_000;
 const BUCKET_SCHEME: &str = "s3://";
 
-/// Hears how many bytes are done, and how many there are in all.
+/// A progress callback, which receives the bytes done and the total bytes.
 pub type OnBytes<'a> = &'a (dyn Fn(u64, u64) + Sync);
 
 /// Whether `name` is that of a bucket and not of a directory.
@@ -23,40 +23,40 @@ pub fn names_a_bucket(name: &str) -> bool {
     name.starts_with(BUCKET_SCHEME)
 }
 
-/// The folder of the copy to whose own files `path` belongs, as `DISK/archive` does. `path` is absolute and without links.
+/// Returns the copy's folder if `path` is inside a copy, as `DISK/archive` is. `path` must be absolute and without symlinks.
 pub fn enclosing_copy(path: &Path) -> Option<PathBuf> {
     let parts = path.ancestors().filter(|part| part.ends_with("archive") || part.ends_with("chunks"));
     parts.filter_map(Path::parent).find(|folder| folder.join(super::COPY_ID_FILE).is_file()).map(Path::to_owned)
 }
 
-/// Something that gives files: a place, or a node over the network.
+/// A source of archive files: a directory, a bucket or a remote node.
 #[tonic::async_trait]
 pub trait Files: Send + Sync {
-    /// A whole file; `None` if it is missing, unreadable or longer than any file of an archive.
+    /// Reads a whole file. Returns `None` if the file is missing, unreadable or above the size limit of archive files.
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error>;
 
-    /// As [`Self::read`]; also `None` if it has another digest.
+    /// Like [`Self::read`], and also returns `None` if the file does not match `digest`.
     async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
         Ok(self.read(path).await?.filter(|bytes| sha256(bytes) == *digest))
     }
 }
 
-/// What a listing says of a file.
+/// A file's metadata in a listing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// Its length.
+    /// The file's length.
     pub bytes: u64,
-    /// When it was written, by the clock of the place. A node cannot influence it.
+    /// When the file was written, by the clock of the file system or the bucket. A node cannot influence this time.
     pub written_ms: i64,
 }
 
-/// What disks and buckets have in common; [`Place`] documents it.
+/// The operations that disks and buckets share. [`Place`] documents them.
 #[tonic::async_trait]
 pub(super) trait Backend: Files {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error>;
     async fn remove(&self, path: &str) -> Result<(), Error>;
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error>;
-    /// Checks that the place suits a copy, and keeps other writers out for as long as the result lives.
+    /// Checks that the place is suitable for a copy, and locks out other writers until the result is dropped.
     async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
     async fn read_back(&self, _: OnBytes<'_>) -> Result<(), Error> {
         Ok(())
@@ -77,8 +77,8 @@ pub struct Place {
 }
 
 impl Place {
-    /// A directory that exists, or `s3://BUCKET/PREFIX` with server and keys from the `AWS_*` variables.
-    /// Other users can read the files that it writes: a drill runs as the node's user, and the files are encrypted.
+    /// Opens an existing directory, or `s3://BUCKET/PREFIX` with the server and keys from the `AWS_*` variables. Written files
+    /// are readable by other users, because a drill runs as the node's user and the files are encrypted.
     ///
     /// # Errors
     /// The directory is not there, or a setting of the bucket is missing.
@@ -89,10 +89,10 @@ impl Place {
         }
     }
 
-    /// A directory whose files only its owner reads.
+    /// Opens a directory, in which written files are readable only by their owner.
     ///
     /// # Errors
-    /// It is not there.
+    /// The directory does not exist.
     pub fn private(directory: &Path) -> Result<Self, Error> {
         Self::directory(directory, Readers::Owner)
     }
@@ -102,7 +102,7 @@ impl Place {
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
     }
 
-    /// The error for a place without an archive. On the day of a restore, nobody remembers the folder of the copy.
+    /// Returns the error for a place without an archive. It points to a copy in a nearby folder, because people forget the path.
     pub fn has_no_archive(&self) -> Error {
         let folders = std::fs::read_dir(&self.name).into_iter().flatten().flatten().take(FOLDERS_MAX);
         let below = folders.map(|entry| entry.path()).find(|folder| folder.join(super::COPY_ID_FILE).is_file());
@@ -112,15 +112,15 @@ impl Place {
         }
     }
 
-    /// Whether it is a node's data directory, which has no lists of its chunks.
+    /// Whether the place is a node's data directory, which has no chunk lists.
     pub(super) async fn is_data_directory(&self) -> Result<bool, Error> {
         Ok(!self.is_bucket() && self.read("identity").await?.is_some())
     }
 
-    /// The provisional requests that lie beside the archive, in a node's directory or on a backup disk.
+    /// Counts the provisional requests in the outbox beside the archive, in a node's directory or on a backup disk.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk fails.
     pub async fn waiting_requests(&self) -> Result<usize, Error> {
         if self.is_bucket() {
             return Ok(0);
@@ -128,7 +128,7 @@ impl Place {
         Ok(self.list("outbox").await?.keys().filter(|path| path.ends_with(".request")).count())
     }
 
-    /// Whether it is a bucket.
+    /// Whether the place is a bucket.
     pub fn is_bucket(&self) -> bool {
         names_a_bucket(&self.name)
     }
@@ -136,7 +136,7 @@ impl Place {
     /// Writes a file durably. After a crash it is whole or absent.
     ///
     /// # Errors
-    /// The place is full, gone or refuses.
+    /// The disk or bucket is full or unreachable, or refuses the write.
     pub async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
         self.backend.write(path, bytes).await
     }
@@ -144,7 +144,7 @@ impl Place {
     /// Removes a file if it is there.
     ///
     /// # Errors
-    /// The place is gone or refuses.
+    /// The disk or bucket is unreachable, or refuses the deletion.
     pub async fn remove(&self, path: &str) -> Result<(), Error> {
         self.backend.remove(path).await
     }
@@ -152,13 +152,13 @@ impl Place {
     /// All files below a folder, by their paths in the place.
     ///
     /// # Errors
-    /// The place is gone or refuses.
+    /// The disk or bucket is unreachable, or refuses the listing.
     pub async fn list(&self, folder: &str) -> Result<BTreeMap<String, Entry>, Error> {
         self.backend.list(folder).await
     }
 
-    /// Renews the locks of a bucket's images, and says how a stolen key or the provider could still destroy the copy.
-    /// A disk has nothing to renew.
+    /// Extends the object locks of a bucket's images, and returns warnings about how a stolen access key or the provider could
+    /// still destroy the copy. Does nothing on a disk.
     ///
     /// # Errors
     /// The provider has moved files of the copy to cold storage.
@@ -166,7 +166,7 @@ impl Place {
         self.backend.protect(now_ms).await
     }
 
-    /// What the reads so far have shown about a bucket.
+    /// Returns the warnings that reads of a bucket have raised so far.
     pub fn read_warnings(&self) -> Vec<BucketWarning> {
         self.backend.read_warnings()
     }

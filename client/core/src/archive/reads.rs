@@ -1,7 +1,7 @@
-//! Which chunks of a disk a backup reads again. They are divided into quarters, and the disk records when each was last read.
+//! Schedules which chunks of a disk a backup rereads. The disk records when each quarter of its chunks was last read.
 //!
-//! A run removes the record before its first write, and writes it again only if it leaves no damage. So the run after a failed
-//! or interrupted one reads everything.
+//! A run deletes the record before its first write, and writes it again only if no damage remains. So the run after a failed or
+//! interrupted run reads everything.
 
 use super::Error;
 use super::place::Place;
@@ -16,7 +16,7 @@ struct Read {
     read_ms: i64,
 }
 
-/// The quarters in the order of their turns. The order decides and not the times, so that a wrong clock starves none.
+/// The quarters, with the next one to read first. The order decides and not the times, so a wrong clock skips no quarter.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct Reads([Read; QUARTERS as usize]);
 
@@ -34,7 +34,7 @@ impl Reads {
         place.write_with_sum(FILE, format!("{}\n", serde_json::json!(self)).into()).await.map(drop)
     }
 
-    /// Goes by the last byte of the id, so that each quarter has a part of every folder.
+    /// The last byte of a chunk's id selects its quarter, so that each quarter has a part of every folder.
     pub(super) fn is_due(&self, chunk: &[u8; 32]) -> bool {
         chunk[31] % QUARTERS == self.0[0].quarter
     }

@@ -11,17 +11,17 @@ const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0
 pub struct Signer(Ed25519KeyPair);
 
 impl Signer {
-    /// The key of 32 secret bytes.
+    /// Creates a key from a secret seed.
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         Self(Ed25519KeyPair::from_seed_unchecked(seed).expect("any 32 bytes are a seed"))
     }
 
-    /// The key that verifies its signatures.
+    /// Returns the public key that verifies this signer's signatures.
     pub fn public(&self) -> PublicKey {
         PublicKey(self.0.public_key().as_ref().try_into().expect("an Ed25519 key has 32 bytes"))
     }
 
-    /// Another key, which only the holder of this one can make. Its seed is the digest of a signature that is never shown.
+    /// Derives another key, which only this key's holder can compute. Its seed is the digest of a signature that stays secret.
     #[must_use]
     pub fn derive(&self, label: &[u8]) -> Self {
         Self::from_seed(&blake3::derive_key(
@@ -30,7 +30,7 @@ impl Signer {
         ))
     }
 
-    /// A detached signature of 64 bytes.
+    /// Returns a detached signature of 64 bytes.
     pub fn sign(&self, message: &[u8]) -> Vec<u8> {
         self.0.sign(message).as_ref().to_vec()
     }

@@ -23,7 +23,7 @@ pub(super) fn lines(digest: &Digest, path: &str, bytes: Option<u64>) -> String {
     bytes.map(|bytes| format!("{LENGTH}{bytes}\n")).unwrap_or_default() + &line(digest, path)
 }
 
-/// One file of a list.
+/// One entry of a checksum list.
 pub(super) struct Listed<'a> {
     pub(super) digest: Digest,
     pub(super) path: &'a str,
@@ -44,7 +44,7 @@ pub(super) fn parse(list: &[u8]) -> Option<Vec<Listed<'_>>> {
     Some(files)
 }
 
-/// A list is named by its content, so one that did not change is not written again.
+/// A list is named by its digest, so an unchanged list is not written again.
 pub(super) fn list_path(digest: &Digest) -> String {
     format!("lists/{}.sha256", HEXLOWER.encode(&digest[..8]))
 }

@@ -1,5 +1,5 @@
-//! Finds the series in a place. Only names of the archive's own patterns count, because other systems leave files of
-//! their own in every folder that they show.
+//! Finds the series on a disk or in a bucket. Only names that match the archive's patterns count, because operating systems leave
+//! their own files in every folder that they display.
 
 use super::Error;
 use super::catalog::{Catalog, SPARE};
@@ -48,14 +48,14 @@ impl Survey {
     }
 }
 
-/// Whether a restore may read this path of a copy. No such path leads out of its place.
+/// Whether a restore may read this path of a copy. No accepted path leads outside the copy.
 pub fn is_read_by_a_restore(path: &str) -> bool {
     parse_chunk_path(path).is_some()
         || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
         || split_series(path).is_some_and(|(_, within)| is_of_a_series(within))
 }
 
-/// The series of a path in a place, and the path within it.
+/// Splits a path into the folder of its series and the path within the series.
 pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
     let (name, within) = path.strip_prefix("archive/node-")?.split_once('/')?;
     let (node, key) = name.split_once('-')?;
@@ -63,14 +63,14 @@ pub(super) fn split_series(path: &str) -> Option<(&str, &str)> {
         .then(|| (&path[..path.len() - within.len() - 1], within))
 }
 
-/// Series and path of a head or of its spare.
+/// Splits the path of a head or of its spare into the series and the head's path.
 pub(super) fn split_head(path: &str) -> Option<(&str, &str)> {
     let (series, path) = split_series(path)?;
     let path = path.strip_prefix(SPARE).unwrap_or(path);
     (Head::extension_of(path) == Some("sha256")).then_some((series, path))
 }
 
-/// The pieces of interrupted writes count too, so that pruning removes them.
+/// Temporary files of interrupted writes count too, so that pruning deletes them.
 fn is_of_a_series(path: &str) -> bool {
     let path = path.strip_suffix(".new").unwrap_or(path);
     let index = path.strip_prefix(SPARE).unwrap_or(path);

@@ -1,4 +1,4 @@
-//! Copies on real directories: interrupted at every step, damaged in every file, and fed by a node that means harm.
+//! Tests backup copies in real directories: interrupted at every step, damaged in every file, and fed by a malicious node.
 
 use super::place::Backend;
 use super::*;
@@ -23,7 +23,7 @@ fn name(kind: FileKind, first: u64, last: u64) -> FileName {
     FileName { kind, first, last, time_ms: last as i64 * DAY_MS, part: 0 }
 }
 
-/// The archive of network `seed` with a snapshot of the day `from`, and an entry and a chunk for each day up to `to`.
+/// Builds the archive of cluster `seed`, with a snapshot of the day `from`, and an entry and a chunk for each day up to `to`.
 fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
     let (network, signer) = (Signer::from_seed(&[seed; 32]), Signer::from_seed(&[!seed; 32]));
     let grant = Grant {
@@ -56,7 +56,7 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
     (Catalog::sign_with_lengths(head, files, lengths, &signer), node)
 }
 
-/// As if `days` had passed since the files of the place were written.
+/// Runs a backup as if `days` had passed since the files in the place were written.
 async fn attach(
     place: &Place,
     (catalog, node): &(Catalog, Node),
@@ -89,7 +89,7 @@ async fn check(place: &Place) -> Verification {
     verify(place, Recheck::Content, &|_, _| ()).await.unwrap()
 }
 
-/// The path by which a check names a damaged file. It cannot tell a file from its own checksum.
+/// Returns the path that a check reports for a damaged file. Damage to a checksum file is reported under the file it covers.
 fn named(path: &str) -> String {
     path.strip_prefix("sums/").map_or(path, |sum| sum.trim_end_matches(".sha256")).to_owned()
 }
@@ -110,7 +110,7 @@ impl Backend for Dying {
         if self.1.fetch_sub(1, Ordering::Relaxed) <= 0 {
             return Err(Error::Unfit { place: String::new(), why: Unfit::Unplugged });
         }
-        // Here and now: a write that outlived its run would meet those of the next one.
+        // Writes synchronously, because a write that outlived its run would race with the writes of the next run.
         tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(self.0.write(path, bytes)))
     }
 
@@ -128,7 +128,7 @@ impl Backend for Dying {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_disk_that_is_pulled_at_any_step_holds_the_old_archive_or_the_new_one() {
+async fn disk_unplugged_at_any_step_holds_the_old_or_the_new_archive() {
     let (old, new) = (archive(1, 1, 2), archive(1, 1, 4));
     for writes in 0.. {
         let (_directory, place) = disk_with(&old).await;
@@ -150,7 +150,7 @@ async fn a_disk_that_is_pulled_at_any_step_holds_the_old_archive_or_the_new_one(
 }
 
 #[tokio::test]
-async fn damage_to_any_file_is_named_and_repaired_and_hides_no_other_file() {
+async fn damage_to_any_file_is_reported_and_repaired_and_hides_no_other_file() {
     let archive = archive(1, 1, 2);
     let (_directory, place) = disk_with(&archive).await;
     for path in place.list("").await.unwrap().into_keys() {
@@ -167,7 +167,7 @@ async fn damage_to_any_file_is_named_and_repaired_and_hides_no_other_file() {
 }
 
 #[tokio::test]
-async fn a_large_disk_is_read_within_four_runs_and_whole_after_the_first_damage() {
+async fn large_disk_is_reread_within_four_runs_and_fully_after_any_damage() {
     let (catalog, node) = archive(1, 1, 40);
     let chunks = Vec::from_iter(node.0.keys().filter(|path| parse_chunk_path(path).is_some()));
     let in_quarter = |quarter| chunks.iter().find(|path| parse_chunk_path(path).unwrap()[31] % 4 == quarter).unwrap();
@@ -187,7 +187,7 @@ async fn a_large_disk_is_read_within_four_runs_and_whole_after_the_first_damage(
 }
 
 #[tokio::test]
-async fn a_disk_that_does_not_keep_a_new_file_gets_no_new_head() {
+async fn disk_that_loses_a_written_file_gets_no_new_head() {
     let (old, (catalog, node)) = (archive(1, 1, 2), archive(1, 1, 3));
     let (directory, place) = disk_with(&old).await;
     let mut copy = ArchiveCopy::open(place.clone(), Recheck::Names).await.unwrap();
@@ -200,7 +200,7 @@ async fn a_disk_that_does_not_keep_a_new_file_gets_no_new_head() {
 }
 
 #[tokio::test]
-async fn a_file_of_the_outbox_that_is_damaged_or_gone_is_named() {
+async fn damaged_or_missing_outbox_file_is_reported() {
     let (_directory, place) = disk_with(&archive(1, 1, 2)).await;
     let paths = ["outbox/0a-1.request", "outbox/0b-1.request", "outbox/0c-1.request"];
     for path in paths {
@@ -234,7 +234,7 @@ async fn a_short_file_is_noticed_by_its_length_and_copied_again() {
 }
 
 #[tokio::test]
-async fn images_that_are_gone_with_their_lists_or_never_came_are_noticed() {
+async fn chunks_lost_with_their_lists_or_never_copied_are_detected() {
     let mut archive = archive(1, 1, 2);
     let (directory, place) = disk_with(&archive).await;
     std::fs::remove_dir_all(directory.path().join("chunks")).unwrap();
@@ -248,7 +248,7 @@ async fn images_that_are_gone_with_their_lists_or_never_came_are_noticed() {
 }
 
 #[tokio::test]
-async fn a_whole_copy_of_an_older_tool_needs_no_count_of_its_chunks() {
+async fn complete_copy_from_an_older_release_verifies_without_a_chunk_count() {
     let archive = archive(1, 1, 2);
     let (_directory, place) = disk_with(&archive).await;
     place.remove(&archive.0.head.chunk_count_path()).await.unwrap();
@@ -266,7 +266,7 @@ async fn a_chunk_that_many_images_share_is_copied_once() {
 }
 
 #[tokio::test]
-async fn files_of_other_systems_are_no_damage_and_stay() {
+async fn foreign_files_are_neither_reported_as_damage_nor_deleted() {
     let archive = archive(1, 1, 2);
     let (_directory, place) = disk_with(&archive).await;
     let mut strays = Vec::new();
@@ -290,7 +290,7 @@ async fn files_of_other_systems_are_no_damage_and_stay() {
 }
 
 #[tokio::test]
-async fn a_copy_in_a_folder_of_the_disk_is_named() {
+async fn error_points_to_a_copy_in_a_subfolder() {
     let disk = tempfile::tempdir().unwrap();
     let place = Place::private(disk.path()).unwrap();
     assert!(matches!(place.has_no_archive(), Error::Empty { .. }));
@@ -300,7 +300,7 @@ async fn a_copy_in_a_folder_of_the_disk_is_named() {
 }
 
 #[tokio::test]
-async fn a_node_that_was_put_back_cannot_continue_a_copy() {
+async fn rolled_back_node_cannot_continue_a_copy() {
     let (_directory, place) = disk_with(&archive(1, 1, 5)).await;
     let copy = ArchiveCopy::open(place, Recheck::Names).await.unwrap();
     assert!(matches!(copy.admit(&archive(1, 1, 4).0, OtherHistories::SetAside), Err(Error::Rewound { .. })));
@@ -308,7 +308,7 @@ async fn a_node_that_was_put_back_cannot_continue_a_copy() {
 }
 
 #[tokio::test]
-async fn a_node_that_drops_its_history_takes_nothing_young_from_a_copy() {
+async fn node_that_drops_its_history_cannot_delete_recent_files_from_a_copy() {
     let history = archive(1, 1, 3);
     let (_directory, place) = disk_with(&history).await;
     let left = async || {
@@ -327,7 +327,7 @@ async fn a_node_that_drops_its_history_takes_nothing_young_from_a_copy() {
     assert_eq!((left().await, check(&place).await.damaged), (0, Vec::new()));
 }
 
-/// A disk that got the days 1 to 4 and then `later`. With `days`, pruning takes all heads but the last two.
+/// Returns a disk with backups of days 1 to 4 and then of `later`. A large `days` makes pruning keep only the last two heads.
 async fn disk_after(later: &[(u64, u64)], days: i64) -> (tempfile::TempDir, Place) {
     let (directory, place) = disk_with(&archive(1, 1, 4)).await;
     for (from, to) in later {
@@ -337,7 +337,7 @@ async fn disk_after(later: &[(u64, u64)], days: i64) -> (tempfile::TempDir, Plac
 }
 
 #[tokio::test]
-async fn a_chunk_is_dead_after_sixty_days_unless_a_head_may_need_it() {
+async fn unreferenced_chunk_is_deletable_after_sixty_days_unless_a_head_may_need_it() {
     let dead = async |later: &[(u64, u64)], days, today: i64| {
         let (_directory, place) = disk_after(later, days).await;
         Forgetting::plan(place, today * DAY_MS).await.unwrap().fates().dead.chunks
@@ -351,7 +351,7 @@ async fn a_chunk_is_dead_after_sixty_days_unless_a_head_may_need_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_disk_that_is_pulled_while_it_forgets_stays_whole_and_forgets_the_rest_later() {
+async fn disk_unplugged_during_chunk_deletion_stays_valid_and_finishes_later() {
     for writes in 0.. {
         let (_directory, place) = disk_after(&[(3, 5), (3, 6), (68, 69), (68, 71)], 40).await;
         let mut dying = place.clone();
@@ -371,7 +371,7 @@ async fn a_disk_that_is_pulled_while_it_forgets_stays_whole_and_forgets_the_rest
 }
 
 #[tokio::test]
-async fn a_copy_has_one_network_and_one_writer() {
+async fn copy_refuses_another_cluster_and_a_second_writer() {
     let (_directory, place) = disk_with(&archive(1, 1, 2)).await;
     let before = place.list("").await.unwrap();
     assert!(matches!(attach(&place, &archive(2, 1, 3), Recheck::Names, 0).await, Err(Error::Foreign { .. })));
@@ -409,7 +409,7 @@ fn periods_hold_exactly_the_indexes_that_a_replay_reaches() {
 }
 
 #[test]
-fn a_name_has_one_spelling() {
+fn only_the_canonical_spelling_of_a_file_name_parses() {
     let (name, path) =
         (name(FileKind::Log, 2, 3), "log/19700104T000000.000Z-000000000002-000000000003-00000-07070707.plt");
     assert_eq!((name.path(&[7; 32]).as_str(), FileName::parse(path)), (path, Some(name)));

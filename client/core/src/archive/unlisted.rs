@@ -1,7 +1,7 @@
 //! Checksums for the files of a disk that no list names: the id, the label, the record of reads and the outbox.
 //!
-//! `sums/PATH.sha256` has one line of `sha256sum` for `PATH`. It is written after its file and removed before it, so an
-//! interrupted run leaves a file without a checksum, and never one that looks damaged. A bucket has the provider's checksums.
+//! `sums/PATH.sha256` has one line of `sha256sum` for `PATH`. It is written after its file and deleted before it, so an
+//! interrupted run leaves a file without a checksum, never a file that looks damaged. Buckets have the provider's checksums.
 
 use super::place::{Files as _, Place};
 use super::sums::{self, sha256};
@@ -25,10 +25,10 @@ fn is_ours(path: &str) -> bool {
 }
 
 impl Place {
-    /// Writes a file and its checksum, unless the place has both already. Returns `false` for a name that no copy has.
+    /// Writes a file and its checksum, unless both are up to date. Returns `false` and writes nothing for an unknown file name.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn write_with_sum(&self, path: &str, bytes: Bytes) -> Result<bool, Error> {
         if !is_ours(path) {
             return Ok(false);
@@ -46,25 +46,25 @@ impl Place {
         Ok(true)
     }
 
-    /// Removes a file of a disk and its checksum.
+    /// Deletes a file and its checksum from a disk.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk fails.
     pub async fn remove_with_sum(&self, path: &str) -> Result<(), Error> {
         self.remove(&sum_path(path)).await?;
         self.remove(path).await
     }
 
-    /// A file of a disk, if it matches its checksum.
+    /// Reads a file from a disk. Returns `None` unless the file matches its checksum.
     pub(super) async fn read_with_sum(&self, path: &str) -> Result<Option<Bytes>, Error> {
         let expected = self.read(&sum_path(path)).await?;
         Ok(self.read(path).await?.filter(|bytes| Some(sum(path, bytes)) == expected))
     }
 
-    /// The paths of the files that have such a checksum, whether they are still there or not.
+    /// Returns the paths that have a checksum in `sums/`, even if their files are missing.
     ///
     /// # Errors
-    /// The place fails.
+    /// The disk or bucket fails.
     pub async fn paths_with_sum(&self) -> Result<Vec<String>, Error> {
         let sums = if self.is_bucket() { Default::default() } else { self.list("sums").await? };
         let paths = sums.keys().filter_map(|sum| sum.strip_prefix("sums/")?.strip_suffix(".sha256"));

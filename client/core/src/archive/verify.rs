@@ -1,4 +1,4 @@
-//! Checks a place against its own signed lists, without a key and without the network.
+//! Verifies a disk or a bucket against its own signed lists. This needs neither a key nor the cluster.
 
 use super::Error;
 use super::catalog::Catalog;
@@ -11,25 +11,25 @@ use super::sums::sha256;
 use super::survey::Survey;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a check found.
+/// The result of verifying a copy.
 #[derive(Debug)]
 pub struct Verification {
     /// The most recent catalog of the place.
     pub newest: Catalog,
-    /// How many files it checked.
+    /// The number of files checked.
     pub files: u64,
-    /// Paths of those that are missing or differ.
+    /// The paths of missing or damaged files.
     pub damaged: Vec<String>,
-    /// What the intact files can rebuild.
+    /// The histories that the intact files can restore.
     pub histories: Histories,
-    /// For each series, the chunks that its newest head needs and that no node could give.
+    /// For each series, the number of chunks that its newest head needs and that no node could supply.
     pub missing_chunks: BTreeMap<String, u64>,
 }
 
-/// Checks the newest head of each series, and all listed chunks. `on_file` gets the number of checked files and of all.
+/// Verifies the newest head of each series, and all listed chunks. `on_file` receives the files checked and the total.
 ///
 /// # Errors
-/// The place cannot be read, has no head that verifies, or mixes networks.
+/// The place cannot be read, has no head that verifies, or holds files of several clusters.
 pub async fn verify(
     place: &Place,
     recheck: Recheck,
@@ -38,7 +38,7 @@ pub async fn verify(
     check(place, &|_| recheck == Recheck::Content, &BTreeSet::new(), on_file).await
 }
 
-/// A file that need not be read counts by its name and its length, unless it is among `found_damaged`.
+/// Checks only the name and length of files that `must_read` excludes. Files in `found_damaged` always count as damaged.
 pub(super) async fn check(
     place: &Place,
     must_read: &(dyn Fn(&str) -> bool + Sync),
@@ -58,7 +58,7 @@ pub(super) async fn check(
         }
         damaged.extend(catalog.lost_lists.iter().cloned());
         listed.extend(catalog.content_lengths());
-        // The head counts as soon as it is there. Its spare comes a moment later, or never after a power cut.
+        // A missing spare head is no damage: the spare is written after the head, and a power cut may come between.
         let mut index = catalog.index_files();
         index.pop_if(|(path, _)| !entries.contains_key(path));
         listed.extend(index.into_iter().map(|(path, bytes)| (path, sha256(&bytes), Some(bytes.len() as u64))));
@@ -67,7 +67,7 @@ pub(super) async fn check(
             let count = place.read(&path).await?.as_deref().and_then(ChunkCount::decode);
             damaged.extend(count.is_none().then_some(path));
             let count = count.unwrap_or_default();
-            // The most recent catalog is the last. An earlier one may count chunks that a repair could not list again.
+            // The newest catalog comes last, so its count wins. An older count may include chunks that a repair could not relist.
             chunks_min = count.listed;
             missing_chunks.insert(catalog.head.series(), count.missing);
         } else if catalog.head.images > chunks_min && !place.is_data_directory().await? {

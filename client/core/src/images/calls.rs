@@ -1,5 +1,5 @@
-//! The calls of the image service that need special handling, because their answer holds more than an outcome or an
-//! attempt may take longer than usual.
+//! The calls of the image service that need special handling, because their response holds more than an outcome or an attempt may
+//! take longer than usual.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -15,9 +15,9 @@ use plantao_proto::rpc::{Decoded, Unary};
 use std::time::{Duration, Instant};
 use tonic::transport::Channel;
 
-/// For a node that looks for what an earlier try left.
+/// Timeout of a status request, for which the node searches the chunks that an earlier attempt left.
 const STATUS_TIME_MAX: Duration = Duration::from_secs(28);
-/// For reading all of an image on the node: 2 GiB from a slow disk.
+/// Timeout of a verification, for which the node may read 2 GiB from a slow disk.
 const VERIFY_TIME_MAX: Duration = Duration::from_secs(28);
 
 pub(super) fn client(channel: Channel) -> ImageServiceClient<Channel> {
@@ -27,7 +27,7 @@ pub(super) fn client(channel: Channel) -> ImageServiceClient<Channel> {
 }
 
 impl Cluster {
-    /// Announces an image, or says again what was announced; gives where the upload is.
+    /// Begins an upload, or repeats the announcement of an existing upload. Returns the upload's status.
     ///
     /// # Errors
     /// As any write.
@@ -50,7 +50,7 @@ impl Cluster {
         })
     }
 
-    /// Where an upload is.
+    /// Returns the status of an upload.
     ///
     /// # Errors
     /// As any read.
@@ -62,7 +62,7 @@ impl Cluster {
         })
     }
 
-    /// Gives an upload up; one that is committed stays.
+    /// Abandons an upload. An upload that is already committed stays.
     ///
     /// # Errors
     /// As any write.
@@ -75,7 +75,7 @@ impl Cluster {
         })
     }
 
-    /// Whether an image is whole, and each copy there; audited.
+    /// Checks that an image is intact and that each of its copies exists. The call is audited.
     ///
     /// # Errors
     /// As any read.
@@ -86,7 +86,7 @@ impl Cluster {
         Box::pin(self.patient_read(VERIFY_TIME_MAX, request))
     }
 
-    /// A read whose single try may take longer than others.
+    /// Runs a read with its own timeout for each attempt.
     async fn patient_read<R: Unary>(&self, attempt: Duration, request: R) -> Result<R::Response, Error> {
         let policy = retry::RetryPolicy { attempt_timeout: attempt, ..self.policy().clone() };
         let until = Instant::now() + self.policy().read_deadline.max(attempt);

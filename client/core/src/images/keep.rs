@@ -22,13 +22,13 @@ use plantao_proto::public::v1::keep_file_response::Step;
 use std::time::Duration;
 
 const ASK_EVERY: Duration = Duration::from_secs(2);
-/// The answer to the last chunk waits for the thumbnail.
+/// Timeout for one chunk. The response to the last chunk waits for the thumbnail.
 const CHUNK_TIME_MAX: Duration = Duration::from_secs(20);
-/// A node that restarts takes the file from its first chunk again.
+/// How often the transfer may start over. A restarted node needs the file from its first chunk again.
 const RESTARTS_MAX: u32 = 3;
 
 impl Cluster {
-    /// Boxed, so that the whole upload is compiled here and not in each caller.
+    /// Uploads a file, or puts it into the outbox. Boxed, so that the upload is compiled here and not in each caller.
     pub(super) fn put<'a>(
         &'a self,
         file: Described,
@@ -58,7 +58,7 @@ impl Cluster {
             bytes: source.bytes(),
             ..file.description.clone()
         };
-        // The node that is asked stays the same, wherever the upload goes.
+        // The outbox calls stay with one node, even if the upload fails over.
         let node = self.apart();
         for _ in 0..=RESTARTS_MAX {
             if !node.keeps_files(&description).await? {
@@ -87,7 +87,7 @@ impl Cluster {
         Ok(!matches!(answer.step, Some(Step::UploadInstead(_))))
     }
 
-    /// `None` if the node has stopped keeping this file.
+    /// Sends the file to the node's outbox. Returns `None` if the node stops accepting this file.
     async fn keep(
         &self,
         (request_id, file): (Id, &v1::BeginUploadRequest),
@@ -115,7 +115,7 @@ impl Cluster {
         Ok(None)
     }
 
-    /// Harmless when it is repeated, so it is retried as a read.
+    /// Sending a chunk is idempotent, so the call is retried like a read.
     async fn keep_chunk(
         &self,
         file: &v1::BeginUploadRequest,

@@ -4,10 +4,10 @@
 use super::signatures::{is_bmp, is_dicom_without_preamble, is_tiff};
 use plantao_proto::public::v1::MediaType;
 
-/// So many first bytes tell every type.
+/// This many leading bytes of a file suffice to detect any supported type.
 pub const HEAD_BYTES: usize = 132;
 
-/// The types of images that a cluster takes.
+/// The image types that a cluster accepts.
 const MEDIA_TYPES: [MediaType; 7] = [
     MediaType::Jpeg,
     MediaType::Png,
@@ -18,11 +18,11 @@ const MEDIA_TYPES: [MediaType; 7] = [
     MediaType::Bmp,
 ];
 
-/// What the first [`HEAD_BYTES`] of a file say; `None` for what is no image that is taken.
+/// Detects the type from the first [`HEAD_BYTES`] of a file. Returns `None` if the file is not a supported image.
 pub fn guess(head: &[u8]) -> Option<MediaType> {
     let at = |from: usize, wanted: &[u8]| head.get(from..).is_some_and(|rest| rest.starts_with(wanted));
     let brands: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
-    // DICOM first: its preamble may be the beginning of another file.
+    // DICOM is tested first, because its preamble may look like the start of another format.
     if at(128, b"DICM") {
         Some(MediaType::Dicom)
     } else if at(0, b"\xff\xd8\xff") {
@@ -44,7 +44,7 @@ pub fn guess(head: &[u8]) -> Option<MediaType> {
     }
 }
 
-/// `image/jpeg`; empty for what is unspecified.
+/// Returns the MIME type, such as `image/jpeg`, or an empty string if the type is unspecified.
 pub const fn name(media_type: MediaType) -> &'static str {
     match media_type {
         MediaType::Jpeg => "image/jpeg",
@@ -59,12 +59,12 @@ pub const fn name(media_type: MediaType) -> &'static str {
     }
 }
 
-/// The type with this [`name`], in any case.
+/// Returns the type with this [`name`], ignoring case.
 pub fn named(text: &str) -> Option<MediaType> {
     MEDIA_TYPES.into_iter().find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
 }
 
-/// Ending of a file, without the dot.
+/// Returns the type's file extension, without the dot.
 pub const fn ending(media_type: MediaType) -> &'static str {
     match media_type {
         MediaType::Jpeg => "jpg",
@@ -78,8 +78,8 @@ pub const fn ending(media_type: MediaType) -> &'static str {
     }
 }
 
-/// The ending under which a document of this name is safe to save. An unknown one becomes `bin`: it could name a person, or
-/// make a click run a script.
+/// Returns a safe file extension for saving a document of this name. An unknown extension becomes `bin`, because it could contain
+/// a person's name, or make a click run a script.
 pub fn document_ending(name: &str) -> &'static str {
     const HARMLESS: [&str; 31] = [
         "pdf", "jpg", "jpeg", "png", "heic", "tif", "tiff", "dcm", "stl", "mp3", "mp4", "mov", "txt", "csv", "rtf",
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_type_is_guessed_from_the_first_bytes_and_nothing_else_is() {
+    fn media_type_is_detected_from_leading_bytes_only_for_supported_formats() {
         let dicom = [b"\xff\xd8\xff".as_slice(), &[0; 125], b"DICM"].concat();
         for (head, wanted) in [
             (b"\xff\xd8\xff\xe0..JFIF".as_slice(), Some(MediaType::Jpeg)),

@@ -38,24 +38,24 @@ pub const CHUNK_BYTES: u64 = 1 << 20;
 
 pub use plantao_proto::limits::IMAGE_BYTES_MAX;
 
-/// The id of an image whose source gives it none: from its patient, kind, time, size, and its place (from 0) among those
-/// of its source that are equal in all of these. All of it is in clear in the cluster; neither the file's name, which may
-/// name a person, nor its digest, by which somebody with the photograph could find the patient, goes in.
+/// Derives the id of an image whose source has none. `nth` is its position, from 0, among the source's images with the same
+/// patient, kind, time and size. The cluster stores all of these unencrypted anyway. The file name is left out because it may
+/// name a person, and the digest because a holder of the photograph could find the patient by it.
 pub fn image_id(patient: Id, kind: &str, taken_ms: i64, bytes: u64, nth: u32) -> Id {
     id_for_label(LabelKind::Image, &format!("{patient} {kind} {taken_ms} {bytes} {nth}"))
 }
 
-/// The first upload of an image: a program that was killed goes on with the same one.
+/// Derives the id of an image's first upload, so that a restarted program resumes the same upload.
 pub fn upload_id(image: Id) -> Id {
     id_for_label(LabelKind::Upload, &image.to_string())
 }
 
-/// The `nth` upload (from 1) after `first` was closed.
+/// Derives the id of the `nth` upload (from 1) after the upload `first` was closed.
 fn next_upload(first: Id, nth: u32) -> Id {
     id_for_label(LabelKind::Upload, &format!("{first} {nth}"))
 }
 
-/// Whether an acknowledgement says that the image was not there before.
+/// Whether the acknowledged upload added a new image, as opposed to finding it already stored.
 pub fn is_new(committed: &v1::ImageCommitted) -> bool {
     match committed.outcome.as_ref().and_then(|outcome| outcome.outcome.as_ref()) {
         Some(v1::write_outcome::Outcome::Confirmed(confirmed)) => confirmed.changed,
@@ -69,7 +69,7 @@ pub fn provisional_request_id(image: Id) -> Id {
     id_for_label(LabelKind::Upload, &format!("{image} provisional"))
 }
 
-/// How many chunks an image of so many bytes has; at most 2,048.
+/// Returns the number of chunks in an image of this size, which is at most 2,048.
 fn chunk_count(bytes: u64) -> u32 {
     u32::try_from(bytes.div_ceil(CHUNK_BYTES)).unwrap_or(u32::MAX)
 }

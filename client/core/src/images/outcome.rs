@@ -9,11 +9,11 @@ use std::time::Duration;
 /// The options of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PutOptions {
-    /// How long to go on without any progress, also while it waits for another site.
+    /// The upload fails after this long without progress. Waiting for another site counts too.
     pub patience: Duration,
-    /// What the whole must have; `None`: whatever it has.
+    /// The expected SHA-256 of the file. `None` accepts any content.
     pub sha256: Option<[u8; 32]>,
-    /// `upload_id` is that of the image, which is there: only its SHA-256 is compared, on the node.
+    /// True if the image is already stored under `upload_id`. Nothing is sent, and the node only compares the SHA-256.
     pub is_there: bool,
     /// A FHIR `DocumentReference` to keep with the file; may be empty.
     pub document: bytes::Bytes,
@@ -29,60 +29,60 @@ impl Default for PutOptions {
 /// A progress report of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Progress {
-    /// So many bytes of the image are on their way to a node.
+    /// More bytes of the image were sent to a node.
     Sent {
         /// The number of bytes sent so far.
         bytes: u64,
     },
-    /// It goes on from here: after a cut, or where another program was.
+    /// The upload resumes after an interruption, or where another process stopped.
     Resumed {
         /// The offset at which the upload resumes.
         bytes: u64,
     },
-    /// All is there, and not safe yet; what it waits for.
+    /// All bytes have arrived, but the image is not stored safely yet.
     Waiting {
-        /// `waiting for off-site`
+        /// The reason for the wait, such as `waiting for off-site`.
         message: String,
     },
 }
 
-/// Why an image is not acknowledged.
+/// Why an upload was not acknowledged.
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
-    /// No byte.
+    /// The file is empty.
     #[error("{}", Phrase("client-put-empty"))]
     Empty,
-    /// Above [`IMAGE_BYTES_MAX`].
+    /// The file is larger than [`IMAGE_BYTES_MAX`].
     #[error("{}", text!("client-put-too-large", bytes, image_bytes_max = IMAGE_BYTES_MAX))]
     TooLarge {
         /// The size of the image in bytes.
         bytes: u64,
     },
-    /// No type was given, and the first bytes are of none that is taken.
+    /// No media type was given, and the leading bytes match no supported type.
     #[error("{}", Phrase("client-put-unknown-type"))]
     UnknownType,
-    /// The file was copied only in part; nothing was sent.
+    /// The image file is truncated. Nothing was sent.
     #[error("{}", Phrase("client-put-cut-short"))]
     CutShort,
-    /// The source.
+    /// The source could not be read.
     #[error(transparent)]
     Source(#[from] SourceError),
-    /// Another digest than was said; what had been sent was given up.
+    /// The file does not have the expected SHA-256. The upload was abandoned.
     #[error("{}", Phrase("client-put-other-digest"))]
     OtherDigest,
-    /// Sent whole, and not on two sites within the patience. Nothing is promised; the same again goes on.
+    /// All bytes were sent, but did not reach two sites within `patience`. Nothing is promised; repeat the call to resume.
     #[error("{}", text!("client-put-waiting", message))]
     Waiting {
-        /// What it waits for.
+        /// The reason for the wait.
         message: String,
     },
-    /// A node's answer, or none.
+    /// A call to a node failed.
     #[error(transparent)]
     Call(#[from] Error),
 }
 
 impl PutError {
-    /// The number in `PLT-nnnn`, where there is one.
+    /// Returns the number in `PLT-nnnn`, if the error has a code.
     pub fn code(&self) -> Option<u32> {
         match self {
             Self::Call(error) => error.code(),
@@ -92,12 +92,12 @@ impl PutError {
         }
     }
 
-    /// Whether the image may be there all the same.
+    /// Whether the image may have been stored despite this error.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Call(Error::Unknown { .. }))
     }
 
-    /// What to do.
+    /// Returns advice on what to do next.
     pub fn help(&self) -> &str {
         match self {
             Self::Empty => "copy or export the file again",

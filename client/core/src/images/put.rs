@@ -10,7 +10,7 @@ use crate::id::Id;
 use plantao_proto::public::v1;
 use std::sync::Arc;
 
-/// The kind of a document that is a signed term. Reception may open these, and they may name their consent.
+/// The document kind of a signed consent form. Reception may open such documents, and they may refer to their consent.
 pub const KIND_OF_TERM: &str = "term";
 
 /// Stands for "no consent is registered".
@@ -19,48 +19,48 @@ pub const NO_CONSENT: Id = Id::from_bytes([0; 16]);
 /// An image to upload. The caller chooses the ids, and the same ids mean the same image.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewImage {
-    /// This try; never used for another image. When it was closed, the next one follows from it.
+    /// The id of this upload attempt, never reused for another image. If the upload is closed, the next id is derived from it.
     pub upload_id: Id,
-    /// The image: [`super::image_id`], or the source's own.
+    /// The image's id: from [`super::image_id`], or the source's own id.
     pub image_id: Id,
-    /// Of whom.
+    /// The patient whom the image shows.
     pub patient_id: Id,
-    /// Who keeps it.
+    /// The unit that keeps the image.
     pub unit_id: Id,
-    /// At which visit.
+    /// The visit at which the image was taken.
     pub visit_id: Option<Id>,
-    /// The consent that covers it. An import gives [`NO_CONSENT`] for an old photograph without one.
+    /// The consent that covers the image. An import gives [`NO_CONSENT`] for an old photograph without a consent.
     pub consent_id: Id,
-    /// Letters and digits, 1 to 64.
+    /// The kind of image: 1 to 64 letters and digits.
     pub kind: String,
-    /// How it is encoded; unspecified: as its first bytes say.
+    /// The image's format. If unspecified, it is detected from the leading bytes.
     pub media_type: v1::MediaType,
-    /// When it was taken, in milliseconds UTC.
+    /// When the image was taken, in milliseconds UTC.
     pub taken_ms: i64,
-    /// Of the file; sealed.
+    /// The file name, which is stored encrypted.
     pub name: String,
-    /// Sealed.
+    /// Free text, which is stored encrypted.
     pub remarks: String,
 }
 
 /// A document to upload. The same id means the same document.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewDocument {
-    /// Chosen by the caller.
+    /// The document's id, which the caller chooses.
     pub id: Id,
-    /// Whose chart it belongs to; `None` for a document of the unit itself.
+    /// The patient whose chart holds the document; `None` for a document of the unit itself.
     pub patient_id: Option<Id>,
-    /// Who keeps it.
+    /// The unit that keeps the document.
     pub unit_id: Id,
-    /// The consent that a term was signed for.
+    /// For a signed consent form, the consent that it records.
     pub consent_id: Option<Id>,
-    /// Letters and digits, 1 to 64: `term`, `report`, `contract`, `other`.
+    /// The kind of document, in 1 to 64 letters and digits: `term`, `report`, `contract`, `other`.
     pub kind: String,
-    /// The date by which lists sort it, in milliseconds UTC.
+    /// The date by which lists sort the document, in milliseconds UTC.
     pub date_ms: i64,
-    /// Of the file; sealed.
+    /// The file name, which is stored encrypted.
     pub name: String,
-    /// Sealed.
+    /// Free text, which is stored encrypted.
     pub remarks: String,
 }
 
@@ -78,14 +78,14 @@ impl Cluster {
         self.put_image_with(image, source, &PutOptions::default(), tell).await
     }
 
-    /// Stores an image; `tell` hears how it goes. Returns once it is acknowledged: durable on two sites and committed.
-    /// Goes on after any cut, on any node, with the same ids; a program that begins again with the same ids goes on as
-    /// well, and finds an image there that is there. Holds three chunks at most.
+    /// Uploads an image and reports progress to `tell`. Returns once the image is durable on two sites and committed. After an
+    /// interruption the upload resumes on any node. A new call with the same ids also resumes the upload, or finds the image
+    /// already stored. At most three chunks are in memory.
     ///
-    /// For a cluster that accepts provisional work, the file may only wait in an outbox: `Image::provisional` says so.
+    /// If the client accepts provisional work, the file may only be in an outbox, as `Image::provisional` shows.
     ///
     /// # Errors
-    /// See [`PutError`]. Only [`crate::Error::Unknown`] leaves it open whether the image is there.
+    /// See [`PutError`]. Only [`crate::Error::Unknown`] leaves open whether the image was stored.
     pub async fn put_image_with(
         &self,
         image: &NewImage,

@@ -17,39 +17,39 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use tonic::Status;
 
-/// How long without any progress until a read is given up.
+/// A download fails after this long without progress.
 const STALL_TIME_MAX: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(150);
 
 /// Why an image was not read.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// A node's answer, or none.
+    /// A call to a node failed.
     #[error(transparent)]
     Call(#[from] Error),
-    /// Where the bytes go.
+    /// Writing to the sink or the file failed.
     #[error("{}", Phrase("client-read-sink"))]
     Sink(#[source] io::Error),
-    /// What came is not what was sent once.
+    /// The downloaded bytes do not have the SHA-256 of the uploaded image.
     #[error("{}", Phrase("client-read-other-digest"))]
     OtherDigest,
 }
 
-/// What becomes of a file that has the name already.
+/// Whether a download replaces an existing file of the same name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Replace {
-    /// It stays, and the read fails.
+    /// The existing file stays, and the download fails.
     Never,
-    /// The new one takes its place at once.
+    /// The new file replaces the existing file atomically.
     Always,
 }
 
 impl Cluster {
-    /// Reads an image, or a range of it, into `sink`, and compares the SHA-256 of a whole original. A stream that breaks
-    /// goes on where it broke.
+    /// Downloads an image, or a range of it, into `sink`. Verifies the SHA-256 if the whole original is read. An interrupted
+    /// stream resumes at the same offset.
     ///
     /// # Errors
-    /// See [`ReadError`]. What went into the sink until then is not to be used.
+    /// See [`ReadError`]. After an error, discard the bytes that the sink has received.
     pub async fn read_image(
         &self,
         request: v1::ReadImageRequest,
@@ -67,7 +67,7 @@ impl Cluster {
             });
             let asked = rest.unwrap_or_else(|| request.clone());
             let stream = self.read(|channel, timeout| {
-                // The deadline is for the head: the bytes take as long as they take.
+                // The timeout covers only the start of the response. The bytes may take any time.
                 let message = self.request(asked.clone());
                 async move {
                     let opening = async { client(channel).read_image(message).await };
@@ -119,9 +119,9 @@ impl Cluster {
         Ok(header)
     }
 
-    /// Reads an image, or a range of it, into a file of `directory` that `name` calls. The file has its name only when all
-    /// of it is there, right and on the disk; until then it is a hidden one, which an error removes. `tell` hears how
-    /// many bytes came.
+    /// Downloads an image, or a range of it, into `directory`, under the name that `name` returns. The file gets that name only
+    /// when it is complete, verified and synced; until then it is hidden, and an error deletes it. `tell` receives the number of
+    /// bytes downloaded.
     ///
     /// # Errors
     /// See [`ReadError`]; a file that is there already is a [`ReadError::Sink`] with `AlreadyExists`.
@@ -141,7 +141,7 @@ impl Cluster {
         let mut bytes = 0;
         let header = self
             .read_image(request, |piece| {
-                // Into the page cache, a MiB at most.
+                // This blocking write is short: at most 1 MiB, into the page cache.
                 file.write_all(&piece)?;
                 bytes += piece.len() as u64;
                 tell(bytes);
@@ -156,12 +156,12 @@ impl Cluster {
     }
 }
 
-/// Gives a file that is whole its name.
+/// Syncs a complete download and gives it its final name.
 fn persist(file: &File, temporary: &Temporary, path: &Path, directory: &Path, replace: Replace) -> io::Result<()> {
     file.sync_all()?;
     match replace {
         Replace::Always => fs::rename(&temporary.0, path)?,
-        // A second name, unlike a new name, never takes another file's place. Not every file system has them.
+        // Unlike a rename, a hard link never replaces another file. Not every file system has hard links.
         Replace::Never => match fs::hard_link(&temporary.0, path) {
             Ok(()) => fs::remove_file(&temporary.0)?,
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(error),
@@ -172,12 +172,12 @@ fn persist(file: &File, temporary: &Temporary, path: &Path, directory: &Path, re
     File::open(directory)?.sync_all()
 }
 
-/// A file that is removed unless it lost this name; also when the read is given up.
+/// A temporary file that is deleted on drop unless it was renamed, so a cancelled download leaves nothing behind.
 struct Temporary(PathBuf);
 
 impl Drop for Temporary {
     fn drop(&mut self) {
-        // Renamed, or not there any more: as it should be.
+        // An error is expected if the file was already renamed or deleted.
         let _ = fs::remove_file(&self.0);
     }
 }

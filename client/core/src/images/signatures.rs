@@ -5,9 +5,9 @@ use super::HEAD_BYTES;
 
 /// The sizes of the headers that Windows and OS/2 have defined.
 const BMP_HEADER_BYTES: [u32; 7] = [12, 40, 52, 56, 64, 108, 124];
-/// So many elements make a DICOM file. Two suffice if the third begins after the head.
+/// This many valid elements identify a DICOM file. Two suffice if the third begins after the leading bytes.
 const DICOM_ELEMENTS: usize = 3;
-/// The first elements of a DICOM file are character sets, dates and identifiers.
+/// The first elements of a DICOM file are short: character sets, dates and identifiers.
 const DICOM_VALUE_BYTES_MAX: usize = 256;
 const DICOM_REPRESENTATIONS: [&[u8; 2]; 14] =
     [b"AE", b"CS", b"DA", b"DT", b"IS", b"LO", b"OB", b"PN", b"SH", b"ST", b"TM", b"UI", b"UL", b"US"];
@@ -29,7 +29,7 @@ pub(super) fn is_bmp(head: &[u8]) -> bool {
     head.starts_with(b"BM") && BMP_HEADER_BYTES.contains(&header_bytes) && planes == Some(1)
 }
 
-/// DICOM as older devices write it: elements from the first byte on, or right after "DICM".
+/// Detects DICOM as older devices write it: elements from the first byte on, or right after "DICM".
 pub(super) fn is_dicom_without_preamble(head: &[u8]) -> bool {
     let head = &head[..head.len().min(HEAD_BYTES)];
     let start = if head.starts_with(b"DICM") { 4 } else { 0 };
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_only_begin_like_an_element_are_no_dicom() {
+    fn bytes_that_only_start_like_an_element_are_not_dicom() {
         let twice = b"\x08\0\x05\0\0\0\0\0".repeat(20);
         let then_text = [&IMPLICIT[..18], &[b'a'; 200]].concat();
         for head in [twice.as_slice(), &then_text, &[0; 200], &b"\x08\0".repeat(100), b"DICM is a word"] {
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_begins_like_a_bitmap_or_a_tiff_is_none() {
+    fn text_that_starts_like_a_bitmap_or_tiff_is_not_an_image() {
         assert!(is_bmp(b"BM\x3a\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\x01\0\0\0\x01\0\x18\0"));
         assert!(!is_bmp(b"BMI;peso;altura;data da consulta;nome"));
         assert!(is_tiff(b"II*\0\x08\0\0\0") && is_tiff(b"MM\0*\0\0\x01\0") && is_tiff(b"II+\0\x08\0\0\0"));

@@ -12,13 +12,13 @@ use std::sync::Arc;
 
 /// Bytes that can be read repeatedly, at any offset.
 pub trait ImageSource: Send + Sync + 'static {
-    /// How many there are.
+    /// Returns the size of the source in bytes.
     fn bytes(&self) -> u64;
 
-    /// Exactly `length` bytes from `offset` on. Blocks.
+    /// Reads exactly `length` bytes at `offset`. Blocks.
     ///
     /// # Errors
-    /// They cannot be read.
+    /// The bytes cannot be read.
     fn read(&self, offset: u64, length: usize) -> io::Result<Bytes>;
 }
 
@@ -36,17 +36,17 @@ impl ImageSource for Bytes {
     }
 }
 
-/// A file. One that changes while it is sent is noticed by its digest.
+/// A file as the source of an upload. The digest reveals a file that changes during the upload.
 pub struct FileSource {
     file: File,
     bytes: u64,
 }
 
 impl FileSource {
-    /// Of an open file, as long as it is now.
+    /// Wraps an open file, and records its current size.
     ///
     /// # Errors
-    /// Its size cannot be asked for.
+    /// The file's size cannot be read.
     pub fn new(file: File) -> io::Result<Self> {
         let bytes = file.metadata()?.len();
         Ok(Self { file, bytes })
@@ -65,13 +65,13 @@ impl ImageSource for FileSource {
     }
 }
 
-/// Why the source gave no bytes.
+/// Why the source of an upload could not be read.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// The operating system said no.
+    /// The operating system returned an error.
     #[error("{}", Phrase("client-source-read"))]
     Read(#[source] io::Error),
-    /// It is shorter than when it was opened.
+    /// The file has shrunk since it was opened.
     #[error("{}", Phrase("client-source-changed"))]
     Changed,
 }
@@ -82,14 +82,14 @@ impl From<io::Error> for SourceError {
     }
 }
 
-/// Reads a source, and hashes what it reads once; holds one chunk at most.
+/// Reads a source in chunks and hashes each byte once. At most one chunk is in memory.
 pub(super) struct Reading {
     source: Arc<dyn ImageSource>,
-    /// Size when it was opened.
+    /// The size of the source when it was opened.
     bytes: u64,
-    /// `None` while a worker has it.
+    /// `None` while a worker thread holds the hasher.
     hasher: Option<Sha256>,
-    /// So many first bytes are in `hasher`.
+    /// The number of leading bytes that `hasher` has consumed.
     hashed: u64,
 }
 
@@ -98,7 +98,7 @@ impl Reading {
         Self { bytes: source.bytes(), source, hasher: Some(Sha256::new()), hashed: 0 }
     }
 
-    /// The same source, from its start.
+    /// Returns a new reader at the start of the same source.
     pub(super) fn again(&self) -> Self {
         Self::new(Arc::clone(&self.source))
     }
@@ -115,7 +115,7 @@ impl Reading {
         chunk_count(self.bytes)
     }
 
-    /// The first bytes, as many as there are up to [`HEAD_BYTES`].
+    /// Reads up to [`HEAD_BYTES`] leading bytes.
     pub(super) async fn head(&self) -> Result<Bytes, SourceError> {
         let source = Arc::clone(&self.source);
         let length = usize::try_from(self.bytes).unwrap_or(usize::MAX).min(HEAD_BYTES);
@@ -127,7 +127,7 @@ impl Reading {
         worker(move || Ok(super::is_cut_short(&*source)?)).await
     }
 
-    /// Chunk `sequence`, which must be below the count. Cancel safe: what was not given is hashed again.
+    /// Reads chunk `sequence`, which must be below the chunk count. Cancel safe: hashing starts over after a cancelled read.
     pub(super) async fn chunk(&mut self, sequence: u32) -> Result<Bytes, SourceError> {
         let from = u64::from(sequence) * CHUNK_BYTES;
         self.hash_up_to(from).await?;
@@ -139,7 +139,7 @@ impl Reading {
         worker(move || Ok(source.read(from, usize::try_from(length).map_err(io::Error::other)?)?)).await
     }
 
-    /// SHA-256 of the whole; reads what was not read yet.
+    /// Returns the SHA-256 of the whole source, after reading the bytes that are not hashed yet.
     pub(super) async fn digest(&mut self) -> Result<[u8; 32], SourceError> {
         loop {
             self.hash_up_to(self.bytes).await?;
@@ -151,7 +151,7 @@ impl Reading {
 
     async fn hash_up_to(&mut self, end: u64) -> Result<(), SourceError> {
         if self.hasher.is_none() {
-            // A read was given up with it: from the beginning.
+            // A cancelled read took the hasher with it, so hashing starts over.
             (self.hasher, self.hashed) = (Some(Sha256::new()), 0);
         }
         while self.hashed < end {
@@ -175,7 +175,7 @@ impl Reading {
     }
 }
 
-/// Runs on a thread for work that blocks.
+/// Runs `work` on a thread that may block.
 async fn worker<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, SourceError> + Send + 'static,
 ) -> Result<T, SourceError> {
@@ -190,10 +190,10 @@ pub fn sha256_of(bytes: &[u8]) -> [u8; 32] {
     Sha256::digest(bytes).into()
 }
 
-/// SHA-256 of all of a source; holds a chunk of it.
+/// Returns the SHA-256 of a whole source, with one chunk in memory at a time.
 ///
 /// # Errors
-/// It cannot be read.
+/// The source cannot be read.
 pub async fn digest(source: &Arc<dyn ImageSource>) -> Result<[u8; 32], SourceError> {
     Reading::new(Arc::clone(source)).digest().await
 }
@@ -210,9 +210,9 @@ mod tests {
         (0..BYTES).map(|at| (at * 7 / 3) as u8).collect()
     }
 
-    // A resumed upload begins anywhere and may go back: the digest must be that of the whole all the same.
+    // A resumed upload may start at any chunk and may go back. The digest must still cover the whole source.
     #[tokio::test]
-    async fn the_digest_is_of_the_whole_in_whatever_order_chunks_are_read() {
+    async fn digest_covers_the_whole_source_for_any_read_order() {
         let content = content();
         let expected = sha256_of(&content);
         for order in [vec![0, 1, 2], vec![2], vec![1, 0, 2, 1], vec![]] {
@@ -228,7 +228,7 @@ mod tests {
         }
     }
 
-    /// Gives its bytes only when it is let.
+    /// A source whose reads block until the test releases them.
     struct Held {
         content: Bytes,
         let_go: Mutex<mpsc::Receiver<()>>,
@@ -245,9 +245,9 @@ mod tests {
         }
     }
 
-    // A call that answers early gives up a read half-way.
+    // An early response from the node cancels a read half-way.
     #[tokio::test]
-    async fn a_read_that_is_given_up_spoils_no_digest() {
+    async fn cancelled_read_does_not_corrupt_the_digest() {
         let content = content();
         let (let_go, held) = mpsc::channel();
         let mut reading = Reading::new(Arc::new(Held { content: content.clone(), let_go: Mutex::new(held) }));
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_that_shrinks_is_told() {
+    async fn file_that_shrinks_is_reported_as_changed() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), content()).unwrap();
         let source: Arc<dyn ImageSource> = Arc::new(FileSource::new(File::open(file.path()).unwrap()).unwrap());

@@ -8,11 +8,11 @@ use futures_util::future::BoxFuture;
 use std::future::poll_fn;
 use tokio::sync::mpsc;
 
-/// The upload's end of the connection to the callback.
+/// The sender through which an upload reports progress to the callback.
 pub(super) struct Teller(mpsc::Sender<Progress>);
 
 impl Teller {
-    /// Returns after the callback has run, so the upload never gets ahead of what its caller knows.
+    /// Reports progress and waits until the callback has run, so the upload never gets ahead of its reports.
     pub(super) async fn tell(&self, progress: Progress) {
         // Both calls fail only after `telling` was dropped, and the upload with it.
         let _ = self.0.send(progress).await;

@@ -33,23 +33,23 @@ use tokio::time::timeout_at;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Response, Status};
 
-/// Up to here all of it goes in one call: that is one round trip instead of three.
+/// A file up to this size is sent in a single call, which takes one round trip instead of three.
 const ONE_CALL_BYTES_MAX: u64 = 8 << 20;
-/// Chunks are handed over for so long in one call; the node ends calls a little later.
+/// One call sends chunks for at most this long. The node ends calls a little later.
 const SENDING_MAX: Duration = Duration::from_secs(12);
-/// How long the answer may take after the last chunk: a node waits for other sites before it says that it waits.
+/// Response timeout after the last chunk. A node waits for other sites for a while before it responds with "waiting".
 const ANSWER_MAX: Duration = Duration::from_secs(40);
-/// Chunks read ahead of the connection.
+/// The number of chunks that are read ahead of the connection.
 const AHEAD: usize = 1;
-/// Tries of one image that ended without it, e.g. given up by somebody or expired; then there is another reason.
+/// The upload fails after this many attempts were closed, for example abandoned or expired. More would have another cause.
 const CLOSED_MAX: u32 = 64;
-/// How often an upload may lose ground: each time a node with chunks of its own was lost.
+/// How often an upload may fall back to an earlier chunk, which happens when a node with unreplicated chunks is lost.
 const LOSSES_MAX: u32 = 64;
-/// Pauses between questions while it waits for another site.
+/// The shortest pause between polls while the upload waits for another site.
 const WAIT_MIN: Duration = Duration::from_millis(50);
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Codes that mean: ask where it stands and go on.
+/// Error codes after which the client asks for the upload's status and resumes.
 const CODES_RESUME: [u32; 5] =
     [code::UPLOAD_CLOSED, code::LEASE_OVER, code::CHUNK_OUT_OF_ORDER, code::UPLOAD_INCOMPLETE, code::UPLOAD_TAKEN_OVER];
 
@@ -58,17 +58,17 @@ const CODES_RESUME: [u32; 5] =
 pub(super) struct Described {
     pub(super) id: Id,
     pub(super) first_upload: Id,
-    /// Without ids, size and digest, which the uploader fills in.
+    /// The request without ids, size and digest, which the uploader fills in.
     pub(super) description: v1::BeginUploadRequest,
 }
 
-/// What to do after a call that gave no answer to use.
+/// The next step after a failed call.
 enum Step {
-    /// Ask where it stands.
+    /// Ask for the upload's status.
     Look,
-    /// Elsewhere, and then the same.
+    /// Ask for the upload's status at the next endpoint.
     Leave,
-    /// Nothing.
+    /// End the upload with this error.
     End(Error),
 }
 
@@ -80,16 +80,16 @@ pub(super) struct Uploader<'a> {
     upload: Id,
     options: &'a PutOptions,
     teller: &'a Teller,
-    /// As the last answer said.
+    /// The next chunk to send, according to the node's last response.
     next: u32,
     losses: u32,
-    /// Tries of this image that others or time ended.
+    /// The number of this image's upload attempts that expired or that another client closed.
     closed: u32,
-    /// Calls in a row without a good answer.
+    /// The number of consecutive failed calls.
     failures: u32,
-    /// When it last got further.
+    /// When the upload last made progress.
     moved: Instant,
-    /// The last answer that left open whether the image is committed.
+    /// The last error that left open whether the image is committed.
     doubtful: Option<Box<Answer>>,
 }
 
@@ -159,12 +159,12 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// How many bytes so many chunks have.
+    /// Returns the size in bytes of the first `chunks` chunks.
     fn bytes_of(&self, chunks: u32) -> u64 {
         (u64::from(chunks) * CHUNK_BYTES).min(self.source.bytes())
     }
 
-    /// Notes where the upload stands; `false` when it is closed, and another one is to begin.
+    /// Records the upload's status. Returns `false` if the upload is closed, so that a new upload must begin.
     fn take(&mut self, upload: &v1::Upload) -> Result<bool, PutError> {
         match upload.state() {
             v1::UploadState::Open => {}
@@ -228,7 +228,7 @@ impl<'a> Uploader<'a> {
                     }
                 }
                 Err(Error::Refused(refusal)) if refusal.code == code::UPLOAD_CLOSED => self.next_try()?,
-                // The image may be there, from an upload with another id.
+                // The image may already be stored, by an upload with another id.
                 Err(Error::Refused(refusal)) if refusal.code == code::ALREADY_EXISTS => {
                     let request = v1::GetImageRequest { read: Some(LINEARIZABLE), image_id: self.file.id.to_wire() };
                     let found = self.cluster.get_image(request).await.ok().and_then(|answer| answer.image);
@@ -246,7 +246,7 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// Asks where the upload stands.
+    /// Asks a node for the upload's status, and begins again if the upload is closed or unknown.
     async fn look(&mut self) -> Result<(), PutError> {
         if self.moved.elapsed() > self.options.patience {
             return Err(Error::Protocol("an upload that makes no progress").into());
@@ -264,8 +264,8 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// An error that ends the put; *unknown* where an earlier finish may have been done, unless the error is a node's
-    /// answer about the image.
+    /// Turns the final error into an *unknown* outcome if an earlier finish request may have been applied. A node's definite
+    /// response about the image stays as it is.
     fn doubted(&mut self, error: PutError) -> PutError {
         match (self.doubtful.take(), error) {
             (
@@ -276,14 +276,14 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// Remembers a finish that may have been done.
+    /// Remembers a failed finish request that may have been applied.
     fn doubt(&mut self, status: &Status, at: usize) {
         if !retry::certainly_not_done(status) {
             self.doubtful = Some(Box::new(Answer::from_status(status, self.cluster.endpoint(at).address())));
         }
     }
 
-    /// What a status of one call means; leaves the node where that helps.
+    /// Chooses the next step after a failed call, and fails over to the next endpoint if that may help.
     fn judge(&mut self, status: &Status, at: usize) -> Step {
         let answer = Box::new(Answer::from_status(status, self.cluster.endpoint(at).address()));
         if answer.code.is_some_and(|code| CODES_RESUME.contains(&code)) {
@@ -303,7 +303,7 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// Sends chunks in one call, for as long as a call may take; gives where the upload stands, if that was said.
+    /// Sends chunks in one call for up to `SENDING_MAX`. Returns the upload's status if the node responded with it.
     async fn send(&mut self) -> Result<Option<v1::Upload>, PutError> {
         let (at, first, upload) = (self.cluster.current(), self.next, self.upload.to_wire());
         let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
@@ -311,7 +311,7 @@ impl<'a> Uploader<'a> {
         let chunks = self.cluster.request(ReceiverStream::new(rx));
         let call = async move { client(channel).upload(chunks).await };
         let wrap = move |sequence, data| {
-            // It need not be said again.
+            // Only the first message of a call needs the upload id.
             let upload_id = if sequence == first { upload.clone() } else { Default::default() };
             v1::UploadRequest { upload_id, sequence, data }
         };
@@ -319,7 +319,7 @@ impl<'a> Uploader<'a> {
             Ok(response) => {
                 let upload =
                     response.into_inner().upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))?;
-                // A node that takes nothing and says so with an upload would be asked for ever.
+                // Without this check, the client would retry for ever against a node that responds but accepts no chunk.
                 if upload.next_sequence <= first && self.moved.elapsed() > self.options.patience {
                     return Err(Error::Protocol("an upload that accepts no data").into());
                 }
@@ -335,7 +335,7 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// The whole in one call; `None` when that did not end it, and the long way has to.
+    /// Uploads the whole file in one call. Returns `None` if the resumable upload has to take over.
     async fn in_one_call(&mut self) -> Result<Option<v1::ImageCommitted>, PutError> {
         let at = self.cluster.current();
         let channel = self.cluster.endpoint(at).channel(self.cluster.lane());
@@ -372,7 +372,7 @@ impl<'a> Uploader<'a> {
         };
         let begun = written(answer.begun, request_id, 1);
         if self.cluster.redated_after(&header, &begun).is_some() {
-            // The long way dates its requests by the network's clock from now on.
+            // The resumable upload takes over, with deadlines that are corrected by the cluster's clock.
             return Ok(None);
         }
         match begun {
@@ -384,7 +384,7 @@ impl<'a> Uploader<'a> {
         }
         match answer.finished.and_then(|finished| finished.result) {
             Some(Finish::Committed(committed)) => Ok(Some(self.done(committed)?)),
-            // Waiting, or refused for a reason that the long way finds again: it decides.
+            // The image is waiting, or was refused for a reason that the resumable upload will meet again.
             _ => Ok(None),
         }
     }
@@ -413,7 +413,7 @@ impl<'a> Uploader<'a> {
                     return Ok(());
                 }
                 let chunk = source.chunk(sequence).await?;
-                // A closed channel: the call ended, and says why.
+                // A closed channel means that the call has ended. The call's result gives the reason.
                 if !matches!(timeout_at(begun + ANSWER_MAX, tx.send(wrap(sequence, chunk))).await, Ok(Ok(()))) {
                     return Ok(());
                 }
@@ -422,7 +422,7 @@ impl<'a> Uploader<'a> {
             }
             if let Some(end) = end {
                 let sha256 = source.digest().await?;
-                // Without the last word nothing is committed, and the long way gives the upload up.
+                // On a digest mismatch the final message is left out, so nothing is committed and `finish` abandons the upload.
                 if given.is_none_or(|given| given == sha256) {
                     let _ = timeout_at(begun + ANSWER_MAX, tx.send(end(sha256))).await;
                 }
@@ -443,7 +443,7 @@ impl<'a> Uploader<'a> {
         }
     }
 
-    /// Longer after each failure: a node that is busy is not to be asked as fast as it refuses.
+    /// Backs off exponentially, so that a busy node is not retried as fast as it refuses.
     async fn pause(&self) {
         let policy = self.cluster.policy();
         let pause = policy.pause_min * 2_u32.saturating_pow(self.failures.min(16));
@@ -453,7 +453,7 @@ impl<'a> Uploader<'a> {
     async fn finish(&mut self) -> Result<Finished, PutError> {
         let sha256 = self.source.digest().await?;
         if self.options.sha256.is_some_and(|given| given != sha256) {
-            // Whether that is heard or not: an upload that nobody ends expires.
+            // A failure is harmless, because an unfinished upload expires.
             let _ = self.cluster.abandon_upload(self.upload).await;
             return Err(PutError::OtherDigest);
         }

@@ -1,4 +1,4 @@
-//! Recognises an image file that was copied only in part. It follows the file's structure and decodes no pixel.
+//! Detects a truncated image file by following the file's structure. No pixel is decoded.
 //!
 //! ```text
 //! JPEG   ff d8, segments with lengths (thumbnails lie in these), ff da, scans, ff d9, anything
@@ -27,7 +27,7 @@ const SAMSUNG_END: [u8; 6] = *b"\0\0SEFT";
 /// The tags with the offsets, and with the lengths, of a TIFF's strips or tiles.
 const TIFF_OFFSETS: [u64; 2] = [273, 324];
 const TIFF_LENGTHS: [u64; 2] = [279, 325];
-/// Directories may form a cycle. Further entries are not judged.
+/// Only this many TIFF entries are checked, because directories may form a cycle.
 const TIFF_ENTRIES_MAX: u64 = 4_096;
 
 /// Whether the source begins as an image and ends before that image does. Blocks.
@@ -54,7 +54,7 @@ pub fn is_cut_short(source: &dyn ImageSource) -> io::Result<bool> {
 
 fn is_whole_jpeg(file: &mut Blocks<'_>) -> io::Result<bool> {
     let mut offset = 2;
-    // From the first scan on, an encoder escapes `ff` in its data. Where the structure is lost, any end marker counts.
+    // From the first scan on, an encoder escapes `ff` in its data. If the segments cannot be followed, any end marker counts.
     while let Some([0xff, marker, high, low]) = file.at(offset)? {
         offset += match marker {
             0xff => 1,
@@ -95,7 +95,7 @@ fn is_whole_heic(file: &mut Blocks<'_>) -> io::Result<bool> {
     Ok(offset == file.source.bytes())
 }
 
-/// What does not read as DICOM counts as whole, so that no unusual device is shut out.
+/// A file that does not parse as DICOM counts as complete, so that files from unusual devices are not refused.
 fn is_whole_dicom(file: &mut Blocks<'_>) -> io::Result<bool> {
     const PIXELS: u32 = 0x7fe0_0010;
     let (mut offset, end) = (if file.at(128)? == Some(*b"DICM") { 132 } else { 0 }, file.source.bytes());
@@ -164,7 +164,7 @@ fn last_tiff_value(file: &mut Blocks<'_>, entry: u64, order: Order) -> io::Resul
     if width == 2 { file.number::<2>(last, order) } else { file.number::<4>(last, order) }
 }
 
-/// Writers disagree about the file size in the header, so this counts the rows.
+/// BMP writers disagree about the file size in the header, so this computes the size from the pixel rows.
 fn is_whole_bmp(file: &mut Blocks<'_>) -> io::Result<bool> {
     const OS2_HEADER_BYTES: u64 = 12;
     const UNCOMPRESSED: [u64; 2] = [0, 3];
@@ -196,7 +196,7 @@ struct Blocks<'a> {
 }
 
 impl Blocks<'_> {
-    /// Empty only at the end of the source.
+    /// Returns the buffered bytes from `offset` on. The result is empty only at the end of the source.
     fn rest_of_block(&mut self, offset: u64) -> io::Result<&[u8]> {
         if offset >= self.source.bytes() {
             return Ok(&[]);
@@ -208,7 +208,7 @@ impl Blocks<'_> {
         Ok(self.block.get((offset - self.start) as usize..).unwrap_or_default())
     }
 
-    /// `None` if the source ends before them.
+    /// Reads `N` bytes at `offset`. Returns `None` if the source ends first.
     fn at<const N: usize>(&mut self, offset: u64) -> io::Result<Option<[u8; N]>> {
         if offset.saturating_add(N as u64) > self.source.bytes() {
             return Ok(None);
@@ -219,7 +219,7 @@ impl Blocks<'_> {
         }
     }
 
-    /// An unsigned number of `N` bytes.
+    /// Reads an unsigned number of `N` bytes.
     fn number<const N: usize>(&mut self, offset: u64, order: Order) -> io::Result<Option<u64>> {
         let Some(mut bytes) = self.at::<N>(offset)? else { return Ok(None) };
         if order == Order::Little {
@@ -228,13 +228,13 @@ impl Blocks<'_> {
         Ok(Some(bytes.into_iter().fold(0, |number, byte| number << 8 | u64::from(byte))))
     }
 
-    /// The head of a chunk of PNG or of a box of HEIC.
+    /// Reads the header of a PNG chunk or a HEIC box.
     fn length_and_kind(&mut self, offset: u64) -> io::Result<Option<(u64, [u8; 4])>> {
         let Some(length) = self.at(offset)? else { return Ok(None) };
         Ok(self.at(offset + 4)?.map(|kind| (u32::from_be_bytes(length).into(), kind)))
     }
 
-    /// The first byte of `marker` must not occur in it again.
+    /// Whether `marker` occurs at or after `offset`. The marker's first byte must occur only once in the marker.
     fn has_from(&mut self, mut offset: u64, marker: &[u8]) -> io::Result<bool> {
         let mut matched = 0;
         loop {
@@ -259,19 +259,19 @@ mod tests {
     use super::*;
     use bytes::Bytes;
 
-    /// With a thumbnail, a fill byte, two scans and a restart marker.
+    /// A JPEG with a thumbnail, a fill byte, two scans and a restart marker.
     const JPEG: &[u8] = b"\xff\xd8\xff\xe1\0\x12Exif\0\0\xff\xd8\xff\xda\0\x02..\xff\xd9\xff\xff\xc2\0\x04..\
         \xff\xda\0\x02.\xff\0.\xff\xd0.\xff\xc4\0\x03.\xff\xda\0\x02..\xff\xff\xd9";
-    /// A chunk of it holds another end.
+    /// A PNG with an end marker inside the data of a chunk.
     const PNG: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\x08prVWIEND\xaeB`\x82....\0\0\0\x02IDAT......\0\0\0\0IEND\xaeB`\x82";
     const WEBP: &[u8] = b"RIFF\x0e\0\0\0WEBPVP8 \x02\0\0\0..";
     const HEIC: &[u8] = b"\0\0\0\x0cftypheic\0\0\0\x01mdat\0\0\0\0\0\0\0\x14....";
-    /// The directory comes first, and the only strip last.
+    /// A TIFF whose directory comes first, and whose only strip comes last.
     const TIFF: &[u8] =
         b"II*\0\x08\0\0\0\x02\0\x11\x01\x04\0\x01\0\0\0\x26\0\0\0\x17\x01\x03\0\x01\0\0\0\x04\0\0\0\0\0\0\0....";
-    /// The directory comes last.
+    /// A TIFF whose directory comes last.
     const TIFF_BIG_ENDIAN: &[u8] = b"MM\0*\0\0\0\x0c....\0\x01\x01\x11\0\x03\0\0\0\x02\0\x08\0\x0a\0\0\0\0";
-    /// One pixel wide, and two high from the top.
+    /// A top-down bitmap, one pixel wide and two high.
     const BMP: &[u8] = b"BM\0\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\xfe\xff\xff\xff\x01\0\x18\0\0\0\0\0\
         ....................rgb.rgb.";
 
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_image_passes_with_anything_after_it_and_no_part_of_it_does() {
+    fn complete_image_passes_with_trailing_bytes_and_every_truncation_fails() {
         for image in [JPEG, PNG, WEBP, HEIC] {
             assert!(!is_cut(&[image]) && !is_cut(&[image, b"\0\0\0\x18ftypmp42\xff\xd8\xff\xe1"]), "{image:?}");
             for length in 13..image.len() {
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn no_part_of_a_tiff_or_a_bitmap_passes() {
+    fn every_truncation_of_a_tiff_or_bitmap_is_detected() {
         for (image, recognised_from) in [(TIFF, 8), (TIFF_BIG_ENDIAN, 8), (BMP, 28)] {
             assert!(!is_cut(&[image]) && !is_cut(&[image, b"trailer"]), "{image:?}");
             for length in recognised_from..image.len() {
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dicom_file_that_ends_inside_an_element_does_not_pass_and_an_unknown_one_does() {
+    fn dicom_truncated_inside_an_element_fails_and_unparsed_dicom_passes() {
         let head: &[&[u8]] = &[&[0; 128], b"DICM\x02\0\x10\0UI\x02\x001\0\x08\0\x20\0DA\x08\x0020260105"];
         let plain: &[u8] = b"\xe0\x7f\x10\0OW\0\0\x04\0\0\0abcd";
         let packed: &[u8] = b"\xe0\x7f\x10\0OB\0\0\xff\xff\xff\xff\xfe\xff\0\xe0\x02\0\0\0ab\xfe\xff\xdd\xe0\0\0\0\0";
@@ -314,14 +314,14 @@ mod tests {
     }
 
     #[test]
-    fn zeros_in_place_of_the_end_are_no_end() {
+    fn image_with_zeros_in_place_of_its_end_counts_as_truncated() {
         for image in [JPEG, PNG] {
             assert!((13..image.len() - 4).all(|length| is_cut(&[&image[..length], &[0; 200]])), "{image:?}");
         }
     }
 
     #[test]
-    fn an_end_is_found_across_blocks_and_in_a_samsung_panorama() {
+    fn end_marker_is_found_across_blocks_and_in_a_samsung_panorama() {
         for length in BLOCK_BYTES as usize - 12..BLOCK_BYTES as usize {
             assert!(!is_cut(&[b"\xff\xd8\xff\xda\0\x02", &vec![7; length], JPEG_END]), "{length}");
         }

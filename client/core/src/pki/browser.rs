@@ -1,7 +1,8 @@
-//! A root for browsers, for a page whose clinic has no certificate of its own. It has nothing to do with the network's authority.
+//! A root certificate for browsers, for a clinic without its own certificate for the web app. It is unrelated to the cluster's
+//! CA.
 //!
-//! The root is constrained to the page's names. It signs one certificate for each of 30 years and its key is never stored, so a
-//! computer that trusts it trusts this page and nothing else.
+//! The root is constrained to the web app's names. It signs one certificate for each of 30 years and its key is never stored, so
+//! a computer that trusts the root trusts this web app and nothing else.
 
 use super::{Error, Signer, SubjectName, UncheckedLeaf, Usage, date, params_of, serial};
 use crate::files::{self, Readers};
@@ -18,16 +19,16 @@ use std::time::SystemTime;
 
 const YEARS: i64 = 30;
 const YEAR_SECONDS: i64 = 365 * 86_400;
-/// On both sides of its year, for wrong clocks. Some browsers refuse more than 398 days in all.
+/// Extra validity before and after a certificate's year, for wrong clocks. Some browsers refuse more than 398 days in all.
 const MARGIN_SECONDS: i64 = 16 * 86_400;
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
-/// What a page shows to browsers.
+/// The certificates that the web app presents to browsers.
 #[derive(Serialize, Deserialize)]
 pub struct BrowserCertificates {
-    /// To install on each computer.
+    /// The root certificate, to be installed on each computer.
     pub root_pem: String,
-    /// Of all years.
+    /// The private key that the certificates of all years share.
     pub key_pem: String,
     names: Vec<String>,
     created: i64,
@@ -35,7 +36,7 @@ pub struct BrowserCertificates {
 }
 
 impl BrowserCertificates {
-    /// Reads `browser.json`, or writes it and `raiz.crt`. A new name takes a new root.
+    /// Reads `browser.json`, or creates it and `raiz.crt`. A name that the stored root lacks causes a new root.
     pub fn open(directory: &Path, names: &[SubjectName], now: SystemTime) -> Result<Self, Error> {
         let (file, root) = (directory.join("browser.json"), directory.join("raiz.crt"));
         let stored =
@@ -53,7 +54,7 @@ impl BrowserCertificates {
         Ok(made)
     }
 
-    /// The certificate of this year.
+    /// Returns the certificate for the year that contains `now`.
     #[must_use]
     pub fn certificate_pem(&self, now: SystemTime) -> &str {
         let year = usize::try_from((unix_seconds(now) - self.created) / YEAR_SECONDS).unwrap_or(0);
@@ -67,7 +68,7 @@ impl BrowserCertificates {
     }
 
     fn create(names: &[SubjectName], now: i64) -> Result<Self, Error> {
-        // A kind of name without any constraint would be free, so there is always one of each kind.
+        // A name type without a constraint would be unrestricted, so the list always has a DNS name and an IP address.
         let local = [SubjectName::Dns("localhost".into()), SubjectName::Ip(Ipv4Addr::LOCALHOST.into())];
         let names: Vec<SubjectName> =
             names.iter().chain(local.iter().filter(|name| !names.contains(name))).cloned().collect();

@@ -1,7 +1,7 @@
-//! Keeps the files of a page in step with a change of the root: it trusts what its node trusts, and asks for a certificate
-//! under the root that signed its node's.
+//! Updates the web app's TLS files during a root rotation. The web app trusts the roots that its node trusts, and requests a
+//! certificate under the root that signed the node's certificate.
 //!
-//! The page keeps its key. So each step replaces one file, and no crash leaves a key without its certificate.
+//! The web app keeps its key. So each step replaces one file, and no crash leaves a key without its certificate.
 
 use super::{BUNDLE_BYTES_MAX, Error, KeyRequest};
 use crate::files::{self, Readers};
@@ -13,18 +13,18 @@ use std::path::Path;
 use std::time::SystemTime;
 use zeroize::Zeroizing;
 
-/// Why the files stay as they are.
+/// Why the web app's TLS files were not updated.
 #[derive(Debug, thiserror::Error)]
 pub enum FollowError {
-    /// A file or the key.
+    /// A file could not be read or written, or the key or the identity is unsuitable.
     #[error(transparent)]
     Files(#[from] Error),
-    /// What the node sent would not work.
+    /// The roots or the certificate from the node do not form valid credentials.
     #[error(transparent)]
     Credentials(#[from] CredentialsError),
 }
 
-/// The files of one page, and what its node answered last.
+/// The paths of one web app's TLS files, and the root that its node last reported.
 #[derive(Debug)]
 pub struct RootFollower {
     paths: CredentialsPaths,
@@ -32,13 +32,13 @@ pub struct RootFollower {
 }
 
 impl RootFollower {
-    /// For the credentials in these files.
+    /// Creates a follower for the credentials in these files.
     #[must_use]
     pub const fn new(paths: CredentialsPaths) -> Self {
         Self { paths, node_root: None }
     }
 
-    /// What to send to the node next.
+    /// Builds the next request to the node. It includes a certificate request if the node uses another root.
     pub fn request(&self, current: &Credentials) -> Result<FollowRootRequest, FollowError> {
         let trusted_roots = trusted(current).iter().map(|root| root.as_bytes().to_vec().into()).collect();
         let mut request = FollowRootRequest { trusted_roots, request_pem: String::new() };
@@ -50,7 +50,7 @@ impl RootFollower {
         Ok(request)
     }
 
-    /// Writes what is new in the answer, if the files work with it. Returns the new credentials.
+    /// Writes new roots or a new certificate from the response, if they form valid credentials. Returns the new credentials.
     pub fn take(
         &mut self,
         current: &Credentials,
@@ -85,7 +85,7 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, Error> {
     files::read(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
 }
 
-/// 48 bytes are the 64 characters of a line.
+/// Encodes a certificate as PEM. 48 bytes make one line of 64 characters.
 fn pem(der: &[u8]) -> String {
     let lines: String = der.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
     format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_takes_only_roots_and_certificates_that_work_with_its_key() {
+    fn web_app_accepts_only_roots_and_certificates_that_work_with_its_key() {
         let (directory, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let cluster = "clinica".parse().unwrap();
         let mut authority = Authority::create(&cluster, &directory.path().join("authority"), now).unwrap();

@@ -14,10 +14,10 @@ pub(super) const FILE: &str = "authority.json";
 
 const VERSION: u32 = 1;
 
-/// Guessed: 50 units with 100 people each, renewed monthly, are 60,000 a year.
+/// The limit is an estimate: 50 units with 100 people each, renewed monthly, need 60,000 certificates a year.
 const ISSUED_MAX: usize = 100_000;
 
-/// About 400 bytes an entry.
+/// The size limit of the index file. An entry has about 400 bytes.
 const BYTES_MAX: u64 = 64 << 20;
 
 /// How long an expired certificate stays in the list, in seconds: two years, for later investigations.
@@ -33,35 +33,35 @@ pub struct IssuedRecord {
     pub identity: String,
     /// Host names and addresses, as they were asked for.
     pub names: Vec<String>,
-    /// First second, Unix time.
+    /// The start of the validity period, in Unix seconds.
     pub not_before: i64,
-    /// Last second, Unix time.
+    /// The end of the validity period, in Unix seconds.
     pub not_after: i64,
     /// SHA-256 of the certificate, 64 hexadecimal digits.
     pub fingerprint: String,
-    /// SHA-256 of the root that signed it; absent in what was issued before roots were noted.
+    /// SHA-256 of the root that signed the certificate. Entries written by early releases lack it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub root: Option<String>,
-    /// When and why it was taken back.
+    /// When and why the certificate was revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<RevokedRecord>,
-    /// As the certificate has them.
+    /// The certificate's marks, as text in the form that the certificate has.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub marks: String,
 }
 
 impl IssuedRecord {
-    /// Whether it is good at `now` (Unix seconds): neither at its end nor taken back.
+    /// Whether the certificate is neither expired nor revoked at `now` (Unix seconds).
     pub fn is_live(&self, now: i64) -> bool {
         self.not_after >= now && self.revoked.is_none()
     }
 
-    /// When to replace it: at two thirds of its life, Unix seconds.
+    /// Returns when renewal is due, in Unix seconds: after two thirds of the lifetime, but at most a year before expiry.
     pub fn renewal_due(&self) -> i64 {
         renewal_due(self.not_before, self.not_after)
     }
 
-    /// What the certificate says beyond its identity.
+    /// Returns the certificate's parsed marks.
     #[must_use]
     pub fn marks(&self) -> Marks {
         Marks::parse(&self.marks)

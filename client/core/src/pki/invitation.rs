@@ -1,4 +1,4 @@
-//! An invitation: one line that lets a machine without any certificate reach one node over mutual TLS.
+//! An invitation is one line of text that lets a server without any certificate reach one node over mutual TLS.
 //!
 //! ```text
 //! jardins@centro.example:7402/<base 32 of: secret[16] | start of the node's fingerprint[16] | checksum[3]>
@@ -21,50 +21,50 @@ use std::{fmt, io};
 /// PKCS #8 of an Ed25519 key, up to its 32 bytes (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
-/// Stands before the address of a machine that waits for the node's call.
+/// The prefix of the address if the new server waits for the node to connect.
 const WAIT: &str = "wait=";
 
-/// What `plantao member add` prints and `plantaod join` reads.
+/// The invitation that `plantao member add` prints and `plantaod join` reads.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Invitation {
     /// The name of the new node.
     pub name: Slug,
-    /// The peer address of the node that expects it, or the machine's own if it is called.
+    /// The peer address of the inviting node, or the new server's own address if `is_called` is set.
     pub address: String,
-    /// The node calls the machine.
+    /// True if the inviting node connects to the new server, instead of the reverse.
     pub is_called: bool,
-    /// The start of the fingerprint of that node's certificate.
+    /// The first bytes of the fingerprint of the inviting node's certificate.
     pub pin: [u8; 16],
     secret: [u8; 16],
 }
 
 impl Invitation {
-    /// With a fresh secret. The caller sets the pin once the node has told it.
+    /// Creates an invitation with a fresh secret. The caller sets `pin` once the node has reported its fingerprint.
     pub fn new(name: Slug, address: String) -> Result<Self, Error> {
         let mut secret = [0; 16];
         getrandom::fill(&mut secret).map_err(|_| Error::Entropy)?;
         Ok(Self { name, address, is_called: false, pin: [0; 16], secret })
     }
 
-    /// The public key by which the node recognises the machine.
+    /// Returns the fingerprint of the public key by which the node recognises the new server.
     pub fn key(&self) -> Result<Fingerprint, Error> {
         Ok(self.tls()?.credentials().leaf().key)
     }
 
-    /// What the machine calls with.
+    /// Returns the TLS credentials with which the new server connects.
     pub fn tls(&self) -> Result<ClientTls, Error> {
         let seed = blake3::derive_key("plantao 2026-12 invitation", &self.secret);
         let credentials = self_signed(&seed, "invited", self.name.as_str())?;
         Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13))
     }
 
-    /// Whom the machine calls.
+    /// Returns the address and the pinned certificate of the node to which the new server connects.
     #[must_use]
     pub fn target(&self) -> Target {
         Target { address: self.address.clone(), expected: ExpectedServer::Pinned(self.pin) }
     }
 
-    /// The checksum leaves out the address, so that an operator can put in the one that works from the new machine.
+    /// The checksum leaves out the address, so that an operator can substitute an address that works from the new server.
     fn bytes(&self) -> Vec<u8> {
         let bytes = [self.secret, self.pin].concat();
         let sum = blake3::Hasher::new().update(&bytes).update(self.name.as_str().as_bytes()).finalize();
@@ -103,7 +103,7 @@ impl FromStr for Invitation {
     }
 }
 
-/// A node without a number, whose key follows from `seed`. Only a node that has pinned this key admits it.
+/// Creates credentials for a node without an id, with a key derived from `seed`. Only a node that pinned the key accepts them.
 fn self_signed(seed: &[u8; 32], cluster: &str, name: &str) -> Result<Credentials, Error> {
     let der = PrivatePkcs8KeyDer::from([PKCS8_HEAD.as_slice(), seed].concat());
     let key = KeyPair::from_pkcs8_der_and_sign_algo(&der, &PKCS_ED25519).map_err(Error::Sign)?;
@@ -114,14 +114,14 @@ fn self_signed(seed: &[u8; 32], cluster: &str, name: &str) -> Result<Credentials
     Credentials::invited(certificate.der().clone(), der.into()).ok_or(Error::Invitation)
 }
 
-/// What a locked computer calls its keepers with. It checks them by the `roots` of its network.
+/// Returns the TLS credentials with which a locked server calls its unlock servers. It verifies them against `roots`.
 pub fn locked_tls(seed: &[u8; 32], cluster: &str, roots: &Path, floor: TimeFloor) -> io::Result<ClientTls> {
     let credentials = self_signed(seed, cluster, "locked").map_err(io::Error::other)?;
     let credentials = credentials.trusting(roots, floor.raise(SystemTime::now())).map_err(io::Error::other)?;
     Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_floor(floor))
 }
 
-/// Eight digits that the machine and the operator's tool each compute. Equal codes mean that the operator signs this machine's key.
+/// Computes the eight digits that the new server and the CLI each show. Equal codes mean that the CA signs this server's key.
 #[must_use]
 pub fn confirmation_code([node_pem, page_pem]: [&str; 2], peer_address: &str, hosts: &[String]) -> String {
     let text = format!("{peer_address}\n{}\n{node_pem}\0{page_pem}", hosts.join(" "));

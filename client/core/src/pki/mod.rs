@@ -1,4 +1,4 @@
-//! The built-in authority, for a network that has none of its own: an offline root that signs leaves.
+//! The built-in certificate authority (CA), for a cluster without its own: an offline root that signs leaf certificates.
 //!
 //! ```text
 //! <authority directory>            0700, on a machine that is no node
@@ -8,13 +8,13 @@
 //! <directory of a node or person>
 //!   <name>.crt  <name>.key  ca.crt                                                       key 0600
 //! ```
-//! Root and leaves are ECDSA P-256. The issuer chooses slugs as file names, and never personal data. Keys of
-//! leaves are made here and handed over with the files; they are not kept. No node ever opens an authority directory,
-//! and nothing here opens a socket. In this crate only this folder names rcgen.
+//! Root and leaves are ECDSA P-256. The issuer chooses slugs as file names, and never personal data. The CA creates the keys of
+//! leaves and hands them over without keeping a copy. No node ever opens a CA directory, and nothing here opens a socket. In this
+//! crate only this folder uses rcgen.
 //!
-//! A rotation of the root: [`Authority::add_root`] makes a new one and puts both into `ca.crt`; give that bundle to
-//! everybody, then [`Authority::switch_root`] and renew every leaf, then [`Authority::retire_old_roots`] and give the short
-//! bundle to everybody.
+//! To rotate the root, call [`Authority::add_root`], which puts the old and the new root into `ca.crt`, and distribute that
+//! bundle. Then call [`Authority::switch_root`] and renew every leaf. Finally call [`Authority::retire_old_roots`] and distribute
+//! the shorter bundle.
 
 mod browser;
 mod error;
@@ -70,31 +70,31 @@ use zeroize::Zeroizing;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Life of a node's certificate when none is asked for.
+/// The default lifetime of a node's certificate.
 pub const NODE_LIFETIME: Duration = Duration::from_secs(90 * DAY.as_secs());
 
-/// Life of a person's or a program's certificate when none is asked for.
+/// The default lifetime of a person's or a program's certificate.
 pub const PROGRAM_LIFETIME: Duration = Duration::from_secs(30 * DAY.as_secs());
 
-/// Longest life of a leaf: a lost key is useful no longer than that.
+/// The maximum lifetime of a leaf certificate, which limits how long a lost key is useful.
 pub const LIFETIME_MAX: Duration = Duration::from_secs(398 * DAY.as_secs());
 
-/// Certificates start this much before now, for machines whose clock is behind.
+/// Certificates are backdated by this much, for computers whose clock is behind.
 const BACKDATED: Duration = Duration::from_secs(60 * 60);
 
-/// Most DNS names and IP addresses in one certificate.
+/// The maximum number of DNS names and IP addresses in one certificate.
 pub const NAMES_MAX: usize = 32;
 
 const BUNDLE: &str = "ca.crt";
 const LOCK: &str = "authority.lock";
 const BUNDLE_BYTES_MAX: u64 = 64 << 10;
 
-/// A name of a server besides its identity. Our own programs do not look at it; other gRPC tools do.
+/// A subject alternative name of a server, besides its identity. Plantão ignores these names; other gRPC tools check them.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum SubjectName {
     /// A host name: labels of `[a-z0-9-]`, 1 to 63 characters each, 253 in all.
     Dns(String),
-    /// An address.
+    /// An IP address.
     Ip(IpAddr),
 }
 
@@ -124,28 +124,28 @@ impl fmt::Display for SubjectName {
     }
 }
 
-/// What to issue. The profile follows from the identity: a node serves and calls, everybody else only calls.
+/// Describes a certificate to issue. The identity decides its role: a node is server and client, all others are only clients.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Request {
-    /// Whom the certificate speaks for; of this authority's cluster.
+    /// The certificate's identity, which must belong to this CA's cluster.
     pub identity: Identity,
-    /// For nodes: names and addresses of the machine. `localhost`, `127.0.0.1` and `::1` are in it only when asked for.
+    /// The host names and addresses of a node's server. `localhost`, `127.0.0.1` and `::1` are included only on request.
     pub names: Vec<SubjectName>,
-    /// How long it lasts, and what else it says.
+    /// The certificate's lifetime and marks.
     pub terms: Terms,
 }
 
 /// The lifetime and the marks that the issuer gives a certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Terms {
-    /// `None`: [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate ends with its root instead.
+    /// The lifetime; `None` means [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate expires with its root instead.
     pub lifetime: Option<Duration>,
-    /// What it says beyond the identity.
+    /// The certificate's properties beyond its identity.
     pub marks: Marks,
 }
 
 impl Terms {
-    /// For a certificate that needs no renewal.
+    /// Returns the terms of a leased certificate, which needs no renewal.
     #[must_use]
     pub fn leased() -> Self {
         Self { lifetime: None, marks: Marks { leased: true, may_name: Vec::new() } }
@@ -153,7 +153,7 @@ impl Terms {
 }
 
 impl Request {
-    /// The certificate with which the page beside this node calls the network.
+    /// Describes the certificate with which the web app beside this node calls the cluster.
     #[must_use]
     pub fn of_page(cluster: &Slug, node: u64) -> Self {
         let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
@@ -161,7 +161,7 @@ impl Request {
         Self { identity, names: Vec::new(), terms: Terms::leased() }
     }
 
-    /// The certificate of an operator's computer. `plantaod setup` gives it the name of the first node.
+    /// Describes the certificate of an operator's computer. `plantaod setup` names it after the first node.
     #[must_use]
     pub fn of_operator(cluster: &Slug, name: &Slug) -> Self {
         let identity =
@@ -169,7 +169,7 @@ impl Request {
         Self { identity, names: Vec::new(), terms: Terms::leased() }
     }
 
-    /// The same certificate once more.
+    /// Describes a certificate with the same identity, names, lifetime and marks as `record`.
     pub fn like(record: &IssuedRecord) -> Result<Self, Error> {
         let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);
         let life = Duration::from_secs(life).saturating_sub(BACKDATED).clamp(Duration::from_secs(1), LIFETIME_MAX);
@@ -181,27 +181,27 @@ impl Request {
     }
 }
 
-/// What was issued, and where it is.
+/// An issued certificate and the paths of its files.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Issued {
-    /// As the index has it.
+    /// The certificate's entry in the index.
     pub record: IssuedRecord,
-    /// The leaf.
+    /// The path of the leaf certificate.
     pub certificate: PathBuf,
-    /// Its key, mode 0600.
+    /// The path of the private key, which has mode 0600.
     pub key: PathBuf,
-    /// The roots to trust.
+    /// The path of the bundle of trusted roots.
     pub roots: PathBuf,
 }
 
-/// What a renewal did.
+/// The outcome of a renewal.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Renewal<T = Issued> {
     /// A new leaf with a new key.
     Renewed(T),
-    /// Nothing yet: the leaf is younger than two thirds of its life.
+    /// Nothing was renewed, because the certificate is not due yet.
     NotDue {
-        /// When it will be, Unix seconds.
+        /// When renewal is due, in Unix seconds.
         due_at: i64,
     },
 }
@@ -209,44 +209,44 @@ pub enum Renewal<T = Issued> {
 /// When to renew.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RenewWhen {
-    /// From two thirds of the life on.
+    /// Renew only if the certificate is due, normally after two thirds of its lifetime.
     Due,
-    /// In any case, e.g. after a rotation of the root or the loss of a key.
+    /// Renew unconditionally, for example after a root rotation or the loss of a key.
     Now,
 }
 
 /// What a leaf may be used for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Usage {
-    /// To answer.
+    /// TLS server authentication.
     Server,
-    /// To call.
+    /// TLS client authentication.
     Client,
 }
 
-/// Whose key signs.
+/// The key that signs a leaf certificate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Signer {
     /// The current root.
     Root,
-    /// The leaf's own: self-signed.
+    /// The leaf's own key, which makes the certificate self-signed.
     Itself,
 }
 
 /// The description of a leaf to sign without the checks of [`Authority::issue`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UncheckedLeaf {
-    /// URIs among its names.
+    /// The URIs among the subject alternative names.
     pub uris: Vec<String>,
-    /// Its other names.
+    /// The DNS names and IP addresses.
     pub names: Vec<SubjectName>,
-    /// First second, Unix time.
+    /// The start of the validity period, in Unix seconds.
     pub not_before: i64,
-    /// Last second, Unix time.
+    /// The end of the validity period, in Unix seconds.
     pub not_after: i64,
-    /// What it may be used for.
+    /// The extended key usages.
     pub usages: Vec<Usage>,
-    /// Whose key signs.
+    /// The key that signs the certificate.
     pub signer: Signer,
 }
 
@@ -254,9 +254,9 @@ pub struct UncheckedLeaf {
 pub struct SignedLeaf {
     /// The leaf, PEM.
     pub certificate_pem: String,
-    /// Its key, PKCS #8 in PEM.
+    /// The private key, PKCS #8 in PEM.
     pub key_pem: Zeroizing<String>,
-    /// Its serial number, lowercase hexadecimal.
+    /// The serial number, in lowercase hexadecimal.
     pub serial: String,
     /// SHA-256 of the certificate.
     pub fingerprint: Fingerprint,
@@ -288,10 +288,10 @@ impl fmt::Debug for Authority {
 }
 
 impl Authority {
-    /// Makes a new authority for `cluster` in `directory`, which is made when it is not there.
+    /// Creates a new CA for `cluster` in `directory`, and creates the directory if it is missing.
     ///
     /// # Errors
-    /// [`Error::AlreadyExists`] when the directory holds one: a root is never overwritten.
+    /// [`Error::AlreadyExists`] if the directory already holds a CA. A root is never overwritten.
     pub fn create(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Self, Error> {
         Self::create_with(cluster, directory, None, now)
     }
@@ -321,7 +321,7 @@ impl Authority {
         Self::open_with(directory, None)
     }
 
-    /// As [`Self::open`]. A protected authority lists without its passphrase, and signs only with it.
+    /// Like [`Self::open`]. A protected CA can list certificates without its passphrase, but needs the passphrase to sign.
     pub fn open_with(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
         let index = Index::read(directory)?;
         let bundle_path = directory.join(BUNDLE);
@@ -352,7 +352,7 @@ impl Authority {
         })
     }
 
-    /// Whether its root keys are encrypted.
+    /// Whether the CA's root keys are encrypted.
     #[must_use]
     pub fn is_protected(&self) -> bool {
         self.issuer.is_none() || self.passphrase.is_some()
@@ -362,18 +362,18 @@ impl Authority {
         self.issuer.as_ref().ok_or(Error::Locked)
     }
 
-    /// Where its files are.
+    /// Returns the CA's directory.
     #[must_use]
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// Short name of the cluster it issues for.
+    /// Returns the short name of the CA's cluster.
     pub fn cluster(&self) -> &Slug {
         &self.cluster
     }
 
-    /// The root that signs.
+    /// Returns the fingerprint of the root that currently signs.
     pub fn root(&self) -> Fingerprint {
         self.root
     }
@@ -383,13 +383,13 @@ impl Authority {
         self.next_root
     }
 
-    /// The roots to trust, as they stand in `ca.crt`.
+    /// Returns the trusted roots, as `ca.crt` holds them.
     pub fn roots_pem(&self) -> &str {
         &self.roots_pem
     }
 
-    /// Issues a leaf and writes `<name>.crt`, `<name>.key` and `ca.crt` into `into`, synced. It is in the index before
-    /// its key is on disk, so that no certificate exists that the list does not show.
+    /// Issues a leaf and writes `<name>.crt`, `<name>.key` and `ca.crt` into `into`, synced. The index is written before the key,
+    /// so that no certificate exists that the index does not list.
     pub fn issue(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<Issued, Error> {
         self.prepare(request, into, name, now)?.write()
     }
@@ -404,15 +404,14 @@ impl Authority {
         self.prepare_over(request, into, name, now)
     }
 
-    /// Every certificate issued and not long expired, oldest first.
+    /// Returns every issued certificate, oldest first, except those that expired long ago.
     pub fn list(&self) -> Result<Vec<IssuedRecord>, Error> {
         Ok(Index::read(&self.directory)?.issued)
     }
 
-    /// Replaces `<name>.crt` and `<name>.key` in `directory` by a leaf of the same identity, names and length of life,
-    /// with a new key. The key is replaced first: a reader that meets the new key beside the old certificate finds that
-    /// they are no pair, keeps what it has and looks again; after a crash in between, renew once more with
-    /// [`RenewWhen::Now`].
+    /// Replaces `<name>.crt` and `<name>.key` in `directory` with a leaf of the same identity, names and lifetime, and a new key.
+    /// The key is replaced first. A reader that finds the new key beside the old certificate detects the mismatch, keeps its
+    /// credentials and retries. After a crash between the two files, renew again with [`RenewWhen::Now`].
     pub fn renew(&self, directory: &Path, name: &Slug, when: RenewWhen, now: SystemTime) -> Result<Renewal, Error> {
         Ok(match self.prepare_renewal(directory, name, when, now)? {
             Renewal::Renewed(leaf) => Renewal::Renewed(leaf.write()?),
@@ -445,9 +444,8 @@ impl Authority {
         self.prepare_over(&Request::like(&record)?, directory, name, now).map(Renewal::Renewed)
     }
 
-    /// Makes a new root and trusts it beside the others; the one of before goes on signing until [`Self::switch_root`],
-    /// because what a new one signs is refused where the new bundle has not arrived. Where one waits already, nothing
-    /// changes.
+    /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::switch_root`], because peers
+    /// without the new bundle would refuse the new root's certificates. Does nothing if a new root is already pending.
     pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint, Error> {
         self.issuer()?;
         let _lock = lock(&self.directory)?;
@@ -466,8 +464,8 @@ impl Authority {
         Ok(root.fingerprint)
     }
 
-    /// Signs with the root that waits from now on, and puts it first in the bundle; the old ones are trusted until they
-    /// are retired. Gives whether one waited.
+    /// Makes the pending root the signing root, and puts it first in the bundle. Old roots stay trusted until they are retired.
+    /// Returns whether a root was pending.
     pub fn switch_root(&mut self) -> Result<bool, Error> {
         let _lock = lock(&self.directory)?;
         let mut index = Index::read(&self.directory)?;
@@ -490,15 +488,15 @@ impl Authority {
         Ok(true)
     }
 
-    /// Both steps at once, for a network that reads new bundles before it meets what the new root signed.
+    /// Adds a root and switches to it at once. The cluster must load the new bundle before it sees the new root's certificates.
     pub fn rotate_root(&mut self, now: SystemTime) -> Result<(), Error> {
         self.add_root(now)?;
         self.switch_root()?;
         Ok(())
     }
 
-    /// Trusts the current root only; leaves under older ones are worth nothing where the new bundle is read. The old
-    /// keys stay in the directory until somebody destroys them.
+    /// Removes all but the current root from the bundle, so that readers of the new bundle refuse leaves under older roots. The
+    /// old keys stay in the directory until an operator destroys them.
     pub fn retire_old_roots(&mut self) -> Result<(), Error> {
         let _lock = lock(&self.directory)?;
         let index = Index::read(&self.directory)?;
@@ -512,7 +510,7 @@ impl Authority {
         Ok(())
     }
 
-    /// Signs a leaf exactly as described, without check, index or file: refusals are tested with certificates that
+    /// Signs a leaf exactly as described, without checks, index entry or files. Tests of refusals use this for certificates that
     /// [`Authority::issue`] would never make.
     #[doc(hidden)]
     pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf, Error> {
@@ -572,7 +570,7 @@ impl Authority {
         }
     }
 
-    /// Into the index, before anybody has the certificate.
+    /// Adds the certificate to the index. This must happen before the certificate is handed out.
     fn note(&self, record: &IssuedRecord, now: SystemTime) -> Result<(), Error> {
         let _lock = lock(&self.directory)?;
         let mut index = Index::read(&self.directory)?;
@@ -607,14 +605,14 @@ impl Authority {
             names: request.names.clone(),
             not_before: now.saturating_sub(seconds(BACKDATED)),
             not_after,
-            // Both for programs too, as SPIFFE asks for (X509-SVID, 4.4). Who may answer as a server is decided by the identity.
+            // Programs get both usages too, as SPIFFE requires (X509-SVID, 4.4). The identity decides who may act as a server.
             usages: vec![Usage::Server, Usage::Client],
             signer: Signer::Root,
         })
     }
 }
 
-/// A leaf as rcgen takes it.
+/// Converts a leaf's description to rcgen's parameters.
 fn params_of(leaf: &UncheckedLeaf, marks: &Marks, serial: &[u8]) -> Result<CertificateParams, Error> {
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(serial));
@@ -648,7 +646,7 @@ fn params_of(leaf: &UncheckedLeaf, marks: &Marks, serial: &[u8]) -> Result<Certi
     Ok(params)
 }
 
-/// `ca.crt` is the bundle and `root-….key` the authority's: a leaf of such a name would overwrite them.
+/// Refuses file names that would overwrite the bundle `ca.crt` or a root key `root-….key`.
 fn check_file_name(name: &Slug) -> Result<(), Error> {
     if name.as_str() == "ca" || name.as_str().starts_with("root-") { Err(Error::ReservedName) } else { Ok(()) }
 }
@@ -660,7 +658,7 @@ fn lock(directory: &Path) -> Result<File, Error> {
     Ok(file)
 }
 
-/// 127 random bits, so that it is positive and does not start with a zero byte.
+/// Returns a serial number with 126 random bits. The two fixed bits keep it positive and its first byte nonzero.
 fn serial() -> Result<[u8; 16], Error> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;

@@ -1,6 +1,6 @@
-//! Gives an operator access on this computer, from nothing but the authority and the address of one node.
+//! Gives an operator access on this computer, using only the CA and the address of one node.
 //!
-//! Only an operator can admit a leased certificate. So a certificate that expires comes first, and admits the leased one.
+//! Only an operator can admit a leased certificate. So an expiring certificate is issued first, and admits the leased one.
 
 use super::{Authority, Error, Request, Terms, Unwritten};
 use crate::config::{self, Context, Contexts, Ports};
@@ -12,20 +12,20 @@ use plantao_message::Phrase;
 use std::path::Path;
 use std::time::SystemTime;
 
-/// Who gets access, and to what.
+/// The parameters for giving an operator access to a cluster.
 #[derive(Debug)]
 pub struct OperatorAccess<'a> {
     /// The name in the certificate.
     pub name: Slug,
-    /// Of any node.
+    /// The address of any node of the cluster.
     pub node: Ports,
     /// The contexts file. Certificate and key go into a directory beside it.
     pub contexts: &'a Path,
-    /// How long to wait for the network.
+    /// The connection options, which set how long to wait for the cluster.
     pub options: ConnectOptions,
 }
 
-/// Why there is no lasting access.
+/// Why the operator did not get permanent access.
 #[derive(Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "the sources say it")]
 pub enum AccessError {
@@ -35,7 +35,7 @@ pub enum AccessError {
     Contexts(#[from] config::Error),
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The context is saved and works for 30 days, which is enough to recover a lost majority.
+    /// The cluster did not admit the leased certificate. The saved context works for 30 days, enough for a quorum recovery.
     #[error("{}", Phrase("client-access-not-admitted"))]
     NotAdmitted(#[source] crate::Error),
 }
@@ -78,7 +78,7 @@ impl OperatorAccess<'_> {
 }
 
 impl Authority {
-    /// A new key and a leased certificate for an operator, which replace the files of that name in `directory`.
+    /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
     pub fn prepare_operator(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<Unwritten, Error> {
         super::check_file_name(name)?;
         self.prepare_over(&Request::of_operator(self.cluster(), name), directory, name, now)

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 use zeroize::Zeroizing;
 
-/// A request is below one KiB.
+/// A real certificate request is smaller than 1 KiB.
 const REQUEST_BYTES_MAX: usize = 16 << 10;
 
 /// A new key, and the request for its certificate.
@@ -40,7 +40,7 @@ impl KeyRequest {
         Self::with(&KeyPair::generate().map_err(Error::Sign)?, identity)
     }
 
-    /// Asks for another certificate for a key that is in use.
+    /// Creates a certificate request for an existing key.
     pub(super) fn of_key(key_pem: &str) -> Result<Self, Error> {
         Self::with(&KeyPair::from_pem(key_pem).map_err(Error::Sign)?, None)
     }
@@ -57,28 +57,28 @@ impl KeyRequest {
         Ok(Self { key_pem: Zeroizing::new(key.serialize_pem()), request_pem })
     }
 
-    /// The request, PEM: no secret.
+    /// Returns the certificate request as PEM. It contains no secret.
     pub fn request_pem(&self) -> &str {
         &self.request_pem
     }
 
-    /// The key, PKCS #8 in PEM: for its file and nowhere else.
+    /// Returns the private key as PKCS #8 in PEM. Write it only to the key file.
     pub fn key_pem(&self) -> &Zeroizing<String> {
         &self.key_pem
     }
 }
 
-/// A certificate signed for somebody else's key.
+/// A certificate that the CA issued for the key in a certificate request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Answered {
-    /// As the index has it.
+    /// The certificate's entry in the index.
     pub record: IssuedRecord,
     /// The leaf, PEM.
     pub certificate_pem: String,
 }
 
 impl Authority {
-    /// Signs the key of a request. `wanted` alone decides what the certificate says.
+    /// Issues a certificate for the key in a certificate request. Only `wanted` decides the certificate's content.
     pub fn answer(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<Answered, Error> {
         if request_pem.len() > REQUEST_BYTES_MAX {
             return Err(Error::Request);

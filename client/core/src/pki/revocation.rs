@@ -13,28 +13,28 @@ use serde::{Deserialize, Serialize};
 use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 
-/// How long a list is good when nothing else is said: with a new one at half of it, an absent operator has two weeks.
+/// The default lifetime of a revocation list. Renewal is due at half of it, which leaves an absent operator two weeks.
 pub const LIST_LIFETIME: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// The longest lifetime of a list. An attacker who hides newer lists from a node gains no more time than this.
 pub const LIST_LIFETIME_MAX: Duration = Duration::from_secs(90 * 24 * 60 * 60);
 
-/// Digits of a serial number that name a certificate.
+/// A prefix of a serial number needs at least this many digits to select a certificate.
 const SERIAL_DIGITS_MIN: usize = 8;
 
-/// Why a certificate is taken back, as RFC 5280 section 5.3.1 names it.
+/// Why a certificate is revoked, as RFC 5280 section 5.3.1 names it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RevocationReason {
     /// Somebody else has, or may have, the key.
     KeyCompromise,
-    /// Another took its place.
+    /// Another certificate has replaced this certificate.
     Superseded,
     /// The machine or program is not used any more.
     CessationOfOperation,
     /// The certificate's holder has left or changed places.
     AffiliationChanged,
-    /// A right was taken away.
+    /// The holder has lost a privilege.
     PrivilegeWithdrawn,
 }
 
@@ -48,7 +48,7 @@ impl RevocationReason {
         Self::PrivilegeWithdrawn,
     ];
 
-    /// As it stands in the ledger and on the command line.
+    /// Returns the reason as the index and the command line spell it.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::KeyCompromise => "key-compromise",
@@ -83,38 +83,37 @@ impl FromStr for RevocationReason {
     }
 }
 
-/// When and why a certificate was taken back.
+/// When and why a certificate was revoked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RevokedRecord {
-    /// Unix seconds.
+    /// The time of the revocation, in Unix seconds.
     pub at: i64,
     /// The reason that was given for the revocation.
     pub reason: RevocationReason,
 }
 
-/// Signed lists, as nodes read them.
+/// Signed revocation lists, in the form that nodes read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SignedLists {
     /// PEM, one block for each root.
     pub pem: String,
-    /// Number of all of them.
+    /// The CRL number, which all these lists share.
     pub number: u64,
-    /// Last second before the next should be there, Unix time.
+    /// The time by which the next lists are due, in Unix seconds.
     pub next_update: i64,
-    /// Certificates that they name.
+    /// The number of revoked certificates in the lists.
     pub revoked: usize,
-    /// Roots for which there is none, because their keys are not here any more.
+    /// The roots that got no list, because the CA no longer has their keys.
     pub without_key: Vec<Fingerprint>,
 }
 
 impl Authority {
-    /// The certificates that `whom` names and that are not past their end: one by the beginning of its serial number (at
-    /// least eight digits), all of an identity by its URI, with or without `spiffe://CLUSTER/`. Those taken back already
-    /// are among them.
+    /// Finds the unexpired certificates that match `whom`, including revoked certificates. `whom` is a prefix of one serial
+    /// number (at least eight digits), or an identity's URI with or without `spiffe://CLUSTER/`.
     ///
     /// # Errors
-    /// [`Error::UnknownCertificate`] when there is none, [`Error::AmbiguousSerial`] when several serial numbers begin so.
+    /// [`Error::UnknownCertificate`] if nothing matches, [`Error::AmbiguousSerial`] if the prefix matches several serial numbers.
     pub fn find(&self, whom: &str, now: SystemTime) -> Result<Vec<IssuedRecord>, Error> {
         let now = unix_seconds(now);
         let issued = Index::read(&self.directory)?.issued;
@@ -122,8 +121,8 @@ impl Authority {
         Ok(positions.into_iter().filter_map(|at| issued.get(at).cloned()).collect())
     }
 
-    /// Takes back what [`Self::find`] finds and gives it as the ledger has it then. What was taken back before keeps its
-    /// time and reason, so a repetition changes nothing. Nodes know of it from the next list on.
+    /// Revokes the certificates that [`Self::find`] finds, and returns their updated entries. An earlier revocation keeps its
+    /// time and reason, so the call is idempotent. Nodes learn of the revocation from the next list.
     ///
     /// # Errors
     /// As [`Self::find`], or the ledger cannot be written.
@@ -143,12 +142,12 @@ impl Authority {
         Ok(revoked)
     }
 
-    /// Whether there was ever a list: from then on nodes want a new one before the last ends.
+    /// Whether the CA has ever signed a revocation list. From then on, nodes expect a new list before the last one expires.
     pub fn has_lists(&self) -> Result<bool, Error> {
         Ok(Index::read(&self.directory)?.list_number > 0)
     }
 
-    /// Signs new lists, good for `lifetime`, under the next number.
+    /// Signs new revocation lists with the next CRL number, valid for `lifetime`.
     ///
     /// # Errors
     /// [`Error::ListLifetime`] below an hour or above [`LIST_LIFETIME_MAX`]; the ledger or a root's key cannot be read.
@@ -175,7 +174,7 @@ impl Authority {
                 without_key.push(Fingerprint::of(&root));
                 continue;
             };
-            // Serial numbers are random, so each list may name them all: none needs to know who signed what.
+            // Serial numbers are random, so every root's list can include all of them, whichever root signed each certificate.
             let entries = revoked.iter().map(|(serial, taken)| {
                 Ok(RevokedCertParams {
                     serial_number: SerialNumber::from_slice(serial),
@@ -195,7 +194,7 @@ impl Authority {
             let signed = list.signed_by(&issuer).map_err(Error::Sign)?;
             pem.push_str(&signed.pem().map_err(Error::Sign)?);
         }
-        // Written before anybody has the list: a number that was given out never comes again.
+        // The number is saved before the list is handed out, so that no CRL number is used twice.
         index.list_number = number;
         index.write(&self.directory)?;
         Ok(SignedLists { pem, number, next_update, revoked: revoked.len(), without_key })

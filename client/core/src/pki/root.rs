@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 /// Thirty years: leased certificates end with their root, and records are kept for twenty.
 pub(super) const ROOT_LIFETIME: Duration = Duration::from_secs(10_958 * DAY.as_secs());
 
-/// A root with its key, ready to sign; `None` when the key is not in the directory.
+/// Loads a root with its key, ready to sign. Returns `None` if the key is not in the directory.
 pub(super) fn signing_root(
     directory: &Path,
     root: &CertificateDer<'_>,
@@ -44,7 +44,7 @@ pub(super) struct Root {
     pub(super) fingerprint: Fingerprint,
 }
 
-/// Makes a root and writes its key. Until the bundle and the index name it, that key is a file nobody reads.
+/// Creates a root and writes its key. The key file is unused until the bundle and the index refer to the root.
 pub(super) fn make_root(
     cluster: &Slug,
     directory: &Path,
@@ -57,12 +57,12 @@ pub(super) fn make_root(
     params.serial_number = Some(SerialNumber::from_slice(&serial));
     params.not_before = date(now.saturating_sub(seconds(BACKDATED)))?;
     params.not_after = date(now.saturating_add(seconds(ROOT_LIFETIME)))?;
-    // No authority below it: a leaf is never an issuer.
+    // A path length of 0 forbids intermediate CAs.
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::OrganizationName, "Plantao");
-    // Part of the serial, so that two roots of one cluster have different names.
+    // The name includes a part of the serial number, so that two roots of one cluster have different names.
     let tag: String = hexadecimal(&serial).chars().take(8).collect();
     params.distinguished_name.push(DnType::CommonName, format!("{cluster} root {tag}"));
     let key = KeyPair::generate().map_err(Error::Sign)?;
@@ -83,7 +83,7 @@ pub(super) fn root_key(directory: &Path, root: &Fingerprint) -> PathBuf {
 /// The fingerprints of a bundle's roots, in its order.
 ///
 /// # Errors
-/// [`Error::Bundle`] for what is no PEM.
+/// [`Error::Bundle`] if the bundle is not valid PEM.
 pub fn roots_in(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
     Ok(roots_of(bundle)?.iter().map(|root| Fingerprint::of(root)).collect())
 }
@@ -92,7 +92,7 @@ pub(super) fn roots_of(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Er
     CertificateDer::pem_slice_iter(bundle).collect::<Result<_, _>>().map_err(|_| Error::Bundle)
 }
 
-/// Each block with its markers, as text to be written again.
+/// Yields each PEM block of a bundle as text, including its BEGIN and END lines.
 pub(super) fn pem_blocks(bundle: &[u8]) -> impl Iterator<Item = Vec<u8>> {
     let mut block = Vec::new();
     bundle.split_inclusive(|byte| *byte == b'\n').filter_map(move |line| {

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 /// A key file is a few hundred bytes.
 const KEY_BYTES_MAX: u64 = 16 * 1024;
 
-/// Signs reports.
+/// An Ed25519 key that signs reports.
 pub struct ReportKey(KeyPair);
 
 impl fmt::Debug for ReportKey {
@@ -46,7 +46,7 @@ impl ReportKey {
     /// Reads a key; `openssl genpkey -algorithm ed25519` makes such files too.
     ///
     /// # Errors
-    /// The file cannot be read, others may read it, or it is no Ed25519 key.
+    /// The file cannot be read, is readable by other users, or is not an Ed25519 key.
     pub fn read(path: &Path) -> Result<Self, Error> {
         let mode = path.metadata().map_err(Error::read(path))?.permissions().mode();
         if mode & 0o077 != 0 {
@@ -61,7 +61,7 @@ impl ReportKey {
     /// The detached signature of a report: 64 bytes.
     ///
     /// # Errors
-    /// The provider refuses.
+    /// The crypto provider fails.
     pub fn sign(&self, report: &[u8]) -> Result<Vec<u8>, Error> {
         self.0.sign(report).map_err(Error::Sign)
     }
@@ -79,7 +79,7 @@ mod tests {
     use std::process::Command;
 
     #[test]
-    fn a_key_is_made_once_kept_from_others_and_read_again() {
+    fn report_key_is_created_once_with_private_mode_and_loads_again() {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("relatorio.key");
         let (made, public) = ReportKey::create(&path).unwrap();
@@ -97,7 +97,7 @@ mod tests {
         }
     }
 
-    /// What `docs/operations/backups.md` tells auditors to do.
+    /// Follows the steps that `docs/operations/backups.md` gives to auditors.
     #[test]
     fn openssl_alone_verifies_a_signature() {
         if !plantao_test_needs::has_tools("openssl") {

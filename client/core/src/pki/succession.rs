@@ -1,8 +1,8 @@
-//! What a change of the paper passphrase does to the authority: its root keys get the new passphrase, or a new authority
-//! takes the place of one that nobody can open any more.
+//! Adapts the CA to a new recovery key: either its root keys are re-encrypted, or a new CA replaces a CA that can no longer be
+//! decrypted.
 //!
-//! A *successor* starts in the state that [`Authority::add_root`] leaves: its bundle holds the network's roots and its own,
-//! and its own waits for [`Authority::switch_root`]. So the ordinary change of the root carries the network over to it.
+//! A *successor* CA starts in the state that [`Authority::add_root`] leaves: its bundle holds the cluster's roots and its own,
+//! which waits for [`Authority::switch_root`]. So an ordinary root rotation moves the cluster to the successor.
 
 use super::index::{self, Index, IssuedRecord};
 use super::root::{make_root, pem_blocks, root_key, roots_in};
@@ -14,10 +14,10 @@ use crate::transport::{Fingerprint, unix_seconds};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// What the network still knows of an authority that is lost.
+/// The cluster's remaining knowledge of a lost CA.
 #[derive(Debug)]
 pub struct Predecessor {
-    /// The network's short name.
+    /// The cluster's short name.
     pub cluster: Slug,
     /// A bundle with the roots that the nodes trust. It may hold others too.
     pub roots_pem: Vec<u8>,
@@ -63,14 +63,14 @@ impl Authority {
         Self::open_with(directory, Some(passphrase))
     }
 
-    /// Whether this is a successor to which the network has not switched yet.
+    /// Whether this CA is a successor to which the cluster has not switched yet.
     #[must_use]
     pub fn is_waiting_successor(&self) -> bool {
         self.next_root == Some(self.root)
     }
 
-    /// Lists certificates that the former authority issued, so that a change of the root renews them on the same terms.
-    /// A record replaces one of the same serial number only if that has no fingerprint.
+    /// Adds the former CA's certificates to the index, so that a root rotation renews them on the same terms. An existing entry
+    /// with the same serial number is replaced only if it has no fingerprint.
     pub fn adopt(&self, records: Vec<IssuedRecord>, now: SystemTime) -> Result<(), Error> {
         let _lock = lock(&self.directory)?;
         let mut index = Index::read(&self.directory)?;
@@ -86,12 +86,12 @@ impl Authority {
         index.write(&self.directory)
     }
 
-    /// Encrypts every root key with `new`, and returns how many files changed. Each file is replaced whole, and those that
-    /// `new` opens stay, so a repetition finishes what a crash interrupted.
+    /// Encrypts every root key with `new`, and returns how many files changed. Each file is replaced atomically, and files that
+    /// `new` already decrypts are skipped, so a second call finishes the work after a crash.
     ///
     /// # Errors
-    /// Nothing changes if the key of a trusted root opens with neither passphrase: [`Error::Locked`] without `former`,
-    /// else [`Error::WrongPassphrase`].
+    /// Nothing changes if neither passphrase decrypts the key of a trusted root: [`Error::Locked`] without `former`, else
+    /// [`Error::WrongPassphrase`].
     pub fn change_passphrase(&self, former: Option<&Passphrase>, new: &Passphrase) -> Result<usize, Error> {
         let _lock = lock(&self.directory)?;
         let roots = roots_in(self.roots_pem.as_bytes())?;
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_the_passphrase_finishes_a_mix_of_files_and_refuses_another_paper() {
+    fn passphrase_change_resumes_after_a_crash_and_refuses_a_wrong_recovery_key() {
         let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let [old, new, other] = ["AAAA", "BBBB", "CCCC"].map(Passphrase::new);
         let mut authority = protected(place.path(), "AAAA");
@@ -149,7 +149,7 @@ mod tests {
         assert!(matches!(authority.change_passphrase(Some(&other), &new), Err(Error::WrongPassphrase)));
         assert_eq!(authority.change_passphrase(Some(&old), &new).unwrap(), 2);
 
-        // As after a crash between the two files.
+        // Simulates a crash between the writes of the two key files.
         std::fs::write(&first, before).unwrap();
         let locked = Authority::open(place.path()).unwrap();
         assert!(matches!(locked.change_passphrase(None, &new), Err(Error::Locked)));
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successor_trusts_the_roots_of_the_network_until_it_retires_them() {
+    fn successor_ca_trusts_the_clusters_roots_until_it_retires_them() {
         let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let (lost, stranger) = (protected(&place.path().join("a"), "AAAA"), protected(&place.path().join("b"), "AAAA"));
         let former = Predecessor {

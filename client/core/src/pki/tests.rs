@@ -1,4 +1,4 @@
-//! The authority on real files.
+//! Tests the CA with real files.
 
 use super::*;
 use crate::transport::{Credentials, CredentialsPaths, LeafError, RevocationError, RevocationList};
@@ -18,7 +18,7 @@ fn mode(path: &Path) -> u32 {
 }
 
 #[test]
-fn what_is_issued_loads_is_listed_and_survives_a_reopening() {
+fn issued_certificate_loads_and_is_listed_after_reopening_the_ca() {
     let directory = tempfile::tempdir().unwrap();
     let (pki, into) = (directory.path().join("pki"), directory.path().join("centro"));
     let now = SystemTime::now();
@@ -37,7 +37,7 @@ fn what_is_issued_loads_is_listed_and_survives_a_reopening() {
     assert_eq!(issued.record.fingerprint, credentials.leaf().fingerprint.to_string());
     assert_eq!(issued.record.names, ["centro.clinica.example", "127.0.0.1", "::1"]);
 
-    // Keys are the owner's alone, wherever they are.
+    // Only the owner may read a key, in any directory.
     assert_eq!(mode(&issued.key), 0o600);
     assert_eq!(mode(&pki), 0o700);
     let keys: Vec<_> = fs::read_dir(&pki).unwrap().map(|entry| entry.unwrap().path()).collect();
@@ -45,7 +45,7 @@ fn what_is_issued_loads_is_listed_and_survives_a_reopening() {
     assert_eq!(keys.len(), 1);
     assert_eq!(mode(keys[0]), 0o600);
 
-    // A program of the default thirty days.
+    // A program's certificate has the default lifetime of thirty days.
     let identity: Identity = "spiffe://clinica/unit/rede/operator/o".parse().unwrap();
     let request = Request { identity, names: Vec::new(), terms: Terms::default() };
     authority.issue(&request, &into, &slug("operador"), now).unwrap();
@@ -84,7 +84,7 @@ fn a_leaf_is_renewed_from_two_thirds_of_its_life_on() {
 }
 
 #[test]
-fn what_must_not_be_issued_is_refused_and_leaves_nothing() {
+fn invalid_request_is_refused_and_leaves_nothing_behind() {
     let directory = tempfile::tempdir().unwrap();
     let (pki, into) = (directory.path().join("pki"), directory.path().join("x"));
     let now = SystemTime::now();
@@ -157,7 +157,7 @@ fn a_damaged_authority_is_not_opened() {
 
 /// Two terminals issue at the same time: neither may erase the other's entry.
 #[test]
-fn issuing_side_by_side_loses_no_entry() {
+fn concurrent_issuing_loses_no_index_entry() {
     let directory = tempfile::tempdir().unwrap();
     let pki = directory.path().join("pki");
     let now = SystemTime::now();
@@ -180,7 +180,7 @@ fn issuing_side_by_side_loses_no_entry() {
 
 /// RFC 5280, 5.2: a reader that does not know a critical extension must not use the list.
 #[test]
-fn a_list_that_says_only_a_part_brings_nobody_back() {
+fn partial_revocation_list_is_refused() {
     let directory = tempfile::tempdir().unwrap();
     let now = SystemTime::now();
     let authority = Authority::create(&slug("clinica"), directory.path(), now).unwrap();
@@ -205,7 +205,7 @@ fn a_list_that_says_only_a_part_brings_nobody_back() {
 }
 
 #[test]
-fn certificates_have_the_usages_that_spiffe_asks_for_and_an_authority_is_nobody() {
+fn leaves_have_the_spiffe_usages_and_a_ca_certificate_is_no_identity() {
     let directory = tempfile::tempdir().unwrap();
     let now = SystemTime::now();
     let authority = Authority::create(&slug("clinica"), &directory.path().join("pki"), now).unwrap();

@@ -4,7 +4,7 @@ use super::{Error, Issued, IssuedRecord};
 use crate::files::{self, Readers};
 use zeroize::Zeroizing;
 
-/// A signed leaf. A leased one works only once the network admits it, and must not replace a working one before that.
+/// A signed leaf whose files are not written yet. A leased leaf must not replace a working one before the cluster admits it.
 #[must_use = "nothing is on disk yet"]
 pub struct Unwritten {
     pub(super) issued: Issued,
@@ -15,7 +15,7 @@ pub struct Unwritten {
 }
 
 impl Unwritten {
-    /// What the authority noted.
+    /// Returns the certificate's entry in the CA's index.
     pub const fn record(&self) -> &IssuedRecord {
         &self.issued.record
     }

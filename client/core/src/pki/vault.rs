@@ -1,4 +1,4 @@
-//! Root keys at rest, encrypted with the paper passphrase.
+//! Root keys at rest, encrypted with the recovery key.
 //!
 //! ```text
 //! "PLTROOT1" | salt[32] | AES-256-GCM(PEM of the key) | tag[16]        key = BLAKE3 derive_key(salt | passphrase)
@@ -11,12 +11,12 @@ use zeroize::Zeroizing;
 
 const MAGIC: &[u8] = b"PLTROOT1";
 
-/// The paper passphrase.
+/// The recovery key, as the passphrase that encrypts the CA's root keys.
 #[derive(Clone)]
 pub struct Passphrase(Zeroizing<String>);
 
 impl Passphrase {
-    /// Reads it as a person types it: case, separators and look-alike letters do not matter.
+    /// Normalises a typed passphrase: case, separators and look-alike letters do not matter.
     #[must_use]
     pub fn new(typed: &str) -> Self {
         let symbols = typed.chars().filter(char::is_ascii_alphanumeric).map(|c| match c.to_ascii_uppercase() {

@@ -1,4 +1,4 @@
-//! What the node and the page need so that an operator can attend to them from afar (docs/decisions/application.md).
+//! Lets an operator restart the node and the web app, and read their logs, remotely (docs/decisions/application.md).
 
 pub mod program;
 pub mod recent_log;

@@ -1,5 +1,5 @@
-//! Lets a process become the program that is installed at its own path. It keeps its number, its arguments and its sandbox, so
-//! this works with or without a supervisor.
+//! Restarts a process by `exec` of the program that is installed at its path. The process keeps its pid, its arguments and its
+//! sandbox, so this works with or without a supervisor.
 
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -9,11 +9,11 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-/// A rehearsal reads a few files, and may stretch a passphrase.
+/// Timeout of the `--check` run, which reads a few files and may derive a key from a passphrase.
 pub const REHEARSAL_TIME_MAX: Duration = Duration::from_secs(30);
 const OBSTACLE_CHARS_MAX: usize = 600;
 
-/// Names this run of the program. It is never 0.
+/// Returns a random id for this run of the program. The id is never 0.
 pub fn run_id() -> u64 {
     static ID: LazyLock<u64> = LazyLock::new(|| getrandom::u64().unwrap_or_default().max(1));
     *ID
@@ -28,7 +28,7 @@ pub fn is_outdated() -> bool {
 /// Runs the installed program with this one's arguments and `--check`.
 ///
 /// # Errors
-/// Why it would not start.
+/// The installed program would not start. The text gives the reason.
 pub async fn rehearse() -> Result<(), String> {
     let mut command = tokio::process::Command::from(command());
     let running = command.arg("--check").stdin(Stdio::null()).kill_on_drop(true).output();
@@ -42,14 +42,14 @@ pub async fn rehearse() -> Result<(), String> {
     Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", path().display()))
 }
 
-/// For a program that holds passwords. A crash handler need not obey a limit on the size of core dumps.
+/// Disables core dumps, for a program that holds passwords. A size limit is not enough, because a crash handler may ignore it.
 pub fn forbid_dumps() {
-    // It fails only for an unknown value.
+    // The call fails only for an unknown value.
     #[cfg(target_os = "linux")]
     let _ = rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable);
 }
 
-/// Replaces this process. It returns only if that fails.
+/// Replaces this process with the installed program. Returns only if that fails.
 pub fn start_anew() -> io::Error {
     command().exec()
 }
@@ -60,11 +60,11 @@ fn command() -> Command {
     command
 }
 
-/// The name by which this process was started. Linux marks the name of a file that a package has replaced.
+/// Returns the path by which this process was started. Linux appends " (deleted)" to its own path for a replaced binary.
 fn path() -> PathBuf {
     let named = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let folders = std::env::var_os("PATH").filter(|_| named.components().count() == 1).unwrap_or_default();
-    // That folder may be a link, which an upgrade changes.
+    // Search `PATH` again, because its folder may be a symlink that an upgrade changes.
     let found =
         std::env::split_paths(&folders).map(|folder| folder.join(&named)).find(|it| it.is_absolute() && it.is_file());
     let named = found.unwrap_or(named);

@@ -1,5 +1,5 @@
-//! The last lines of this process's log. They stay in memory, so that logging never waits for a disk. A process that ends by
-//! itself hands them to its next run through a file.
+//! The last lines of this process's log. They stay in memory, so that logging never waits for a disk. A process that exits on its
+//! own passes them to its next run through a file.
 
 use std::collections::VecDeque;
 use std::fs::{self, File};
@@ -9,12 +9,12 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::Duration;
 
-/// A quiet node logs a few lines a day.
+/// The number of lines to keep. A quiet node logs a few lines a day.
 pub const LINES_MAX: usize = 1_000;
-/// A longer line is cut.
+/// A log line is truncated to this many bytes.
 pub const LINE_BYTES_MAX: usize = 1_000;
 const FILE: &str = "recent-log";
-/// The disk may be the reason why the process ends.
+/// Saving has a timeout, because a hung disk may be the reason why the process exits.
 const SAVE_TIME_MAX: Duration = Duration::from_secs(1);
 
 static LINES: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
@@ -30,12 +30,12 @@ pub fn last(count: usize) -> Vec<String> {
     lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect()
 }
 
-/// Puts the lines of the previous run, if it left any, before those of this one.
+/// Loads the lines that the previous run saved, and puts them before the lines of this run.
 pub fn recall(directory: &Path) {
     let (path, mut bytes) = (directory.join(FILE), Vec::new());
     let _ =
         File::open(&path).and_then(|file| file.take((LINES_MAX * (LINE_BYTES_MAX + 1)) as u64).read_to_end(&mut bytes));
-    // After a power cut, older lines must not look like the last ones.
+    // The file is deleted, so that after a power cut its lines do not look like the latest lines.
     let _ = fs::remove_file(path);
     let mut lines = lines();
     let own = std::mem::take(&mut *lines);
@@ -43,7 +43,7 @@ pub fn recall(directory: &Path) {
     own.iter().for_each(|line| append(&mut lines, line));
 }
 
-/// Leaves the lines for the next run, if the disk allows it.
+/// Saves the lines for the next run, and ignores disk errors.
 pub fn save(directory: &Path) {
     let (path, (done, waiting)) = (directory.join(FILE), mpsc::channel());
     let write = move || -> io::Result<()> {
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_lines_go_and_a_long_line_is_cut_between_letters() {
+    fn oldest_lines_are_dropped_and_long_line_is_cut_at_a_char_boundary() {
         let mut lines = VecDeque::new();
         (0..LINES_MAX).for_each(|number| append(&mut lines, &format!("{number}\n")));
         append(&mut lines, &format!("x{}", "é".repeat(LINE_BYTES_MAX)));

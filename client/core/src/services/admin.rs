@@ -1,4 +1,4 @@
-//! The admin plane: each call asks one node, once. A status that needed a retry would hide what it is there to show.
+//! Calls of the admin plane. Each call goes to one node without retries, because a retry would hide the fault to be shown.
 
 use super::once::admin_calls;
 use crate::connect::{AdminNode, Cluster};
@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
-/// A transfer waits for a voter to catch up and for an election: longer than one ordinary try.
+/// A leadership transfer waits for a voter to catch up and for an election, which takes longer than an ordinary call.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An election by the fallback timers takes about half of this time.
@@ -20,7 +20,7 @@ const ELECTION_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Comparing states and reading random chunks from a slow disk take a while; progress comes more often than that.
 const PROOF_SILENCE_MAX: Duration = Duration::from_secs(120);
-/// Holders are asked for many images at once.
+/// The node asks the holders of many images at once.
 const COPIES_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Why leadership was not handed over.
@@ -35,19 +35,19 @@ pub enum TransferError {
 }
 
 admin_calls! {
-    /// What this node knows of itself and of the cluster.
+    /// Returns this node's view of itself and of the cluster.
     get_status {GetStatusRequest} -> GetStatusResponse;
     /// Digests of this node's state.
     get_digest {GetDigestRequest} -> GetDigestResponse;
-    /// Asks this node, which must lead, to hand over.
+    /// Asks this node, which must be the leader, to transfer leadership.
     transfer_leadership(TransferLeadershipRequest) -> TransferLeadershipResponse, TRANSFER_TIMEOUT;
-    /// Makes a token for one node. If the node does not answer, a token may exist that nobody has seen; it expires.
+    /// Creates a join token for one node. If no response arrives, an unseen token may exist until it expires.
     create_join_token(CreateJoinTokenRequest) -> CreateJoinTokenResponse;
 }
 
 impl AdminNode {
-    /// Asks this node for a proof of 3-2-1; `on_progress` hears how far it is. The proof may take any time, as long as the
-    /// node keeps reporting progress.
+    /// Asks this node to prove the 3-2-1 backup rule, and reports progress to `on_progress`. The proof may take any time, as long
+    /// as the node keeps reporting progress.
     pub async fn prove(
         &self,
         request: v1::ProveRequest,
@@ -67,7 +67,7 @@ impl AdminNode {
         }
     }
 
-    /// The copies of some objects, as this node hears of them.
+    /// Lists the copies of some objects, as their holders report them to this node.
     pub fn list_copies(&self, request: v1::ListCopiesRequest) -> BoxFuture<'_, Result<v1::ListCopiesResponse, Error>> {
         self.once_untimed(request, COPIES_TIMEOUT)
     }
@@ -98,7 +98,7 @@ impl Cluster {
         })
     }
 
-    /// Finds the leader and asks it to hand over.
+    /// Finds the leader and asks it to transfer leadership.
     pub async fn transfer_leadership(
         &self,
         request: v1::TransferLeadershipRequest,

@@ -1,4 +1,4 @@
-//! A node's archive, its copies and the drills. Each call asks one node, once.
+//! Calls about a node's archive, backup copies and drills. Each call goes to one node, without retries.
 
 use super::once::admin_calls;
 use crate::archive::{self, Catalog, FILE_BYTES_MAX, Files, Place, chunk_path};
@@ -18,34 +18,34 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status};
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// For a node that answers from its memory.
+/// Timeout for calls that a node answers from memory.
 const LOOK_TIMEOUT: Duration = Duration::from_secs(3);
-/// For a node that asks the leader first.
+/// Timeout for calls for which a node asks the leader first.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(25);
-/// Longer than a node lets a piece wait for its turn on a capped link.
+/// Timeout for one piece of a file. It exceeds the time for which a node may queue a piece on a rate-limited link.
 const PIECE_TIMEOUT: Duration = Duration::from_secs(150);
 const PIECE_BYTES: usize = 256 << 10;
 
 admin_calls! {
-    /// What this node has archived, and the copies that the network knows.
+    /// Returns the state of this node's archive, and the backup copies that the cluster knows.
     get_archive(GetArchiveRequest) -> GetArchiveResponse, LOOK_TIMEOUT;
-    /// Has the node archive everything up to now.
+    /// Makes the node archive everything up to now.
     flush_archive(FlushArchiveRequest) -> FlushArchiveResponse, ORDER_TIMEOUT;
-    /// The chunks of a page of images.
+    /// Lists the chunks of one page of images.
     list_image_chunks(ListImageChunksRequest) -> ListImageChunksResponse, ORDER_TIMEOUT;
-    /// One page of the chunks that this node could take from a copy, the most urgent first.
+    /// Lists one page of the chunks that this node lacks and could take from a backup copy, the most urgent first.
     list_missing_chunks(ListMissingChunksRequest) -> ListMissingChunksResponse, ORDER_TIMEOUT;
-    /// Stores a chunk from a copy.
+    /// Stores a chunk from a backup copy on the node.
     return_chunk(ReturnChunkRequest) -> ReturnChunkResponse, PIECE_TIMEOUT;
-    /// Ends the wait for the images that a restore has left on the copy.
+    /// Stops waiting for the images that a restore left on the copy. From then on, a chunk that no node has counts as lost.
     end_image_wait{EndImageWaitRequest} -> EndImageWaitResponse, ORDER_TIMEOUT;
-    /// Accepts that chunks are lost, so that they fail no later backup.
+    /// Accepts chunks as lost, so that they do not make later backups fail.
     give_up_chunks(GiveUpChunksRequest) -> GiveUpChunksResponse, ORDER_TIMEOUT;
-    /// Records what a copy holds, or forgets it.
+    /// Records the content of a backup copy in the cluster, or forgets the copy.
     note_copy(NoteCopyRequest) -> NoteCopyResponse, ORDER_TIMEOUT;
     /// Records that a backup failed, or that a disk was plugged in or unplugged.
     note_copy_event(NoteCopyEventRequest) -> NoteCopyEventResponse, ORDER_TIMEOUT;
-    /// Sets what the unit's page says about the backup disk.
+    /// Sets the status of the backup disk that the unit's web app shows.
     show_disk(ShowDiskRequest) -> ShowDiskResponse, LOOK_TIMEOUT;
     /// Begins a drill on this node.
     start_drill(StartDrillRequest) -> StartDrillResponse, ORDER_TIMEOUT;
@@ -56,10 +56,10 @@ admin_calls! {
 }
 
 impl AdminNode {
-    /// Reads from `place` what a restore of `catalog` needs, has this node restore from those files, and gives the result.
+    /// Runs a trial restore: sends the files that `catalog` needs from `place` to this node, and returns the drill's result.
     ///
     /// # Errors
-    /// The place fails, or the node cannot run a drill now.
+    /// The disk or bucket fails, or the node cannot run a drill now.
     pub async fn restore_on_trial(&self, place: &Place, catalog: &Catalog) -> Result<v1::Drill, archive::Error> {
         let (mut client, (sender, pieces)) = (ArchiveServiceClient::new(self.channel()), mpsc::channel(8));
         let beginning = async {
@@ -71,7 +71,7 @@ impl AdminNode {
         let begun = timeout(PIECE_TIMEOUT, beginning).await.unwrap_or_else(|_| Err(late()));
         let (_open_call, number, samples) = begun.map_err(|status| self.error(&status))?;
         let samples = samples.iter().filter_map(|id| Some(chunk_path(id.as_ref().try_into().ok()?)));
-        // If the node has ended the drill, its result says why.
+        // A failed send is not an error: if the node has ended the drill, the drill's result gives the reason.
         let send = async |request| timeout(PIECE_TIMEOUT, sender.send(request)).await.is_ok_and(|sent| sent.is_ok());
         'files: for path in catalog.newest_paths().into_iter().chain(place.chunk_lists().await?).chain(samples) {
             let Some(mut rest) = place.read(&path).await? else { continue };
@@ -87,7 +87,7 @@ impl AdminNode {
         Ok(self.wait_for_drill(number).await?)
     }
 
-    /// The result of a drill, once it has one. The network gives a drill up after some hours.
+    /// Polls until a drill has a result, and returns the drill. The cluster abandons a drill after some hours.
     pub async fn wait_for_drill(&self, number: u32) -> Result<v1::Drill, Error> {
         let mut answered = Instant::now();
         loop {
@@ -119,7 +119,7 @@ impl Files for AdminNode {
 /// Joins the pieces of a file that a node sends; `None` if the node does not have it.
 ///
 /// # Errors
-/// The call fails, stalls, or brings more than any file has.
+/// The call fails or stalls, or the file exceeds the size limit of archive files.
 pub async fn receive_file<S: Stream<Item = Result<Bytes, Status>> + Unpin>(
     call: impl Future<Output = Result<S, Status>>,
 ) -> Result<Option<Bytes>, Status> {

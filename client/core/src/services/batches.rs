@@ -10,7 +10,7 @@ use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::rpc::{Call, Decoded};
 
 impl Cluster {
-    /// Gives one answer for each write, in their order. An error of the whole call holds for all of them.
+    /// Sends several writes in one call, and returns one result for each, in order. An outer error applies to all writes.
     pub fn write_batch(
         &self,
         mut request: v1::WriteBatchRequest,
@@ -35,7 +35,7 @@ impl Cluster {
             let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));
             let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_after(&header, first));
             let Some(next) = next else { return Ok(answers) };
-            // With a header of its own it is not sent a third time.
+            // The retry carries its own header, so it is not redated and sent a third time.
             request.header = Some(next);
             self.write_batch(request).await
         })

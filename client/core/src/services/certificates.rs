@@ -1,4 +1,4 @@
-//! Certificates of nodes, roots and revocation lists: each call asks one node, once, and is harmless when repeated.
+//! Calls about node certificates, roots and revocation lists. Each goes to one node without retries, and is safe to repeat.
 
 use super::once::admin_calls;
 use crate::Cluster;
@@ -11,23 +11,23 @@ use std::time::Duration;
 
 /// An installation waits for a few synced writes on a disk that may be slow.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(30);
-/// The limit of one request.
+/// The maximum number of certificates in one revocation request.
 const REVOKED_AT_ONCE: usize = 100;
 
 admin_calls! {
-    /// The certificate that this node shows, and what it trusts.
+    /// Returns the certificate that this node presents, and the roots that it trusts.
     get_certificate(GetCertificateRequest) -> GetCertificateResponse, INSTALL_TIMEOUT;
-    /// Has this node make a key, and a request for its certificate.
+    /// Makes this node create a key and a certificate request.
     request_certificate(RequestCertificateRequest) -> RequestCertificateResponse, INSTALL_TIMEOUT;
-    /// Gives this node the answer to its request.
+    /// Installs the certificate that was issued for this node's request.
     install_certificate(InstallCertificateRequest) -> InstallCertificateResponse, INSTALL_TIMEOUT;
     /// Gives this node another bundle of roots.
     install_roots(InstallRootsRequest) -> InstallRootsResponse, INSTALL_TIMEOUT;
     /// Gives this node newer revocation lists.
     install_revocations(InstallRevocationsRequest) -> InstallRevocationsResponse, INSTALL_TIMEOUT;
-    /// The pages that call this node.
+    /// Lists the web apps that have recently called this node.
     list_pages{ListPagesRequest} -> ListPagesResponse;
-    /// Gives this node the answer to a page's request.
+    /// Gives this node the certificate that was issued for a web app's request.
     install_page_certificate(InstallPageCertificateRequest) -> InstallPageCertificateResponse;
 }
 
@@ -40,7 +40,7 @@ impl Cluster {
         })
     }
 
-    /// Ends certificates on every node. Waits for a leader.
+    /// Revokes certificates on every node. Waits for a leader.
     pub fn revoke(&self, certificates: Vec<v1::Certificate>) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             for batch in certificates.chunks(REVOKED_AT_ONCE) {
@@ -50,7 +50,7 @@ impl Cluster {
         })
     }
 
-    /// The certificates that the network knows, from the first node that answers.
+    /// Lists the certificates that the cluster knows, from the first node that responds.
     pub fn certificates(&self) -> BoxFuture<'_, Result<Vec<v1::KnownCertificate>, Error>> {
         Box::pin(async move {
             let listed = self.ask_any_admin(Call::new(v1::ListCertificatesRequest {})).await?;

@@ -14,38 +14,38 @@ use plantao_proto::rpc::{Call, Decoded};
 writes! {
     /// Makes a computer's account and its restic password.
     add_computer(AddComputerRequest);
-    /// Changes its quota, or how often a backup is expected.
+    /// Changes a computer's quota, or how often its backup is expected.
     change_computer(ChangeComputerRequest);
-    /// Closes its account. The repository stays for 30 days.
+    /// Closes a computer's account. The repository stays for 30 days.
     remove_computer(RemoveComputerRequest);
-    /// Replaces the password of its account.
+    /// Replaces the password of a computer's account.
     renew_account(RenewAccountRequest);
     /// Lets restic delete files for a while.
     allow_pruning(AllowPruningRequest);
-    /// Brings back some deleted files. The version is their number; repeat it until nothing changes.
+    /// Restores a batch of deleted files. The outcome's `version` is their count. Repeat the call until nothing changes.
     restore_deleted(RestoreDeletedRequest);
-    /// Asks for a computer's passwords. The version is the number of the handover.
+    /// Requests a handover of a computer's passwords. The outcome's `version` is the handover's number.
     ask_handover(AskHandoverRequest);
-    /// Confirms a handover, as a manager.
+    /// Confirms a handover of passwords. Only a manager may do this.
     confirm_handover(ConfirmHandoverRequest);
-    /// Ends a handover that was not collected.
+    /// Cancels a handover whose passwords were not collected.
     decline_handover(DeclineHandoverRequest);
 }
 
 reads! {
-    /// All computers with the state of their backups, and the pages that serve restic.
+    /// Lists all computers with the state of their backups, and the web apps that serve restic.
     list_computers(ListComputersRequest) -> v1::ListComputersResponse;
     /// A computer's last complete snapshot, and the incomplete ones after it.
     list_snapshots(ListSnapshotsRequest) -> v1::ListSnapshotsResponse;
-    /// Tells the network where restic reaches a page.
+    /// Reports to the cluster the address at which restic reaches a web app.
     offer_repositories(OfferRepositoriesRequest) -> v1::OfferRepositoriesResponse;
     /// One page of a repository's files of one kind.
     list_repository(ListRepositoryRequest) -> v1::ListRepositoryResponse;
-    /// The size of a file, and at most 1 MiB of it.
+    /// Returns the size of a repository file, and at most 1 MiB of its content.
     read_repository_file(ReadRepositoryFileRequest) -> v1::ReadRepositoryFileResponse;
-    /// Asks whether the node would take a file.
+    /// Asks whether the node would accept a repository file.
     admit_repository_file(AdmitRepositoryFileRequest) -> v1::AdmitRepositoryFileResponse;
-    /// Deletes a file. It is retried like a read, because a repetition is harmless.
+    /// Deletes a repository file. The call is idempotent, so it is retried like a read.
     delete_repository_file(DeleteRepositoryFileRequest) -> v1::DeleteRepositoryFileResponse;
     /// Reports that a computer's script has failed.
     report_failed_backup(ReportFailedBackupRequest) -> v1::ReportFailedBackupResponse;
@@ -77,7 +77,7 @@ impl Cluster {
     /// Stores a file of a repository. Each of its `pieces` but the last has 1 MiB.
     ///
     /// # Errors
-    /// As any read: a repetition is harmless.
+    /// As any read, because the call is idempotent.
     pub fn put_repository_file(
         &self,
         head: v1::AdmitRepositoryFileRequest,

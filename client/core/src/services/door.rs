@@ -1,4 +1,4 @@
-//! Calls about the door and its browsers.
+//! Calls about the failover gateway and the browsers that may use it.
 
 use super::Written;
 use super::once::admin_calls;
@@ -9,28 +9,28 @@ use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 
 writes! {
-    /// Ends browsers, or lifts their suspension.
+    /// Revokes the registration of browsers, or lifts their suspension.
     judge_browsers(JudgeBrowsersRequest);
-    /// Says whether an outage needs a device.
+    /// Sets whether a device is excused from being ready for an outage.
     excuse_device(ExcuseDeviceRequest);
 }
 
 reads! {
-    /// The known browsers, and for each unit whether its staff could go on without its computer.
+    /// Lists the registered browsers, and for each unit whether its staff could keep working without the unit's server.
     list_browsers(ListBrowsersRequest) -> v1::ListBrowsersResponse;
-    /// Tells the node that its page runs, and learns the door's secrets.
+    /// Sends the web app's heartbeat to its node, and returns the gateway's secrets.
     report_page(ReportPageRequest) -> v1::ReportPageResponse;
-    /// Makes a browser known. It is retried like a read, because a repetition is harmless.
+    /// Registers a browser. The call is idempotent, so it is retried like a read.
     note_browser(NoteBrowserRequest) -> v1::NoteBrowserResponse;
-    /// Whether a browser could go on through the door.
+    /// Checks whether a browser could keep working through the gateway.
     check_browser(CheckBrowserRequest) -> v1::CheckBrowserResponse;
-    /// Decides about a browser that has come through the door.
+    /// Decides whether to admit a browser that has connected through the gateway.
     admit_browser(AdmitBrowserRequest) -> v1::AdmitBrowserResponse;
-    /// From where a connection has come to the door.
+    /// Looks up where a connection to the gateway came from.
     locate_visitor(LocateVisitorRequest) -> v1::LocateVisitorResponse;
-    /// Notes the use of a device. A repetition is harmless.
+    /// Records that a person uses a device inside the clinic. The call is idempotent.
     note_device(NoteDeviceRequest) -> v1::NoteDeviceResponse;
-    /// Tells the node where the address of its page leads.
+    /// Reports to the node where the web app's address leads.
     report_address(ReportAddressRequest) -> v1::ReportAddressResponse;
 }
 
@@ -39,14 +39,14 @@ mod operators {
     use plantao_proto::admin::v1;
     use std::time::Duration;
 
-    /// The node waits for name servers, for its own ports and for an authority.
+    /// Opening the gateway waits for name servers, for the node's own ports and for a public CA.
     const OPEN_TIME_MAX: Duration = Duration::from_secs(240);
     const CLOSE_TIME_MAX: Duration = Duration::from_secs(15);
 
     admin_calls! {
-        /// Opens the door, or checks and changes an open one.
+        /// Enables the gateway, or checks and changes a gateway that is already enabled.
         open_door(OpenDoorRequest) -> OpenDoorResponse, OPEN_TIME_MAX;
-        /// Closes the door.
+        /// Disables the gateway.
         close_door{CloseDoorRequest} -> CloseDoorResponse, CLOSE_TIME_MAX;
     }
 }

@@ -1,5 +1,5 @@
-//! What one node says of its own well-being, and its events followed across lost connections. As the rest of the admin
-//! plane: each call asks one node, once.
+//! A node's health and diagnosis, and an event stream that survives lost connections. As on the rest of the admin plane, each
+//! call goes to one node, without retries.
 
 use super::once::admin_calls;
 use crate::connect::AdminNode;
@@ -11,39 +11,39 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tonic::{Status, Streaming};
 
-/// Five synced writes on a disk that is dying take their time.
+/// A diagnosis makes five synced writes, which are slow on a failing disk.
 const DIAGNOSE_TIMEOUT: Duration = Duration::from_secs(30);
-/// A node speaks at least every 10 s; after this the connection counts as lost.
+/// The connection counts as lost after this much silence. A node sends a message at least every 10 s.
 const SILENCE_MAX: Duration = Duration::from_secs(25);
-/// Between two tries to reach a node whose events are followed.
+/// The pause between two attempts to reconnect an event stream.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 admin_calls! {
-    /// Whether this node does its work.
+    /// Returns this node's health.
     get_health {GetHealthRequest} -> GetHealthResponse;
-    /// What goes wrong around this node.
+    /// Checks this node's environment for common problems.
     diagnose {DiagnoseRequest} -> DiagnoseResponse, DIAGNOSE_TIMEOUT;
 }
 
 impl AdminNode {
-    /// The events of this node: those that are kept, and with `follow` those that come.
+    /// Streams the events that this node has kept, and with `follow` also its future events.
     pub fn events(&self, follow: bool) -> EventFollower {
         EventFollower { node: self.clone(), follow, started_ms: 0, after: 0, stream: None, ended: false, lost: false }
     }
 }
 
-/// What following events tells.
+/// An item of a node's event stream.
 #[derive(Debug)]
 pub enum Followed {
-    /// Whose events follow, as of this connection.
+    /// Identifies the node whose events follow. It comes first, and again after a lost connection or a restart.
     Of(v1::EventsOf),
-    /// One of them; each is told once, in order.
+    /// One event. Each event is delivered once, in order.
     Event(Box<v1::Event>),
-    /// The node does not answer; while events are followed, it is tried again for ever.
+    /// The node does not respond. With `follow`, the stream keeps reconnecting for ever.
     Lost(Error),
 }
 
-/// The events of one node. A node that starts anew is told from its first event on.
+/// The event stream of one node. If the node restarts, the stream continues with the first event of the new run.
 #[derive(Debug)]
 pub struct EventFollower {
     node: AdminNode,
@@ -52,18 +52,18 @@ pub struct EventFollower {
     after: u64,
     stream: Option<Streaming<v1::WatchEventsResponse>>,
     ended: bool,
-    /// The loss was told, and nothing has come since.
+    /// True if a lost connection was reported, and no message has arrived since.
     lost: bool,
 }
 
 impl EventFollower {
-    /// `host:port`.
+    /// Returns the node's address as `host:port`.
     pub fn address(&self) -> &str {
         self.node.address()
     }
 
-    /// The next thing to tell; `None`: no more, which never comes while events are followed. Not cancel safe: a call that
-    /// is dropped may lose what it was about to give.
+    /// Returns the next item, or `None` at the end. With `follow`, the stream never ends. Not cancel safe: dropping the future
+    /// may lose an item.
     pub async fn next(&mut self) -> Option<Followed> {
         loop {
             if self.ended {
@@ -120,7 +120,7 @@ impl EventFollower {
             if other {
                 (self.started_ms, self.after) = (of.started_ms, 0);
             }
-            // A sign of life alone is nothing to tell.
+            // A plain keepalive yields no item.
             return (other || again).then_some(Followed::Of(of));
         }
         let event = message.event.filter(|event| event.sequence > self.after)?;

@@ -1,5 +1,5 @@
-//! Undo: what a restore would do, and doing it. A restore whose connection is lost goes on at another node: what was done is no
-//! item of the next plan.
+//! Plans and applies a restore that undoes changes. If the connection is lost, the restore continues at another node, whose plan
+//! leaves out the items that are already done.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -11,15 +11,15 @@ use std::time::{Duration, Instant};
 use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 
-/// How long a node may say nothing: it compares everything that changed before it answers.
+/// The stream fails after this much silence. A node compares everything that changed before it responds.
 const SILENCE_MAX: Duration = Duration::from_secs(120);
 
-/// What a restore would do, or has left.
+/// The items that a restore would change, or that it has left undone.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct RestorePlan {
-    /// In the node's order.
+    /// The items, in the order in which the node sent them.
     pub items: Vec<v1::RestoreItem>,
-    /// All of them counted.
+    /// The counts over all items.
     pub summary: v1::RestoreSummary,
 }
 
@@ -35,13 +35,13 @@ async fn next<T>(stream: &mut Streaming<T>) -> Result<Option<T>, Status> {
     tokio::time::timeout(SILENCE_MAX, stream.message()).await.map_err(silent)?
 }
 
-/// Without a summary the stream ended early.
+/// A plan without a summary comes from a stream that ended early.
 fn is_whole(plan: &RestorePlan) -> bool {
     !plan.summary.plan_digest.is_empty()
 }
 
 impl Cluster {
-    /// What a restore would do. Nothing is written; names that are shown are audited.
+    /// Returns the plan of a restore without applying it. Names that the plan shows are audited.
     ///
     /// # Errors
     /// No node answers, or the scope or the time cannot be used.
@@ -76,10 +76,10 @@ impl Cluster {
         })
     }
 
-    /// Restores, tells what came back as it does, and gives what is left. `request` keeps its `restore_id` over all tries.
+    /// Applies a restore, reports progress to `on_done`, and returns the items left undone. Retries keep the same `restore_id`.
     ///
     /// # Errors
-    /// As [`Cluster::plan_restore`]; or `plan_digest` is not that of the plan any more (PLT-2654). What was told is done.
+    /// As [`Cluster::plan_restore`], or `plan_digest` no longer matches the plan (PLT-2654). Reported items stay restored.
     pub async fn apply_restore(
         &self,
         mut request: v1::ApplyRestoreRequest,
@@ -99,7 +99,7 @@ impl Cluster {
                     Ok(Some(message)) => match message.part {
                         Some(Part::Done(done)) => {
                             on_done(&done);
-                            // The plan that the caller saw has begun: what is left of it is another one.
+                            // The approved plan is partly applied, so the remaining plan has another digest.
                             request.plan_digest.clear();
                             until = Instant::now() + self.policy().read_deadline;
                         }
@@ -118,10 +118,10 @@ impl Cluster {
         }
     }
 
-    /// Leaves a node whose stream broke, unless another try cannot help or comes too late.
+    /// Fails over after a broken stream, unless a retry is useless or the deadline has passed.
     async fn go_on_after(&self, broken: &Status, until: Instant) -> Result<(), Error> {
         let at = self.current();
-        // Aborted: the plan is another one.
+        // `Aborted` means that the plan has changed.
         if Error::is_final(broken.code()) || broken.code() == Code::Aborted || Instant::now() >= until {
             return Err(Error::of_stream(broken, self.endpoint(at).address()));
         }

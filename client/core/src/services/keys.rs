@@ -1,4 +1,4 @@
-//! The calls that carry a paper passphrase. Each asks one node, once, so that no failover takes a passphrase to the
+//! The calls that carry a recovery key. Each goes to one node without retries, so that no failover sends a recovery key to the
 //! off-site node. The caller must choose a unit's node.
 
 use super::once::admin_calls;
@@ -7,12 +7,12 @@ use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use std::time::Duration;
 
-/// The node derives a key from the passphrase, and then waits for the log.
+/// The node derives a key from the recovery key, and then waits for a commit.
 const PAPER_TIMEOUT: Duration = Duration::from_secs(30);
 
 admin_calls! {
-    /// Proposes a rotation. If the node does not answer, a proposal may exist whose paper nobody has seen; cancel it.
+    /// Proposes a key rotation. If no response arrives, a proposal may exist whose recovery key nobody has seen; cancel it.
     propose_rotation(ProposeRotationRequest) -> ProposeRotationResponse, PAPER_TIMEOUT;
-    /// Checks the new passphrase of a proposal, or the current one.
+    /// Checks the new recovery key of a proposal, or the current recovery key.
     check_paper(CheckPaperRequest) -> CheckPaperResponse, PAPER_TIMEOUT;
 }

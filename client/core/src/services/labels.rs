@@ -1,4 +1,4 @@
-//! Patients by the labels of a source. Nodes derive their ids with a secret key.
+//! Resolves an import source's patient labels to ids. Nodes derive the ids with a secret key.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -7,11 +7,11 @@ use futures_util::future::BoxFuture;
 use plantao_message::Phrase;
 use plantao_proto::public::v1;
 
-/// As many as a node takes at once.
+/// The maximum number of labels that a node accepts in one request.
 const LABELS_MAX: usize = 500;
 
 impl Cluster {
-    /// The id of each patient whom a source knows by a label, registered or not; a UUID is its own id.
+    /// Returns the patient id for each label, whether or not the patient is registered. A label that is a UUID is its own id.
     ///
     /// # Errors
     /// As every read.

@@ -1,4 +1,4 @@
-//! The lead: its history, asked of one node, once.
+//! Calls about leadership: its history, its policy and elections. Each call goes to one node, without retries.
 
 use super::once::admin_calls;
 use crate::error::Error;
@@ -10,10 +10,10 @@ use std::time::Duration;
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 admin_calls! {
-    /// Changes of leader, as this node's rows have them.
+    /// Returns the changes of leader, from this node's own state.
     get_history(GetHistoryRequest) -> GetHistoryResponse;
-    /// Changes what automation does about the lead. Asking again is harmless.
+    /// Sets the policy for automatic leadership changes. The call is idempotent.
     set_lead_policy(SetLeadPolicyRequest) -> SetLeadPolicyResponse, CHANGE_TIMEOUT;
-    /// Has this node stand for election.
+    /// Makes this node start an election.
     stand_for_election(StandForElectionRequest) -> StandForElectionResponse, CHANGE_TIMEOUT;
 }

@@ -1,4 +1,4 @@
-//! Calls about locked computers. Both ports serve them.
+//! Calls about locked servers. Both the public port and the admin port serve them.
 
 use super::once::admin_calls;
 use super::public::reads;
@@ -8,19 +8,19 @@ use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use std::time::Duration;
 
-/// The node waits for silent keepers, and for a majority.
+/// The node may wait for unresponsive unlock servers, and for a majority.
 const TIME_MAX: Duration = Duration::from_secs(15);
 
 reads! {
-    /// Each unit's computer, with what its keepers say.
+    /// Lists each unit's server, with the state that its unlock servers report.
     list_locks(ListLocksRequest) -> v1::ListLocksResponse;
-    /// Blocks a computer, or allows it to open. It is retried like a read, because a repetition is harmless.
+    /// Blocks or allows automatic unlocking of a server. The call is idempotent, so it is retried like a read.
     order_lock(OrderLockRequest) -> v1::OrderLockResponse;
 }
 
 admin_calls! {
-    /// Each unit's computer, with what its keepers say.
+    /// Lists each unit's server, with the state that its unlock servers report.
     list_locks(ListLocksRequest) -> ListLocksResponse, TIME_MAX;
-    /// Blocks a computer, or allows it to open.
+    /// Blocks or allows automatic unlocking of a server.
     order_lock(OrderLockRequest) -> OrderLockResponse, TIME_MAX;
 }

@@ -1,6 +1,6 @@
-//! Typed calls: one method of [`Cluster`] for each rpc of the public plane, one of [`AdminNode`] for each of the admin
-//! plane. Requests are the messages of `plantao_proto`; here are the headers, deadlines, retries and the reading of
-//! outcomes, and no rule.
+//! Typed calls: one method of [`Cluster`] for each rpc of the public plane, and one of [`AdminNode`] for each rpc of the admin
+//! plane. Requests are the messages of `plantao_proto`. This module adds headers, deadlines and retries, and interprets outcomes.
+//! It contains no business rule.
 //!
 //! A request without a header gets a fresh one. A request *with* a header keeps it: that is how a program repeats a
 //! write whose outcome it does not know.
@@ -58,43 +58,43 @@ use std::time::{Duration, Instant, SystemTime};
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 
-/// A read that sees every write acknowledged before it began.
+/// Options for a read that sees every write that was acknowledged before the read began.
 pub const LINEARIZABLE: v1::ReadOptions =
     v1::ReadOptions { consistency: v1::Consistency::Linearizable as i32, ..FRESHEST };
 
-/// A read of whatever the node has, of any age.
+/// Options for a read of the node's local state, however stale.
 pub const LOCAL: v1::ReadOptions = v1::ReadOptions { consistency: v1::Consistency::Local as i32, ..FRESHEST };
 
-/// As [`LINEARIZABLE`]. For a cluster that accepts provisional work, a node with such work answers from its forecast instead.
+/// Like [`LINEARIZABLE`], but if the client accepts provisional work, a node with such work reads its provisional state.
 pub const FRESHEST: v1::ReadOptions =
     v1::ReadOptions { consistency: v1::Consistency::Unspecified as i32, staleness_ms_max: 0, index_min: 0 };
 
-/// A write that was done, or that found everything as it wanted it.
+/// The result of a successful write, including a write that had nothing to change.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Written {
-    /// The object's version now.
+    /// The object's version after the write.
     pub version: u32,
     /// False when everything was already as asked.
     pub changed: bool,
-    /// Where nothing changed: whether the network has the content of the request, or other content under the same id.
-    /// Unspecified where the node did not compare.
+    /// If nothing changed, whether the cluster already has the request's content or other content under the same id. Unspecified
+    /// if the node did not compare.
     pub kept_content: v1::KeptContent,
-    /// Log index at which it was decided.
+    /// The log index at which the write was decided.
     pub index: u64,
-    /// Kept, but another booking holds the slot.
+    /// Set if the booking was kept although another booking holds the slot.
     pub conflict: Option<Held>,
-    /// Of the request.
+    /// The id of the request.
     pub request_id: Id,
-    /// How many tries it took.
+    /// The number of attempts that the write took.
     pub attempts: u32,
-    /// It only waits in the outbox of one node: `version` is provisional, and `index` is 0.
+    /// True if the write is only in one node's outbox. Then `version` is provisional, and `index` is 0.
     pub is_provisional: bool,
-    /// A silent unit may have given the same slot away.
+    /// True if a unit that is out of contact may have booked the same slot.
     pub unit_is_silent: bool,
 }
 
 impl Cluster {
-    /// A fresh header: an id of its own ([`Id::in_order`]), and a life as the policy grants it.
+    /// Returns a new request header, with an id from [`Id::in_order`] and a deadline from the retry policy.
     pub fn new_header(&self) -> Result<v1::RequestHeader, Error> {
         let lifetime = self.policy().write_lifetime.min(WRITE_LIFETIME_MAX);
         let lifetime_ms = i64::try_from(lifetime.as_millis()).unwrap_or(0);
@@ -113,7 +113,7 @@ impl Cluster {
         }
     }
 
-    /// A write under the caller's header, or else under a fresh one. `call` makes the request with a header.
+    /// Runs a write with the caller's header, or else with a new header. `call` builds the request from the header.
     pub(crate) fn write(
         &self,
         given: Option<v1::RequestHeader>,
@@ -133,7 +133,7 @@ impl Cluster {
         })
     }
 
-    /// A write under `header`, whose answer may tell more than the outcome.
+    /// Runs a write with `header`, for a response that carries more than the outcome.
     pub(crate) async fn write_telling<T>(
         &self,
         header: &v1::RequestHeader,
@@ -146,7 +146,7 @@ impl Cluster {
         decided(request_id, answered)
     }
 
-    /// Runs a write under a fresh header, and once more if only this computer's clock was in its way.
+    /// Runs a write with a new header, and retries once if it was refused only because this computer's clock is wrong.
     pub(crate) async fn with_new_header<T, Fut>(&self, write: impl Fn(v1::RequestHeader) -> Fut) -> Result<T, Error>
     where
         Fut: Future<Output = Result<T, Error>>,
@@ -159,7 +159,7 @@ impl Cluster {
         }
     }
 
-    /// A read of a method without streams.
+    /// Runs a unary read with retries.
     pub(crate) fn read_unary(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
         Box::pin(async move {
             let until = Instant::now() + self.policy().read_deadline;
@@ -167,7 +167,7 @@ impl Cluster {
         })
     }
 
-    /// The retry loop of all public methods without streams.
+    /// Runs the retry loop that all unary methods of the public plane share.
     pub(crate) fn retry(
         &self,
         intent: Intent,
@@ -177,12 +177,12 @@ impl Cluster {
         Box::pin(retry::call(self, intent, until, move |channel, timeout| call.send(channel, self.timed((), timeout))))
     }
 
-    /// Asks the admin ports in turn, as a read is retried.
+    /// Sends a call to the admin endpoints, with the retries and failover of a read.
     pub(crate) fn ask_any_admin(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
         Box::pin(async move { self.admin_plane()?.read(|channel, _| call.send(channel, Request::new(()))).await })
     }
 
-    /// A request that names who acts, and tells the node its timeout.
+    /// Wraps a message in a request with the caller's metadata and a gRPC timeout.
     pub(crate) fn timed<M>(&self, message: M, timeout: Duration) -> Request<M> {
         let mut request = self.request(message);
         request.set_timeout(timeout);
@@ -199,9 +199,9 @@ impl Cluster {
         Ok(retry::call(self, Intent::Read, until, call).await?.message)
     }
 
-    /// The id of a write, and until when it may be tried.
+    /// Returns a write's request id, and the deadline for its retries.
     fn life(&self, header: &v1::RequestHeader) -> (Id, Instant) {
-        // An id of another length is for the node to refuse; it can have no outcome.
+        // The node refuses an id of the wrong length, so the placeholder never stands for a real outcome.
         let request_id = Id::from_wire(&header.request_id).unwrap_or(Id::from_bytes([0; 16]));
         let left_ms = header.not_after_ms.saturating_sub(self.clock().now_ms());
         let left = Duration::from_millis(u64::try_from(left_ms).unwrap_or(0)).min(WRITE_LIFETIME_MAX);
@@ -209,12 +209,12 @@ impl Cluster {
     }
 }
 
-/// A call whose request and answer have at most [`MESSAGE_BYTES_MAX`] each.
+/// Builds a call whose request and response are each limited to [`MESSAGE_BYTES_MAX`].
 pub(crate) fn limited(request: impl Unary) -> Call {
     Call::new(request).message_bytes_max(MESSAGE_BYTES_MAX)
 }
 
-/// Gives the answer to an `R` its type back.
+/// Converts an untyped response into the response type of `R`.
 pub(crate) fn typed<R: Unary>(
     answer: BoxFuture<'_, Result<Decoded, Error>>,
 ) -> BoxFuture<'_, Result<R::Response, Error>> {
@@ -223,9 +223,9 @@ pub(crate) fn typed<R: Unary>(
 
 fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>) -> Result<(Written, T), Error> {
     let (outcome, told) = answered.message;
-    // "Too late" says that this try came too late; an earlier one may have been in time, and what became of it
-    // is kept only until then. A node that is cut off does not know what became of it either. And an object that
-    // this node lacks may wait in another node's outbox, with the earlier try behind it.
+    // Three refusals leave the outcome of an earlier attempt unknown. An expired request may have been applied in time, and its
+    // outcome is kept only until the deadline. A cut-off node does not know the outcome either. And an object that this node
+    // lacks may wait in another node's outbox, with the earlier attempt behind it.
     match written(outcome, request_id, answered.attempts) {
         Err(Error::Refused(refusal))
             if ((refusal.code == code::REQUEST_EXPIRED || refusal.is_provisional) && answered.doubtful)
@@ -246,7 +246,7 @@ fn decided<T>(request_id: Id, answered: Answered<(Option<v1::WriteOutcome>, T)>)
     }
 }
 
-/// What an outcome says.
+/// Converts a write's outcome from the wire into a result.
 pub(crate) fn written(outcome: Option<v1::WriteOutcome>, request_id: Id, attempts: u32) -> Result<Written, Error> {
     let outcome = outcome.ok_or(Error::Protocol(Phrase("client-outcome-missing").local()))?;
     let index = outcome.index;
@@ -301,7 +301,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missing_object_decides_nothing_while_an_earlier_try_may_wait_in_an_outbox() {
+    fn missing_object_is_an_unknown_outcome_if_an_earlier_attempt_may_be_in_an_outbox() {
         let refused = |code, may_wait| {
             let rejection = v1::write_outcome::Outcome::Rejection(v1::Rejection { code, ..Default::default() });
             let message = (Some(v1::WriteOutcome { outcome: Some(rejection), ..Default::default() }), ());

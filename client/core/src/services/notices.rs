@@ -7,9 +7,9 @@ use plantao_proto::admin::v1;
 use plantao_proto::rpc::Call;
 use std::time::Duration;
 
-/// A proof of the copies, then a slow mail server.
+/// A test message may wait for a proof of the backup copies, and then for a slow mail server.
 const TEST_TIME_MAX: Duration = Duration::from_secs(120);
-/// The node first listens for pages that still run.
+/// Before it retires web apps, the node waits to see which are still running.
 const RETIRE_TIME_MAX: Duration = Duration::from_secs(15);
 
 impl Cluster {
@@ -18,24 +18,24 @@ impl Cluster {
         self.change_mail(v1::SetMailRequest { mail: Some(mail), ..Default::default() })
     }
 
-    /// Replaces the settings of e-mail that `request` does not keep.
+    /// Changes the e-mail settings, except those that `request` marks to keep.
     pub fn change_mail(&self, request: v1::SetMailRequest) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move { self.ask_any_admin(Call::new(request)).await.map(drop) })
     }
 
-    /// The settings of e-mail, and what waits.
+    /// Returns the e-mail settings and the unsent messages.
     pub fn mail(&self) -> BoxFuture<'_, Result<v1::GetMailResponse, Error>> {
         typed::<v1::GetMailRequest>(self.ask_any_admin(Call::new(v1::GetMailRequest {})))
     }
 }
 
 impl AdminNode {
-    /// This node stops expecting the web pages that do not call it. Returns their addresses.
+    /// Makes this node stop expecting the web apps that no longer call it. Returns their addresses.
     pub fn retire_pages(&self) -> BoxFuture<'_, Result<Vec<String>, Error>> {
         Box::pin(async move { Ok(self.once(v1::RetirePagesRequest {}, RETIRE_TIME_MAX).await?.addresses) })
     }
 
-    /// This node sends one message.
+    /// Makes this node send a test e-mail.
     pub fn send_test(&self, request: v1::SendTestRequest) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move { self.once(request, TEST_TIME_MAX).await.map(drop) })
     }

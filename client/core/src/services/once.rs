@@ -10,8 +10,8 @@ use plantao_proto::rpc::{Call, Decoded, Unary};
 use std::time::Duration;
 use tonic::{Code, Request, Response, Status};
 
-/// Defines methods of [`AdminNode`] that make one call each. The node learns the timeout. A method without a timeout of its own
-/// uses that of one try of the retry policy, and a method whose request stands in braces takes no argument.
+/// Defines methods of [`AdminNode`] that make one call each, and send the timeout to the node. The default timeout is the retry
+/// policy's `attempt_timeout`. A method whose request type stands in braces takes no argument.
 macro_rules! admin_calls {
     ($($(#[$doc:meta])* $name:ident $request:tt -> $response:ident $(, $timeout:ident)?;)*) => {
         impl $crate::connect::AdminNode {
@@ -37,14 +37,14 @@ macro_rules! admin_calls {
 pub(super) use admin_calls;
 
 impl AdminNode {
-    /// One call, whose timeout the node learns.
+    /// Makes one call without retries, and sends the timeout to the node.
     pub(super) fn once<R: Unary>(&self, request: R, timeout: Duration) -> BoxFuture<'_, Result<R::Response, Error>> {
         let mut envelope = Request::new(());
         envelope.set_timeout(timeout);
         typed::<R>(self.send(Call::new(request), envelope, timeout))
     }
 
-    /// One call, whose timeout the node does not learn.
+    /// Makes one call without retries, and does not send the timeout to the node.
     pub(super) fn once_untimed<R: Unary>(
         &self,
         request: R,
@@ -53,7 +53,7 @@ impl AdminNode {
         typed::<R>(self.send(Call::new(request), Request::new(()), timeout))
     }
 
-    /// Waits a little longer than `timeout`, so that the node's own answer to a timeout comes first.
+    /// Waits a little longer than `timeout`, so that the node's own timeout error arrives first.
     fn send(&self, call: Call, envelope: Request<()>, timeout: Duration) -> BoxFuture<'_, Result<Decoded, Error>> {
         Box::pin(async move {
             let sent = call.send(self.channel(), envelope);

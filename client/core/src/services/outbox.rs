@@ -6,16 +6,16 @@ use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use std::time::Duration;
 
-/// One part of a file has a mebibyte, and may cross a slow line.
+/// One part of a file has 1 MiB, and may cross a slow internet link.
 const IMPORT_TIME_MAX: Duration = Duration::from_secs(28);
 
 admin_calls! {
-    /// What waits in this node's outbox, and the open pending items.
+    /// Returns the content of this node's outbox, and the open pending items.
     outbox {GetOutboxRequest} -> GetOutboxResponse;
     /// Hands one request of another outbox to this node.
     import_outbox(ImportOutboxRequest) -> ImportOutboxResponse, IMPORT_TIME_MAX;
-    /// One sealed file of this node's outbox.
+    /// Returns one encrypted file of this node's outbox.
     export_outbox(ExportOutboxRequest) -> ExportOutboxResponse, IMPORT_TIME_MAX;
-    /// Those of these files that the network has decided.
+    /// Returns those of the given outbox files whose requests the cluster has already decided.
     find_delivered(FindDeliveredRequest) -> FindDeliveredResponse, IMPORT_TIME_MAX;
 }

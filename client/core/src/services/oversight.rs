@@ -1,4 +1,4 @@
-//! The data protection officer's desk: a method for each rpc of `OversightService`.
+//! Calls for the data protection officer's work: a method for each rpc of `OversightService`.
 
 use super::Written;
 use super::public::{reads, writes};
@@ -13,7 +13,7 @@ use std::time::Duration;
 const SCAN_TIME_MAX: Duration = Duration::from_secs(120);
 
 impl Cluster {
-    /// The same caller, for calls that make a node read all patients or much of the trail.
+    /// Returns a clone with longer timeouts, for calls that make a node scan all patients or much of the audit trail.
     #[must_use]
     pub fn patiently(&self) -> Self {
         let (attempt_timeout, all) = (SCAN_TIME_MAX, SCAN_TIME_MAX + self.policy().read_deadline);
@@ -27,53 +27,53 @@ impl Cluster {
 }
 
 writes! {
-    /// Sets the limits of alerts, and the calendar of deadlines.
+    /// Sets the thresholds of alerts, and the calendar of deadlines.
     set_desk_settings(SetDeskSettingsRequest);
-    /// Replaces what the officer states in the inventory.
+    /// Replaces the officer's statement in the data inventory.
     set_statement(SetStatementRequest);
-    /// Lets one clinician export one patient. The version is the number of the request.
+    /// Lets one clinician export one patient's data. The outcome's `version` is the number of the copy request.
     open_copy_request(OpenCopyRequestRequest);
-    /// Records the delivery of a copy, or cancels its request.
+    /// Records that a copy of a patient's data was delivered, or cancels the copy request.
     end_copy_request(EndCopyRequestRequest);
-    /// Records that the whole copy was written.
+    /// Records that the whole copy of a patient's data was exported.
     note_copy_exported(NoteCopyExportedRequest);
-    /// Ends the wait of an alert, with an explanation.
+    /// Marks an alert as reviewed, with an explanation.
     review_alert(ReviewAlertRequest);
-    /// Opens the file of an incident. The version is its number.
+    /// Opens an incident. The outcome's `version` is the incident's number.
     open_incident(OpenIncidentRequest);
-    /// Adds to the file of an incident. A scope needs [`Cluster::patiently`].
+    /// Adds an entry to an incident. An entry that sets the scope needs [`Cluster::patiently`].
     add_incident_entry(AddIncidentEntryRequest);
-    /// Records who has access now. The version is the number of the review.
+    /// Signs a review of who currently has access. The outcome's `version` is the review's number.
     sign_access_review(SignAccessReviewRequest);
-    /// Records why data may go to a country.
+    /// Records the legal basis for transferring data to a country.
     set_transfer_basis(SetTransferBasisRequest);
-    /// Confirms where a node or a copy is.
+    /// Declares the country of a node or a backup copy.
     declare_country(DeclareCountryRequest);
 }
 
 reads! {
-    /// What is due, and the settings of the desk.
+    /// Returns the officer's due tasks and settings.
     get_desk(GetDeskRequest) -> v1::GetDeskResponse;
     /// The country of each node and copy.
     get_residency(GetResidencyRequest) -> v1::GetResidencyResponse;
-    /// All people and programs, also the former ones.
+    /// Lists all people and programs, including those who no longer have access.
     list_actors(ListActorsRequest) -> v1::ListActorsResponse;
     /// One page of alerts, the newest first.
     list_alerts(ListAlertsRequest) -> v1::ListAlertsResponse;
     /// One page of incidents, the newest first.
     list_incidents(ListIncidentsRequest) -> v1::ListIncidentsResponse;
-    /// The whole file of an incident, with the drafts of its notices.
+    /// Returns an incident with all its entries and the drafts of its notices.
     get_incident(GetIncidentRequest) -> v1::GetIncidentResponse;
     /// One page of the patients of an incident; audited. It needs [`Cluster::patiently`].
     list_affected(ListAffectedRequest) -> v1::ListAffectedResponse;
-    /// The signed inventory. It needs [`Cluster::patiently`].
+    /// Returns the signed data inventory. The call needs [`Cluster::patiently`].
     get_inventory(GetInventoryRequest) -> v1::GetInventoryResponse;
-    /// The counts of one year, without identities. It needs [`Cluster::patiently`].
+    /// Returns one year's statistics, without identities. The call needs [`Cluster::patiently`].
     get_statistics(GetStatisticsRequest) -> v1::GetStatisticsResponse;
-    /// A signed review, or today's access.
+    /// Returns a signed access review, or the current access rights.
     get_access_review(GetAccessReviewRequest) -> v1::GetAccessReviewResponse;
-    /// One page of requests for a patient's copy, the newest first.
+    /// Lists one page of requests for a copy of a patient's data, the newest first.
     list_copy_requests(ListCopyRequestsRequest) -> v1::ListCopyRequestsResponse;
-    /// One page of a patient's copy; audited.
+    /// Reads one page of the copy of a patient's data; audited.
     read_copy(ReadCopyRequest) -> v1::ReadCopyResponse;
 }

@@ -1,4 +1,4 @@
-//! Lists as streams: page after page, as it is consumed.
+//! Turns paginated lists into streams that fetch each page on demand.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -7,7 +7,7 @@ use futures_util::stream::{self, Stream, TryStreamExt};
 use plantao_proto::public::v1;
 use std::future::Future;
 
-/// The largest that a node gives.
+/// The largest page size that a node allows.
 const PAGE_SIZE: u32 = 500;
 
 /// Fetches pages until one comes without a token for the next.
@@ -48,11 +48,11 @@ macro_rules! pages {
 }
 
 pages! {
-    /// All units; `page` of the request is ignored, here and below.
+    /// Streams all units. Like the other list streams, this ignores the request's `page`.
     units: list_units(ListUnitsRequest) -> Unit in units;
-    /// All professionals of a unit, or of all.
+    /// Streams the professionals of one unit, or of all units.
     practitioners: list_practitioners(ListPractitionersRequest) -> Practitioner in practitioners;
-    /// All rooms of a unit, or of all.
+    /// Streams the rooms of one unit, or of all units.
     rooms: list_rooms(ListRoomsRequest) -> Room in rooms;
     /// All patients, ids only.
     patients: list_patients(ListPatientsRequest) -> PatientSummary in patients;
@@ -62,22 +62,22 @@ pages! {
     records: list_records(ListRecordsRequest) -> RecordHead in records;
     /// All consents of a patient, without documents.
     consents: list_consents(ListConsentsRequest) -> Consent in consents;
-    /// All images of a patient, without what is sealed.
+    /// Streams a patient's images, without their encrypted fields.
     images: list_images(ListImagesRequest) -> Image in images;
-    /// All items that wait for a person.
+    /// Streams the pending items, which wait for a person's decision.
     pending: list_pending(ListPendingRequest) -> Pending in items;
     /// All images or documents of a patient, or all documents of a unit.
     files: list_files(ListFilesRequest) -> File in files;
     /// All erasures, the newest first.
     erasures: list_erasures(ListErasuresRequest) -> Erasure in erasures;
-    /// All people whose term is over.
+    /// Streams the patients whose retention period has ended.
     expired: list_expired(ListExpiredRequest) -> Retention in expired;
     /// All legal holds; audited.
     holds: list_holds(ListHoldsRequest) -> Hold in holds;
 }
 
 impl Cluster {
-    /// All entries of the audit trail that match, from `from_sequence` on, up to the end as it is when reached.
+    /// Streams the matching entries of the audit trail, from `from_sequence` until the stream catches up with the trail's end.
     pub fn entries(
         &self,
         request: v1::ListEntriesRequest,
@@ -90,7 +90,7 @@ impl Cluster {
                 let response =
                     cluster.list_entries(v1::ListEntriesRequest { page_size: PAGE_SIZE, ..request.clone() }).await?;
                 let next = response.next_sequence;
-                // The end: nothing more was found, or the node does not move on.
+                // The stream ends when a page is empty, or when the sequence number does not advance.
                 let more = next > request.from_sequence && !(next == 0 || response.entries.is_empty());
                 let following = more.then_some(v1::ListEntriesRequest { from_sequence: next, ..request });
                 Ok::<_, Error>(Some((stream::iter(response.entries.into_iter().map(Ok)), following)))
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_page_that_leads_to_itself_is_an_error_and_no_loop() {
+    async fn repeated_page_token_is_an_error_instead_of_an_endless_loop() {
         assert!(matches!(collect(&[(&[1], b"\x01"), (&[2], b"\x01")]).await, Err(Error::Protocol(_))));
     }
 }

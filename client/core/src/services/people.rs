@@ -1,4 +1,4 @@
-//! Calls about people that take more than one message, and how a call names its person.
+//! Calls about people that need several requests, and the metadata that identifies the person behind a call.
 
 use super::LINEARIZABLE;
 use crate::identity::Kind;
@@ -10,10 +10,10 @@ use plantao_proto::public::v1;
 use plantao_proto::rpc::{Call, Decoded};
 use tonic::metadata::{MetadataMap, MetadataValue};
 
-/// 200,000 entries of one patient.
+/// This many pages hold 200,000 audit entries of one patient.
 const ACCESS_PAGES_MAX: usize = 100;
 
-/// For whom a program calls. `unit` is a short name, or empty.
+/// The person on whose behalf a program calls. `unit` is a unit's short name, or empty.
 #[derive(Clone, Copy)]
 #[expect(missing_docs, reason = "the names say it")]
 pub enum Acting<'a> {
@@ -40,21 +40,21 @@ impl Acting<'_> {
 
 /// A person with a fresh invitation.
 pub struct Invited {
-    /// As the network has them now.
+    /// The person as the cluster stores them after the call.
     pub person: v1::Person,
-    /// The end of their link.
+    /// The token at the end of the invitation link.
     pub token: String,
 }
 
 /// A person after a change.
 pub struct Amended {
-    /// As the network has them now.
+    /// The person as the cluster stores them after the call.
     pub person: v1::Person,
-    /// The end of a new link. The person needs it to set up a second factor, once the new duties hold.
+    /// The token of a new invitation link. The person needs it to set up a second factor once the new duties take effect.
     pub token: Option<String>,
 }
 
-/// The roles of a person, strictest first, also from a node that knows one role only.
+/// Returns a person's roles, strictest first. Also handles responses from nodes that support only one role.
 #[must_use]
 pub fn roles_of(person: &v1::Person) -> &[String] {
     if person.roles.is_empty() { std::slice::from_ref(&person.role) } else { &person.roles }
@@ -66,7 +66,7 @@ pub fn are_staff(roles: &[String]) -> bool {
     roles.iter().all(|role| matches!(role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
 }
 
-/// 160 random bits as 32 characters of base 32.
+/// Returns a new secret: 160 random bits as 32 characters of base 32.
 pub fn secret() -> Result<String, Error> {
     let mut bytes = [0; 20];
     getrandom::fill(&mut bytes).map_err(Error::Randomness)?;
@@ -81,7 +81,7 @@ impl Cluster {
         self.invited(&secret, |person| person.login == login).await
     }
 
-    /// Ends both factors of a person, and invites them again.
+    /// Resets a person's password and second factor, and invites the person again.
     pub async fn reset(&self, id: Id) -> Result<Invited, Error> {
         let (secret, change) = (secret()?, v1::PersonChange::Reset.into());
         self.manage_person(v1::ManagePersonRequest {
@@ -94,7 +94,7 @@ impl Cluster {
         self.invited(&secret, |person| person.id == id.to_wire()).await
     }
 
-    /// Changes the person whom the caller saw as `before`.
+    /// Changes a person. `before` is the person as the caller last read them.
     pub async fn amend(&self, before: &v1::Person, request: v1::AmendPersonRequest) -> Result<Amended, Error> {
         let is_promoted =
             are_staff(roles_of(before)) && request.duties.as_ref().is_some_and(|new| !are_staff(&new.roles));
@@ -112,7 +112,7 @@ impl Cluster {
         Ok(Invited { person, token: format!("{id}.{secret}") })
     }
 
-    /// Returns the session's token.
+    /// Signs a person in, and returns the session's token.
     pub fn sign_in(&self, request: v1::SignInRequest) -> BoxFuture<'_, Result<String, Error>> {
         Box::pin(async move {
             let request = &v1::SignInRequest { secret: secret()?, ..request };
@@ -129,12 +129,12 @@ impl Cluster {
         Ok(self.write_telling(&header, Call::new(request), split).await?.1)
     }
 
-    /// All pages of one patient's trail.
+    /// Fetches all pages of one patient's audit trail.
     pub async fn accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
         Ok(self.accesses_with_gaps(request).await?.0)
     }
 
-    /// As [`Self::accesses`], with the reasons why some may be missing.
+    /// Like [`Self::accesses`], and also returns the reasons why entries may be missing.
     pub async fn accesses_with_gaps(
         &self,
         mut request: v1::ListAccessesRequest,

@@ -12,15 +12,15 @@ writes! {
     set_retention(SetRetentionRequest);
     /// Puts a patient on legal hold.
     set_hold(SetHoldRequest);
-    /// Gives one of the two approvals that lift a hold. The version is 1 after the first, and 2 after the second.
+    /// Gives one of the two approvals that lift a legal hold. The outcome's `version` counts the approvals so far.
     lift_hold(LiftHoldRequest);
-    /// Asks for an erasure. The version is its number.
+    /// Requests an erasure. The outcome's `version` is the erasure's number.
     request_erasure(RequestErasureRequest);
-    /// Confirms an erasure, or takes up a doubted one.
+    /// Confirms an erasure, or resumes an erasure that was put in doubt.
     confirm_erasure(ConfirmErasureRequest);
     /// Cancels an erasure that was not carried out.
     cancel_erasure(CancelErasureRequest);
-    /// Lets imports bring the label of an erased patient again.
+    /// Lets imports use the label of an erased patient again, under a new id.
     release_patient(ReleasePatientRequest);
     /// Records that the disks of a removed node, or a forgotten copy, no longer exist.
     declare_destroyed(DeclareDestroyedRequest);
@@ -31,7 +31,7 @@ writes! {
 }
 
 reads! {
-    /// The term of charts, the size of the erasure list, and the state of the keys.
+    /// Returns the retention period of charts, the size of the erasure list, and the state of the keys.
     get_privacy(GetPrivacyRequest) -> v1::GetPrivacyResponse;
     /// One page of erasures, the newest first.
     list_erasures(ListErasuresRequest) -> v1::ListErasuresResponse;
@@ -39,12 +39,12 @@ reads! {
     get_erasure_report(GetErasureReportRequest) -> v1::GetErasureReportResponse;
     /// The signed list of destroyed keys.
     get_erasure_list(GetErasureListRequest) -> v1::GetErasureListResponse;
-    /// The term and the holds of one person; audited.
+    /// Returns one patient's retention period and legal holds; audited.
     get_retention(GetRetentionRequest) -> v1::GetRetentionResponse;
-    /// One page of the people whose term is over.
+    /// Lists one page of the patients whose retention period has ended.
     list_expired(ListExpiredRequest) -> v1::ListExpiredResponse;
     /// One page of legal holds; audited.
     list_holds(ListHoldsRequest) -> v1::ListHoldsResponse;
-    /// Gives the network a saved erasure list. It is retried like a read, because a repetition is harmless.
+    /// Loads a saved erasure list into the cluster. The call is idempotent, so it is retried like a read.
     load_erasure_list(LoadErasureListRequest) -> v1::LoadErasureListResponse;
 }

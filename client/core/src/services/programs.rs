@@ -8,7 +8,7 @@ use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 
 writes! {
-    /// Registers, confirms, changes or ends a program.
+    /// Registers a program, or confirms, changes or ends its access.
     manage_program(ManageProgramRequest);
 }
 
@@ -17,7 +17,7 @@ reads! {
     list_programs(ListProgramsRequest) -> v1::ListProgramsResponse;
     /// Trades a program's secret for a token.
     issue_token(IssueTokenRequest) -> v1::IssueTokenResponse;
-    /// What the calling program may do.
+    /// Returns the calling program's permissions.
     get_grant(GetGrantRequest) -> v1::GetGrantResponse;
     /// The unit in which the calling program writes into a chart.
     locate_chart(LocateChartRequest) -> v1::LocateChartResponse;

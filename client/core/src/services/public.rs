@@ -37,15 +37,15 @@ pub(super) use {reads, writes};
 writes! {
     /// Announces an import, or reports its end.
     note_import(NoteImportRequest);
-    /// Makes a booking as a source has it. Only for [`Cluster::importing`].
+    /// Creates or updates a booking to match the import source. Only for [`Cluster::importing`].
     put_appointment(PutAppointmentRequest);
     /// Takes an imported item out of use, and frees its id. Only for [`Cluster::importing`].
     retract_item(RetractItemRequest);
     /// Notes that a patient's photographs need a consent.
     note_objection(NoteObjectionRequest);
-    /// Notes that a label of a source leads to another registration than its own.
+    /// Records that an import source's label maps to another patient registration than the label's own.
     note_label(NoteLabelRequest);
-    /// Changes what the network remembers of a source.
+    /// Updates the cluster's stored data about an import source.
     note_source(NoteSourceRequest);
     /// Registers a unit.
     register_unit(RegisterUnitRequest);
@@ -59,7 +59,7 @@ writes! {
     amend_patient(AmendPatientRequest);
     /// Links two registrations of one person, or separates them.
     merge_patients(MergePatientsRequest);
-    /// Says that two similar registrations are two people.
+    /// Records that two similar registrations are different people.
     tell_patients_apart(TellPatientsApartRequest);
     /// Sets the time zone of a unit.
     set_unit_zone(SetUnitZoneRequest);
@@ -67,13 +67,13 @@ writes! {
     rename_entry(RenameEntryRequest);
     /// Retires a unit, a professional or a room, or puts it back into use.
     retire_entry(RetireEntryRequest);
-    /// Books.
+    /// Books an appointment.
     book(BookRequest);
     /// Moves a booking.
     move_appointment(MoveAppointmentRequest);
     /// Corrects a booking's service, or notes that its patient has confirmed.
     amend_appointment(AmendAppointmentRequest);
-    /// Takes a booking one step through its life.
+    /// Moves a booking to its next state.
     change_appointment_state(ChangeAppointmentStateRequest);
     /// Adds a record.
     add_record(AddRecordRequest);
@@ -91,23 +91,23 @@ writes! {
     remove_file(RemoveFileRequest);
     /// Undoes a withdrawal or a removal.
     restore_file(RestoreFileRequest);
-    /// Blocks time, or gives it back.
+    /// Blocks or unblocks a time range in the agenda.
     block_time(BlockTimeRequest);
     /// Invites a person.
     invite_person(InvitePersonRequest);
     /// Changes a person's access.
     manage_person(ManagePersonRequest);
-    /// Changes a person's name, duties or column.
+    /// Changes a person's name, duties or column in the agenda.
     amend_person(AmendPersonRequest);
     /// Confirms or declines the duties that were proposed for a person.
     settle_duties(SettleDutiesRequest);
     /// Changes the password of a person who is signed in.
     change_password(ChangePasswordRequest);
-    /// Declares an emergency.
+    /// Declares an emergency, to get emergency access.
     break_glass(BreakGlassRequest);
     /// Marks an emergency access as reviewed.
     review_emergency(ReviewEmergencyRequest);
-    /// Spends an invitation.
+    /// Redeems an invitation.
     enrol(EnrolRequest);
     /// Applies or discards a pending item.
     resolve_pending(ResolvePendingRequest);
@@ -116,11 +116,11 @@ writes! {
 }
 
 reads! {
-    /// Whether a node can work.
+    /// Returns whether the node can serve requests.
     get_condition(GetConditionRequest) -> v1::GetConditionResponse;
-    /// The roots that a node trusts, and a new certificate for the page that calls.
+    /// Returns the roots that a node trusts, and any new certificate for the calling web app.
     follow_root(FollowRootRequest) -> v1::FollowRootResponse;
-    /// Gives its node the log of the page that calls, and learns whether to restart.
+    /// Sends the calling web app's log to its node, and returns whether the web app must restart.
     report_process(ReportProcessRequest) -> v1::ReportProcessResponse;
     /// One page of units.
     list_units(ListUnitsRequest) -> v1::ListUnitsResponse;
@@ -134,7 +134,7 @@ reads! {
     find_patients(FindPatientsRequest) -> v1::FindPatientsResponse;
     /// One page of patients, ids only.
     list_patients(ListPatientsRequest) -> v1::ListPatientsResponse;
-    /// Registrations that are probably of one person, ids only.
+    /// Lists the ids of registrations that probably belong to the same person.
     list_duplicates(ListDuplicatesRequest) -> v1::ListDuplicatesResponse;
     /// The ids of patients by the labels of a source.
     resolve_patient_labels(ResolvePatientLabelsRequest) -> v1::ResolvePatientLabelsResponse;
@@ -144,16 +144,16 @@ reads! {
     list_appointments(ListAppointmentsRequest) -> v1::ListAppointmentsResponse;
     /// The blocked times of a unit.
     list_blocks(ListBlocksRequest) -> v1::ListBlocksResponse;
-    /// When and where a booking would be accepted.
+    /// Finds the free times and places at which a booking would be accepted.
     find_free_times(FindFreeTimesRequest) -> v1::FindFreeTimesResponse;
-    /// The bookings of a unit that lie under blocks.
+    /// Lists a unit's bookings that overlap blocked times.
     list_blocked_bookings(ListBlockedBookingsRequest) -> v1::ListBlockedBookingsResponse;
-    /// What people changed in a unit since a time.
+    /// Lists the changes that people made in a unit since a given time.
     list_unit_changes(ListUnitChangesRequest) -> v1::ListUnitChangesResponse;
     /// The versions of one booking, with reasons; audited.
     list_appointment_versions(ListAppointmentVersionsRequest)
         -> v1::ListAppointmentVersionsResponse;
-    /// Whom a name means, and where the scope of a restore lies.
+    /// Resolves a name to the actors that it may mean, and finds the units that the scope of a restore covers.
     describe_restore_scope(DescribeRestoreScopeRequest) -> v1::DescribeRestoreScopeResponse;
     /// One record; audited.
     get_record(GetRecordRequest) -> v1::GetRecordResponse;
@@ -167,7 +167,7 @@ reads! {
     list_consents(ListConsentsRequest) -> v1::ListConsentsResponse;
     /// One image, without its bytes; audited.
     get_image(GetImageRequest) -> v1::GetImageResponse;
-    /// One page of a patient's images, without what is sealed.
+    /// Lists one page of a patient's images, without their encrypted fields.
     list_images(ListImagesRequest) -> v1::ListImagesResponse;
     /// One page of images or documents; audited.
     list_files(ListFilesRequest) -> v1::ListFilesResponse;
@@ -175,41 +175,41 @@ reads! {
     list_entries(ListEntriesRequest) -> v1::ListEntriesResponse;
     /// Recomputes the chain of the audit trail on the node.
     verify_trail(VerifyTrailRequest) -> v1::VerifyTrailResponse;
-    /// A page of one patient's trail, with names.
+    /// Lists one page of a patient's audit trail, with names.
     list_accesses(ListAccessesRequest) -> v1::ListAccessesResponse;
-    /// Days of a unit, with names.
+    /// Returns some days of a unit's agenda, with names.
     open_agenda(OpenAgendaRequest) -> v1::OpenAgendaResponse;
-    /// How well the data is protected.
+    /// Returns the report on how well the data is protected.
     get_protection(GetProtectionRequest) -> v1::GetProtectionResponse;
-    /// Who may do what.
+    /// Lists the people and their access rights.
     list_people(ListPeopleRequest) -> v1::ListPeopleResponse;
     /// Emergency accesses.
     list_emergencies(ListEmergenciesRequest) -> v1::ListEmergenciesResponse;
-    /// Whom an invitation is for.
+    /// Returns the person for whom an invitation was made.
     get_invitation(GetInvitationRequest) -> v1::GetInvitationResponse;
-    /// What became of provisional requests.
+    /// Returns the outcomes of provisional requests.
     get_results(GetResultsRequest) -> v1::GetResultsResponse;
-    /// The silent units that may have given a slot away.
+    /// Finds the units that are out of contact and may have booked a slot.
     find_silent_units(FindSilentUnitsRequest) -> v1::FindSilentUnitsResponse;
-    /// One page of the items that wait for a person; audited with content.
+    /// Lists one page of pending items. The call is audited if it includes their content.
     list_pending(ListPendingRequest) -> v1::ListPendingResponse;
-    /// What the network has for the items of a source.
+    /// Compares the items of an import source with the cluster's data.
     compare_items(CompareItemsRequest) -> v1::CompareItemsResponse;
     /// One page of imports, the newest first.
     list_imports(ListImportsRequest) -> v1::ListImportsResponse;
-    /// Undoes one part of an import. It is retried like a read, because a repetition is harmless.
+    /// Undoes one part of an import. The call is idempotent, so it is retried like a read.
     undo_import(UndoImportRequest) -> v1::UndoImportResponse;
-    /// Leaves items of an import for a person to decide. It is retried like a read, because a repetition is harmless.
+    /// Holds items of an import for a person's decision. The call is idempotent, so it is retried like a read.
     hold_items(HoldItemsRequest) -> v1::HoldItemsResponse;
-    /// Says where another network had imported items from. A repetition is harmless.
+    /// Records the sources from which another cluster had imported items. The call is idempotent.
     note_origins(NoteOriginsRequest) -> v1::NoteOriginsResponse;
-    /// Ends the wait of held items. It is retried like a read too.
+    /// Records the decision on held import items. The call is retried like a read.
     settle_held(SettleHeldRequest) -> v1::SettleHeldResponse;
-    /// One page of the items that wait.
+    /// Lists one page of held import items.
     list_held(ListHeldRequest) -> v1::ListHeldResponse;
-    /// What the network remembers of a source.
+    /// Returns the cluster's stored data about an import source.
     get_source(GetSourceRequest) -> v1::GetSourceResponse;
-    /// Whose session this is.
+    /// Returns the person to whom the caller's session belongs.
     get_session(GetSessionRequest) -> v1::GetSessionResponse;
 }
 

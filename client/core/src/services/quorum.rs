@@ -1,4 +1,4 @@
-//! Quorum recovery: an operator asks one surviving node, once, to go on alone.
+//! Quorum recovery: an operator asks one surviving node to continue without the majority. The call is not retried.
 
 use super::once::admin_calls;
 use crate::error::Error;
@@ -10,7 +10,7 @@ use std::time::Duration;
 const ASK_TIMEOUT: Duration = Duration::from_secs(30);
 
 admin_calls! {
-    /// Has this node go on without the majority, or says whether it would be refused. Without an answer it may have been
-    /// accepted: its incarnation tells.
+    /// Makes this node continue without the majority, or only checks whether it would refuse. If no response arrives, the node's
+    /// incarnation shows whether the recovery happened.
     recover_quorum(RecoverQuorumRequest) -> RecoverQuorumResponse, ASK_TIMEOUT;
 }

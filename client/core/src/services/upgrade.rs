@@ -1,4 +1,4 @@
-//! The format level of the network and what its programs read. Each asks one node, once.
+//! Calls about the cluster's format level and the formats that its nodes can read. Each goes to one node, without retries.
 
 use super::once::admin_calls;
 use crate::error::Error;
@@ -6,12 +6,12 @@ use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use std::time::Duration;
 
-/// A node asks all others, for three seconds at most, and then the log.
+/// A node polls all other nodes for at most three seconds, and then waits for a commit.
 const ASK_TIMEOUT: Duration = Duration::from_secs(20);
 
 admin_calls! {
-    /// What every node runs and reads, as this node found out just now.
+    /// Makes this node poll every node for its version and the formats that it can read.
     get_upgrade {GetUpgradeRequest} -> GetUpgradeResponse, ASK_TIMEOUT;
-    /// Raises the format level for good, or says whether that would be refused.
+    /// Raises the format level irreversibly, or only checks whether that would be refused.
     finalize_upgrade(FinalizeUpgradeRequest) -> FinalizeUpgradeResponse, ASK_TIMEOUT;
 }

@@ -1,4 +1,4 @@
-//! The list of what is left to do, and the logs and restarts of a node's processes. Each call asks one node, once.
+//! Calls about the operator's to-do list, and the logs and restarts of a node's processes. None is retried.
 
 use super::once::admin_calls;
 use crate::error::Error;
@@ -7,21 +7,21 @@ use futures_util::future::BoxFuture;
 use plantao_proto::admin::v1;
 use std::time::Duration;
 
-/// The node asks all others, and proves the copies.
+/// For the to-do list, the node polls all other nodes and proves the backup copies.
 const LIST_TIMEOUT: Duration = Duration::from_secs(45);
 const CALL_TIMEOUT: Duration = Duration::from_secs(25);
 const RESTART_TIMEOUT: Duration = REHEARSAL_TIME_MAX.saturating_add(Duration::from_secs(10));
 
 admin_calls! {
-    /// What is left to do in the whole network.
+    /// Returns the to-do list of the whole cluster.
     list_todo(ListTodoRequest) -> ListTodoResponse, LIST_TIMEOUT;
-    /// Accepts a risk, ticks off a step, or takes either back.
+    /// Accepts a risk or marks a step as done, or withdraws that decision.
     settle_todo(SettleTodoRequest) -> SettleTodoResponse, CALL_TIMEOUT;
 }
 
 admin_calls! {
-    /// This node's process and those of its pages.
+    /// Lists this node's process and the processes of its web apps.
     list_processes(ListProcessesRequest) -> ListProcessesResponse, CALL_TIMEOUT;
-    /// Restarts one of them.
+    /// Restarts the node or one of its web apps.
     restart_process(RestartProcessRequest) -> RestartProcessResponse, RESTART_TIMEOUT;
 }

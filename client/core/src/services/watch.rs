@@ -1,5 +1,4 @@
-//! The watch of changes, resumed by itself: a caller sees one stream without gap or repetition, whatever happened to
-//! the connections under it.
+//! A change stream that resumes after lost connections. The caller sees one stream without gaps or duplicates.
 
 use crate::connect::Cluster;
 use crate::error::Error;
@@ -11,27 +10,27 @@ use plantao_proto::public::v1::watch_response::Event;
 use std::time::{Duration, Instant};
 use tonic::Streaming;
 
-/// A node speaks at least every 10 s; after this the connection counts as lost.
+/// The connection counts as lost after this much silence. A node sends a message at least every 10 s.
 const SILENCE_MAX: Duration = Duration::from_secs(25);
 
-/// What a watch tells.
+/// An item of a change stream.
 #[derive(Clone, PartialEq, Debug)]
 pub enum WatchEvent {
-    /// First: changes from this log index on follow.
+    /// The first item of a watch.
     Started {
-        /// Log index.
+        /// The log index from which changes follow.
         from_index: u64,
     },
     /// A change.
     Change(v1::Change),
-    /// Everything up to this log index was told.
+    /// All changes up to a log index have been delivered.
     Progress {
-        /// Log index.
+        /// The log index up to which all changes have been delivered.
         index: u64,
     },
     /// The connection was lost and made again; nothing is missing.
     Resumed {
-        /// Log index from which the new stream tells.
+        /// The log index at which the new stream starts.
         from_index: u64,
     },
 }
@@ -39,41 +38,41 @@ pub enum WatchEvent {
 /// Why a watch ended.
 #[derive(Debug, thiserror::Error)]
 pub enum WatchError {
-    /// What was asked for is not kept any more: list afresh, then watch from that index.
+    /// The requested changes are no longer available. List the objects again, and then watch from `list_from_index`.
     #[error("{}", Phrase("client-watch-compacted"))]
     Compacted {
-        /// Log index.
+        /// The log index from which to watch after listing again.
         list_from_index: u64,
     },
-    /// No stream could be had within the deadline of a read, or a node refused it.
+    /// No stream opened before the read deadline, or a node refused the watch.
     #[error("{}", Phrase("client-watch-lost"))]
     Lost(#[source] Error),
 }
 
-/// Where a watch stands; the part that decides, without any connection.
+/// A watch's position in the log. It decides which events to deliver, and does no I/O.
 #[derive(Debug, Default)]
 struct Place {
-    /// First index not told completely.
+    /// The first log index whose changes are not all delivered.
     next: u64,
-    /// How many changes of `next` were told already.
+    /// The number of changes at index `next` that are already delivered.
     told: usize,
-    /// How many changes of `next` to pass over, because a resumed stream repeats them.
+    /// The number of changes at index `next` to skip, because a resumed stream repeats them.
     skip: usize,
     started: bool,
     /// The incarnation of the log that the indexes belong to; 0 before the first stream.
     incarnation: u32,
-    /// Tells two restores from one backup apart; 0: there was none.
+    /// The time of the last restore, or 0 if there was none. It distinguishes two restores from the same backup.
     recovered_ms: i64,
 }
 
 impl Place {
-    /// A new stream from `next` begins.
+    /// Prepares for a new stream that starts at index `next`.
     fn resume(&mut self) {
         self.skip = self.skip.max(self.told);
         self.told = 0;
     }
 
-    /// What to tell of `event`, if anything.
+    /// Advances the position, and returns the item to deliver for `event`, if any.
     fn accept(&mut self, event: Event) -> Option<Result<WatchEvent, WatchError>> {
         match event {
             Event::Started(start) => {
@@ -82,7 +81,7 @@ impl Place {
                 self.incarnation = self.incarnation.max(start.incarnation);
                 self.recovered_ms = self.recovered_ms.max(start.recovered_ms);
                 if is_later_incarnation || is_later_restore {
-                    // A recovered quorum went on without the last entries: their indexes mean others now.
+                    // A quorum recovery or a restore may have dropped the last entries and reused their indexes.
                     return Some(Err(WatchError::Compacted { list_from_index: start.from_index }));
                 }
                 if self.started {
@@ -121,7 +120,7 @@ struct Watching {
     request: v1::WatchRequest,
     place: Place,
     stream: Option<(usize, Streaming<v1::WatchResponse>)>,
-    /// When the stream was lost that has told nothing since; bounds a node that accepts and drops at once.
+    /// When the stream was lost, if nothing has arrived since. It bounds retries against a node that accepts and drops at once.
     lost_since: Option<Instant>,
     ended: bool,
 }
@@ -148,11 +147,11 @@ impl Watching {
                                     }
                                     self.place.accept(event)
                                 }
-                                // A kind of a later version: nothing that this one promised.
+                                // Skip event kinds that a later version added.
                                 None => None,
                             }
                         }
-                        // Lost, ended or silent alike: another node may go on.
+                        // The stream broke, ended or went silent. In each case another node may continue it.
                         Ok(Ok(None) | Err(_)) | Err(_) => {
                             self.lost_since.get_or_insert_with(Instant::now);
                             self.cluster.leave(at);
@@ -230,7 +229,7 @@ mod tests {
 
     // One entry may make several changes: a connection lost between two of them must neither lose nor repeat one.
     #[test]
-    fn a_resumed_watch_neither_loses_nor_repeats() {
+    fn resumed_watch_neither_loses_nor_repeats_a_change() {
         let mut place = Place::default();
         place.accept(Event::Started(Started { from_index: 5, incarnation: 1, recovered_ms: 0 }));
         assert_eq!(told(&mut place, change(5, 1)), Some((5, 1)));
@@ -254,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_watch_does_not_go_on_in_another_log() {
+    fn watch_ends_when_the_log_has_a_new_incarnation() {
         let started = |incarnation| Event::Started(Started { from_index: 7, incarnation, recovered_ms: 0 });
         let mut place = Place::default();
         assert!(matches!(place.accept(started(1)), Some(Ok(WatchEvent::Started { .. }))));
@@ -267,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_lost_while_it_repeats_still_skips_all_that_was_told() {
+    fn connection_lost_during_replay_still_skips_all_delivered_changes() {
         let mut place = Place::default();
         place.accept(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 }));
         assert_eq!(told(&mut place, change(7, 1)), Some((7, 1)));

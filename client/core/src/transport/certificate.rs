@@ -11,19 +11,19 @@ use x509_parser::extensions::GeneralName;
 /// Why a leaf certificate could not be parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum LeafError {
-    /// Not one X.509 certificate in DER.
+    /// The bytes are not exactly one X.509 certificate in DER.
     #[error("{}", Phrase("client-leaf-encoding"))]
     Encoding,
-    /// No URI among its names.
+    /// The certificate has no URI among its subject alternative names.
     #[error("{}", Phrase("client-leaf-no-identity"))]
     NoIdentity,
-    /// More than one URI: SPIFFE allows exactly one, and two would leave a choice of who it is.
+    /// The certificate has more than one URI. SPIFFE allows exactly one, so that the identity is unambiguous.
     #[error("{}", Phrase("client-leaf-many-identities"))]
     ManyIdentities,
-    /// It may sign other certificates or lists. SPIFFE allows that to no certificate that speaks for somebody (X509-SVID, 5.2).
+    /// The certificate may sign certificates or revocation lists, which SPIFFE forbids for a leaf (X509-SVID, 5.2).
     #[error("{}", Phrase("client-leaf-authority"))]
     Authority,
-    /// The URI is no identity of ours.
+    /// The URI is not a valid Plantão identity.
     #[error("{}", Phrase("client-leaf-identity"))]
     Identity(#[source] ParseIdentityError),
 }
@@ -33,12 +33,12 @@ pub enum LeafError {
 pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
-    /// Of `der`.
+    /// Computes the fingerprint of `der`.
     pub fn of(der: &[u8]) -> Self {
         Self(Sha256::digest(der).into())
     }
 
-    /// From the wire; `None` for another length.
+    /// Wraps the bytes of a fingerprint. Returns `None` unless there are 32 bytes.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         bytes.try_into().ok().map(Self)
@@ -86,24 +86,24 @@ impl fmt::Debug for Fingerprint {
 /// The parsed fields of a leaf certificate.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Leaf {
-    /// Whom it speaks for.
+    /// The identity of the certificate's holder.
     pub identity: Identity,
-    /// First second of its life, Unix time.
+    /// The start of the validity period, in Unix seconds.
     pub not_before: i64,
-    /// Last second of its life, Unix time.
+    /// The end of the validity period, in Unix seconds.
     pub not_after: i64,
-    /// Which certificate it is.
+    /// The SHA-256 of the certificate.
     pub fingerprint: Fingerprint,
-    /// Lowercase hexadecimal digits.
+    /// The serial number, in lowercase hexadecimal.
     pub serial: String,
-    /// Of its public key.
+    /// The fingerprint of the certificate's public key.
     pub key: Fingerprint,
-    /// What it says beyond the identity.
+    /// The certificate's properties beyond its identity.
     pub marks: Marks,
 }
 
 impl Leaf {
-    /// Reads one certificate. Total: any bytes give a leaf or an error.
+    /// Parses one certificate. Never panics, whatever the bytes.
     pub fn from_der(der: &[u8]) -> Result<Self, LeafError> {
         let (rest, certificate) = x509_parser::parse_x509_certificate(der).map_err(|_| LeafError::Encoding)?;
         if !rest.is_empty() {
@@ -140,18 +140,18 @@ impl Leaf {
         })
     }
 
-    /// Whether `now` (Unix seconds) is past its life.
+    /// Whether the certificate has expired at `now` (Unix seconds).
     pub fn is_expired(&self, now: i64) -> bool {
         now > self.not_after
     }
 
-    /// When to replace it: at two thirds of its life, Unix seconds.
+    /// Returns when renewal is due, in Unix seconds: after two thirds of the lifetime, but at most a year before expiry.
     pub fn renewal_due(&self) -> i64 {
         renewal_due(self.not_before, self.not_after)
     }
 }
 
-/// The last third of a life, and no more than its last year.
+/// Renewal is due in the last third of the lifetime, but at most a year before expiry.
 pub(crate) fn renewal_due(not_before: i64, not_after: i64) -> i64 {
     let life = not_after.saturating_sub(not_before).max(0);
     not_before.saturating_add(life / 3 * 2).max(not_after.saturating_sub(365 * 86_400))

@@ -30,7 +30,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tonic::transport::{Channel, Endpoint};
 
-/// A handshake takes as long as connecting did, and three times as long on a line that loses a packet.
+/// The TLS handshake gets this many extra round trips. It needs one, or three on a link that loses a packet.
 const HANDSHAKE_ROUND_TRIPS: u32 = 3;
 
 /// The credentials of this program, shared by all its channels and replaced while they are in use.
@@ -67,26 +67,26 @@ impl ClientTls {
         }
     }
 
-    /// Judges certificates by the later of the clock and `floor`.
+    /// Checks the validity of certificates against the later of the system clock and `floor`.
     #[must_use]
     pub fn with_floor(mut self, floor: TimeFloor) -> Self {
         self.floor = floor;
         self
     }
 
-    /// The earliest time by which it judges certificates.
+    /// Returns the lower bound of the time against which certificates are checked.
     pub fn floor(&self) -> &TimeFloor {
         &self.floor
     }
 
-    /// Refuses servers whose certificates these lists name, and leaves them when they come to.
+    /// Refuses servers whose certificates are revoked, and closes open connections when a revocation arrives.
     #[must_use]
     pub fn with_revocations(mut self, revocations: Revocations) -> Self {
         self.revocations = revocations;
         self
     }
 
-    /// Connects through another network than the operating system's.
+    /// Connects through another socket provider than the operating system, such as a simulation.
     #[must_use]
     pub fn with_network(mut self, network: Network) -> Self {
         self.network = network;
@@ -98,7 +98,7 @@ impl ClientTls {
         Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner).credentials)
     }
 
-    /// Counts the replacements: a channel made at another generation may still hold a connection of old credentials.
+    /// Returns how often the credentials were replaced. A channel from an earlier generation may still use old credentials.
     pub fn generation(&self) -> u64 {
         self.current.read().unwrap_or_else(PoisonError::into_inner).generation
     }
@@ -117,12 +117,12 @@ impl ClientTls {
         matches!(dialled, Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused)
     }
 
-    /// Where its connections come from.
+    /// Returns the socket provider for new connections.
     pub fn network(&self) -> &Network {
         &self.network
     }
 
-    /// Secures `stream` for HTTP/2. `expected` has to be at its other end.
+    /// Runs the TLS handshake for HTTP/2 on `stream`, and verifies that the server is `expected`.
     ///
     /// # Errors
     /// The handshake fails.
@@ -137,7 +137,7 @@ impl ClientTls {
         protocol: &[u8],
     ) -> Result<ClientConnection, ConnectError> {
         let configuration = self.configuration(expected, protocol).map_err(ConnectError::Configuration)?;
-        // Only a placeholder, never sent nor compared: the verifier goes by the identity.
+        // The server name is a placeholder that is neither sent nor compared. The verifier checks the identity instead.
         let name = ServerName::from(stream.peer_addr().map_err(ConnectError::Tcp)?.ip());
         let connecting = TlsConnector::from(Arc::new(configuration)).connect(name, stream);
         let stream = connecting.await.map_err(|error| match ClockFault::of(&error) {
@@ -152,8 +152,8 @@ impl ClientTls {
         Ok(Guarded::new(stream, leaf.as_ref(), &self.revocations))
     }
 
-    /// Calls `target` at its address, within the time that `options` allow. The lookup of a name has its own time, and a
-    /// long line gets more time for the handshake.
+    /// Connects to `target` within the timeout in `options`. The DNS lookup has its own timeout, and a link with high latency
+    /// gets more time for the handshake.
     ///
     /// # Errors
     /// See [`ConnectError`].
@@ -167,7 +167,7 @@ impl ClientTls {
         securing.await.map_err(|_| ConnectError::Timeout(time_max))?
     }
 
-    /// The number of the node that proves its identity at `address`, if one does.
+    /// Returns the id of the node that authenticates at `address`, if any does.
     pub async fn node_at(&self, address: &str) -> Option<u64> {
         let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let connection = self.dial(&target, &ChannelOptions::default()).await.ok()?;
@@ -186,42 +186,42 @@ impl ClientTls {
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(credentials.certified_key())));
         configuration.alpn_protocols = vec![protocol.to_vec()];
-        // A resumed session would skip the look at both certificates (RFC 8446 section 2.2).
+        // A resumed TLS session would skip the verification of both certificates (RFC 8446 section 2.2).
         configuration.resumption = Resumption::disabled();
         configuration.enable_sni = false;
         Ok(configuration)
     }
 }
 
-/// Where a channel leads.
+/// The address of a channel's server, and the identity that the server must have.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Target {
     /// `host:port`; an IPv6 address in brackets. A name is resolved at each connection.
     pub address: String,
-    /// Who has to answer there.
+    /// The node that must answer at this address.
     pub expected: ExpectedServer,
 }
 
 /// How a channel behaves. The defaults suit a program that talks to its unit's node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChannelOptions {
-    /// For TCP and TLS together, on a short line.
+    /// The timeout for TCP and TLS together, on a link with low latency.
     pub connect_timeout: Duration,
-    /// Silence after which an HTTP/2 ping is sent, also while no request runs: a link that dies without a word is
-    /// noticed within this plus `keep_alive_timeout`, where TCP alone would take minutes.
+    /// An HTTP/2 ping is sent after this much silence, even on an idle connection. A dead link is detected within this time plus
+    /// `keep_alive_timeout`, where TCP alone would take minutes.
     pub keep_alive_interval: Duration,
     /// How long the ping may take.
     pub keep_alive_timeout: Duration,
-    /// Upper bound until the head of an answer arrives, for calls that bring no deadline of their own.
+    /// The timeout for the response headers, for calls without a deadline of their own.
     pub request_timeout: Option<Duration>,
     /// HTTP/2 window of one stream, in bytes.
     pub stream_window_bytes: u32,
     /// HTTP/2 window of the connection, in bytes.
     pub connection_window_bytes: u32,
-    /// How much the system may hold to be sent; `None`: as much as it finds good. A small one keeps what is sent later
-    /// on other connections of a slow link from waiting behind it.
+    /// The size limit of the socket's send buffer; `None` sets no limit. A small buffer keeps other connections on a slow link
+    /// from queueing behind this connection.
     pub send_buffer_bytes: Option<u32>,
-    /// The server hung a moment ago: until then, connecting fails at once.
+    /// Connecting fails at once until this time, because the server hung a moment ago.
     pub shunned_until: Option<Instant>,
 }
 
@@ -243,7 +243,7 @@ impl Default for ChannelOptions {
 /// Why no channel was made. Connecting comes later and fails with [`ConnectError`].
 #[derive(Debug, thiserror::Error)]
 pub enum ChannelError {
-    /// Not `host:port`.
+    /// The address is not `host:port`.
     #[error("{}", Phrase("service-address-not-host-port"))]
     Address,
     /// tonic refused the endpoint.
@@ -257,10 +257,10 @@ pub enum ConnectError {
     /// TCP: refused, unreachable, or the name is unknown.
     #[error("{}", Phrase("client-connect-tcp"))]
     Tcp(#[source] io::Error),
-    /// TLS: the server's certificate was refused (its source says why), or it speaks something else.
+    /// The TLS handshake failed: the server's certificate was refused, or the server speaks another protocol.
     #[error("{}", Phrase("client-connect-clock"))]
     Handshake(#[source] io::Error),
-    /// The server's certificate does not fit this computer's clock.
+    /// The server's certificate is expired or not yet valid by this computer's clock.
     #[error("{}", Phrase("client-connect-clock"))]
     Clock(#[source] ClockFault),
     /// rustls refused the configuration.
@@ -269,7 +269,7 @@ pub enum ConnectError {
     /// TLS worked, but the other side does not speak HTTP/2.
     #[error("{}", Phrase("client-connect-not-http2"))]
     NotHttp2,
-    /// Not done within the time.
+    /// Connecting timed out.
     #[error("{}", text!("client-connect-timeout", value = format!("{_0:?}")))]
     Timeout(Duration),
 }
@@ -285,10 +285,10 @@ pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Re
     channel_by(Arc::new(dial), &target.address, options)
 }
 
-/// Makes each connection of a channel.
+/// A function that opens each connection of a channel.
 pub type Dial = Arc<dyn Fn() -> Later<'static, Result<ClientConnection, ConnectError>> + Send + Sync>;
 
-/// As [`channel`], for a caller that knows more than one way to the node at `address`. `dial` keeps its own time limits.
+/// Like [`channel`], for a caller with several routes to the node at `address`. `dial` must enforce its own timeouts.
 pub fn channel_by(dial: Dial, address: &str, options: &ChannelOptions) -> Result<Channel, ChannelError> {
     let authority: Authority = address.parse().map_err(|_| ChannelError::Address)?;
     if authority.port_u16().is_none() || authority.as_str().contains('@') || authority.host().is_empty() {
@@ -313,7 +313,7 @@ pub fn channel_by(dial: Dial, address: &str, options: &ChannelOptions) -> Result
 /// A connection after its handshake.
 pub type ClientConnection = Guarded<TlsStream<Stream>>;
 
-/// One connection to `target` with nothing of HTTP/2 on it yet, for a tool that speaks that itself.
+/// Opens a TLS connection to `target` without starting HTTP/2, for a tool that speaks HTTP/2 itself.
 ///
 /// # Errors
 /// See [`ConnectError`].

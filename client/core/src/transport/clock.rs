@@ -10,19 +10,19 @@ use std::fmt;
 use std::io;
 use std::time::SystemTime;
 
-/// A certificate and a clock that do not fit; Unix seconds.
+/// A conflict between a certificate's validity period and a clock. All times are Unix seconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ClockFault {
     /// By this computer's clock the other side's certificate is not valid yet.
     NotYet {
-        /// Its first second.
+        /// The start of the certificate's validity period.
         not_before: i64,
         /// This computer's clock.
         now: i64,
     },
     /// By this computer's clock the other side's certificate has expired.
     Over {
-        /// Its last second.
+        /// The end of the certificate's validity period.
         not_after: i64,
         /// This computer's clock.
         now: i64,
@@ -34,7 +34,7 @@ pub enum ClockFault {
     },
 }
 
-/// A time for people.
+/// Formats a Unix time for messages.
 pub(super) fn moment(seconds: i64) -> String {
     format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| format!("Unix second {seconds}"))
 }
@@ -62,9 +62,9 @@ impl fmt::Display for ClockFault {
 impl Error for ClockFault {}
 
 impl ClockFault {
-    /// Whether a clock is why TLS failed.
+    /// Returns the clock fault that caused a TLS error, if there is one.
     pub(crate) fn of(error: &(dyn Error + 'static)) -> Option<Self> {
-        // An `io::Error` hides what it was made of from the chain of sources.
+        // `io::Error` leaves its inner error out of the chain of sources.
         let inner = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
         let tls = inner.map_or_else(|| error.downcast_ref::<TlsError>(), |inner| inner.downcast_ref::<TlsError>())?;
         let seconds = |time: &UnixTime| i64::try_from(time.as_secs()).unwrap_or(i64::MAX);
@@ -89,7 +89,7 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn a_refused_certificate_names_the_clock_and_both_times() {
+    fn certificate_error_reports_the_clock_and_both_times() {
         let at = |seconds| UnixTime::since_unix_epoch(Duration::from_secs(seconds));
         let refused = |error: CertificateError| {
             let error = io::Error::new(io::ErrorKind::InvalidData, TlsError::InvalidCertificate(error));

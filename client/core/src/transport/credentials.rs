@@ -21,16 +21,16 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use zeroize::Zeroizing;
 
-/// Largest PEM file: sixteen roots are below 16 KiB, so a larger one is not ours.
+/// The size limit of a PEM file. Even sixteen roots take less than 16 KiB.
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
-/// A leaf and three intermediates: more is not a chain that we issue.
+/// A chain has at most a leaf and three intermediates.
 const CHAIN_CERTIFICATES_MAX: usize = 4;
 
-/// Old and new roots side by side during a rotation, with room.
+/// The limit leaves ample room for old and new roots during a rotation.
 const ROOTS_MAX: usize = 16;
 
-/// One of the three files.
+/// One of the three PEM files that make up the credentials.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CredentialsFile {
     /// The leaf, and intermediates after it.
@@ -51,10 +51,10 @@ impl fmt::Display for CredentialsFile {
     }
 }
 
-/// Why credentials were not taken.
+/// Why credentials failed to load.
 #[derive(Debug, thiserror::Error)]
 pub enum CredentialsError {
-    /// Missing, unreadable, or no plain file.
+    /// A file is missing, unreadable, or not a regular file.
     #[error("{}", text!("client-credentials-read", file, path))]
     Read {
         /// The role of the file that could not be read.
@@ -65,30 +65,30 @@ pub enum CredentialsError {
         #[source]
         source: io::Error,
     },
-    /// The key's mode lets the group or everybody in.
+    /// The key file's mode gives access to the group or to other users.
     #[error("{}", text!("client-credentials-key-readable-by-others", path, mode = format!("{mode:o}")))]
     KeyReadableByOthers {
         /// The path of the key file.
         path: PathBuf,
-        /// Its permission bits.
+        /// The file's permission bits.
         mode: u32,
     },
-    /// Above the limit for any such file.
+    /// A file exceeds the size limit.
     #[error("{}", text!("client-credentials-too-large", value = _0, file_bytes_max = FILE_BYTES_MAX))]
     TooLarge(CredentialsFile),
-    /// PEM that starts and does not end, is no base64, or has a label that does not belong there.
+    /// A PEM block is unterminated, is not base64, or has the wrong label for this file.
     #[error("{}", text!("client-credentials-damaged", value = _0))]
     Damaged(CredentialsFile),
-    /// No PEM block at all.
+    /// A file has no PEM block.
     #[error("{}", text!("client-credentials-empty", value = _0))]
     Empty(CredentialsFile),
     /// More blocks than allowed: one key, four certificates, sixteen roots.
     #[error("{}", text!("client-credentials-too-many-blocks", value = _0))]
     TooManyBlocks(CredentialsFile),
-    /// A key under a passphrase: the daemon has nobody to ask.
+    /// The key is encrypted, and a daemon cannot ask for its passphrase.
     #[error("{}", Phrase("client-credentials-encrypted-key"))]
     EncryptedKey,
-    /// A key of a kind that the crypto provider does not have.
+    /// The crypto provider does not support the key's type.
     #[error("{}", Phrase("client-credentials-unsupported-key"))]
     UnsupportedKey,
     /// Certificate and key are not a pair; also seen while a renewal replaces one after the other.
@@ -97,34 +97,34 @@ pub enum CredentialsError {
     /// The leaf has no identity.
     #[error("{}", Phrase("client-credentials-leaf"))]
     Leaf(#[source] LeafError),
-    /// Past its life, or the clock of this computer is ahead.
+    /// The certificate has expired, or this computer's clock is ahead.
     #[error(
         "{}", text!("client-credentials-expired", not_after = moment(*not_after), now = moment(*now)))]
     Expired {
-        /// Its last second.
+        /// The end of the validity period, in Unix seconds.
         not_after: i64,
         /// This computer's clock.
         now: i64,
     },
-    /// Before its life, or the clock of this computer is behind.
+    /// The certificate is not valid yet, or this computer's clock is behind.
     #[error(
         "{}", text!("client-credentials-not-yet-valid", not_before = moment(*not_before), now = moment(*now)))]
     NotYetValid {
-        /// Its first second.
+        /// The start of the validity period, in Unix seconds.
         not_before: i64,
         /// This computer's clock.
         now: i64,
     },
-    /// A root that is no certificate of an authority.
+    /// The file of roots holds a certificate that is not a CA certificate.
     #[error("{}", Phrase("client-credentials-not-aroot"))]
     NotARoot,
     /// Every root in the file is outside its validity.
     #[error(
         "{}", text!("client-credentials-roots-expired", now = moment(*now), not_before = moment(*not_before), not_after = moment(*not_after)))]
     RootsExpired {
-        /// First second of the last root in the file.
+        /// The start of the validity period of the last root in the file.
         not_before: i64,
-        /// Its last second.
+        /// The end of the validity period of the last root in the file.
         not_after: i64,
         /// This computer's clock.
         now: i64,
@@ -134,7 +134,7 @@ pub enum CredentialsError {
     NotSignedByRoots(#[source] rustls::Error),
 }
 
-/// Where the three files are.
+/// The paths of the certificate, the key and the trusted roots.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CredentialsPaths {
     /// PEM: the leaf first, then intermediates, at most four.
@@ -180,8 +180,8 @@ impl Credentials {
         Self::from_pem(&certificate, &key, &roots, now)
     }
 
-    /// As [`Self::load`], as of the later of `clock` and a time that a majority once `confirmed`. Also returns the time that
-    /// counted, and `confirmed` unless it lies after the end of the credentials: the clocks were ahead then.
+    /// Like [`Self::load`], as of the later of `clock` and the last time that a majority `confirmed`. Also returns the time used,
+    /// and `confirmed`. If only `clock` makes the credentials load, `confirmed` came from fast clocks and is dropped.
     pub fn load_after(
         confirmed: Option<SystemTime>,
         paths: &CredentialsPaths,
@@ -196,7 +196,7 @@ impl Credentials {
         }
     }
 
-    /// Checks three PEM texts as of `now`. Total: any bytes give credentials or an error.
+    /// Checks three PEM texts as of `now`. Never panics, whatever the bytes.
     pub fn from_pem(certificate: &[u8], key: &[u8], roots: &[u8], now: SystemTime) -> Result<Self, CredentialsError> {
         let seconds = unix_seconds(now);
         let chain = certificates(CredentialsFile::Certificate, certificate, CHAIN_CERTIFICATES_MAX)?;
@@ -220,7 +220,7 @@ impl Credentials {
         Ok(Self { leaf, certified: Arc::new(certified), roots, root_certificates, roots_digest })
     }
 
-    /// The self-signed certificate of an invitation. It trusts no root.
+    /// Builds credentials from the self-signed certificate of an invitation. They trust no root.
     pub(crate) fn invited(certificate: CertificateDer<'static>, key: PrivateKeyDer<'static>) -> Option<Self> {
         let leaf = Leaf::from_der(&certificate).ok()?;
         let certified = Arc::new(CertifiedKey::from_der(vec![certificate], key, &provider()).ok()?);
@@ -234,7 +234,7 @@ impl Credentials {
         Ok(Self { roots, root_certificates, ..self })
     }
 
-    /// What the leaf says.
+    /// Returns the parsed fields of the leaf certificate.
     pub fn leaf(&self) -> &Leaf {
         &self.leaf
     }
@@ -249,7 +249,7 @@ impl Credentials {
         Arc::clone(&self.roots)
     }
 
-    /// The same roots as certificates, in file order.
+    /// Returns the trusted roots as certificates, in file order.
     pub fn root_certificates(&self) -> &[CertificateDer<'static>] {
         &self.root_certificates
     }
@@ -299,7 +299,7 @@ fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, Creden
         return Err(failed(io::Error::other(Phrase("server-server-locked").local())));
     }
     let opened = File::open(path).map_err(failed)?;
-    // Of the open file and not of the path, so that the mode is that of the bytes which are read.
+    // Reads the metadata from the open file, not from the path, so that the mode belongs to the bytes that are read.
     let metadata = opened.metadata().map_err(failed)?;
     if !metadata.is_file() {
         return Err(failed(io::Error::new(io::ErrorKind::InvalidInput, Phrase("cli-not-plain-file").local())));
@@ -308,7 +308,7 @@ fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, Creden
     if file == CredentialsFile::Key && mode & 0o077 != 0 {
         return Err(CredentialsError::KeyReadableByOthers { path: path.to_owned(), mode });
     }
-    // The whole room at once: a buffer that grows would leave unwiped copies of the key behind.
+    // Allocates the full capacity at once, because a growing buffer would leave unwiped copies of the key behind.
     let room = usize::try_from(FILE_BYTES_MAX).unwrap_or(usize::MAX).saturating_add(1);
     let mut bytes = Zeroizing::new(Vec::with_capacity(room));
     opened.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes).map_err(failed)?;
@@ -348,7 +348,7 @@ fn blocks(file: CredentialsFile, bytes: &[u8], allowed: fn(&[u8]) -> bool) -> Re
     if found.is_empty() && labels == 0 {
         return Err(CredentialsError::Empty(file));
     }
-    // A block that began inside another was swallowed by it.
+    // The counts differ if a block begins inside another block, because the PEM reader then swallows it.
     if found.len() == labels { Ok(found) } else { Err(CredentialsError::Damaged(file)) }
 }
 

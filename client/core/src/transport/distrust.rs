@@ -16,12 +16,12 @@ pub enum Distrust {
     NodeExpired,
     /// The two computers disagree about the date.
     Clock,
-    /// The node belongs to another network, or has another root.
+    /// The node belongs to another cluster, or has another root.
     OtherNetwork,
 }
 
 impl Distrust {
-    /// Of our own files.
+    /// Classifies an error from loading this client's own credentials.
     #[must_use]
     pub fn of_credentials(error: &CredentialsError) -> Option<Self> {
         match error {
@@ -32,7 +32,7 @@ impl Distrust {
         }
     }
 
-    /// Makes a bare connection. In TLS 1.3 a node's refusal arrives after the handshake, where HTTP/2 turns it into a closed stream.
+    /// Probes with a bare TLS connection. In TLS 1.3 a node's refusal follows the handshake, and HTTP/2 would hide its reason.
     pub(crate) async fn find(tls: &ClientTls, address: &str, patience: Duration) -> Option<Self> {
         let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let error = match connect(tls, &target, patience).await {
@@ -44,7 +44,7 @@ impl Distrust {
         };
         match error.get_ref()?.downcast_ref()? {
             TlsError::AlertReceived(Alert::CertificateRevoked) => Some(Self::Revoked),
-            // It is valid by our clock, or it would not have loaded.
+            // Our certificate is valid by our clock, or it would not have loaded.
             TlsError::AlertReceived(Alert::CertificateExpired) => Some(Self::Clock),
             TlsError::AlertReceived(Alert::UnknownCA | Alert::CertificateUnknown)
             | TlsError::InvalidCertificate(

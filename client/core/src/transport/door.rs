@@ -1,4 +1,4 @@
-//! The certificate of the door. It comes from a public authority, so it has a DNS name and none of our identities.
+//! The gateway's certificate. It comes from a public CA, so it has a DNS name and no Plantão identity.
 
 use super::{Network, provider};
 use plantao_message::Phrase;
@@ -13,18 +13,18 @@ use std::io;
 use std::sync::Arc;
 use tokio_rustls::TlsConnector;
 
-/// A chain and its key, which were checked against each other and against the door's name.
+/// A certificate chain and its key, checked against each other and against the gateway's name.
 #[derive(Clone, Debug)]
 pub struct DoorKey {
-    /// The door's name.
+    /// The gateway's DNS name.
     pub name: String,
-    /// What a server shows.
+    /// The chain and the key, in the form that a rustls server needs.
     pub certified: Arc<CertifiedKey>,
-    /// The first and the last second of the certificate, in Unix time.
+    /// The start and the end of the certificate's validity period, in Unix seconds.
     pub validity: (i64, i64),
 }
 
-/// Why a certificate cannot serve the door.
+/// Why a certificate cannot be used for the gateway.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DoorKeyError {
     /// The chain is empty or damaged.
@@ -33,13 +33,13 @@ pub enum DoorKeyError {
     /// The key is damaged, encrypted, or that of another certificate.
     #[error("{}", Phrase("client-door-key-key"))]
     Key,
-    /// The certificate does not cover the door's name.
+    /// The certificate does not cover the gateway's name.
     #[error("{}", Phrase("service-certificate-for-another-name"))]
     Name,
 }
 
 impl DoorKey {
-    /// Reads and checks both.
+    /// Parses a chain and its key, and checks them against each other and against `name`.
     ///
     /// # Errors
     /// See [`DoorKeyError`].
@@ -57,16 +57,16 @@ impl DoorKey {
         Ok(Self { name: name.to_owned(), certified, validity })
     }
 
-    /// The door's own certificate, in DER.
+    /// Returns the gateway's leaf certificate, in DER.
     pub fn leaf(&self) -> &[u8] {
         self.certified.cert.first().map_or(&[], AsRef::as_ref)
     }
 }
 
-/// The certificate, in DER, whose key the server at `name:port` holds. No authority is asked: the caller knows the right one.
+/// Fetches the certificate, in DER, whose key the server at `name:port` holds. No CA is checked, so the caller must compare it.
 ///
 /// # Errors
-/// Nobody completes a handshake there.
+/// No server completes a TLS handshake at that address.
 pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
     let config = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
@@ -93,7 +93,7 @@ pub fn certificate_fits(der: &[u8], host: &str, now: i64) -> bool {
         && x509_parser::parse_x509_certificate(der).is_ok_and(|(_, leaf)| now <= leaf.validity().not_after.timestamp())
 }
 
-/// Only for [`certificate_at`], which sends nothing over the connection.
+/// Accepts any certificate whose key the server holds. Only for [`certificate_at`], which sends no data.
 #[derive(Debug)]
 struct AnyHolderOfItsKey;
 

@@ -16,9 +16,9 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// What is gathered at most: a record of TLS. Larger writes pass by, uncopied.
+/// The buffer holds at most one TLS record. Larger writes bypass the buffer without a copy.
 const BYTES_MAX: usize = 16 * 1024;
-/// How often in a row a flush is put off: head, body, end, and one more.
+/// A flush is deferred at most this many times in a row: for the headers, the body, the end, and once more.
 const PUT_OFF_MAX: u32 = 4;
 
 /// Wraps a stream and combines its small writes into few large ones.
@@ -38,7 +38,7 @@ impl<S> fmt::Debug for Gathered<S> {
 }
 
 impl<S> Gathered<S> {
-    /// Around a connection on which nothing was sent yet.
+    /// Wraps a connection on which nothing was sent yet.
     pub fn new(stream: S) -> Self {
         Self { stream, waiting: BytesMut::new(), is_fresh: false, put_off: 0, is_heard: false }
     }
@@ -56,7 +56,7 @@ impl<S: AsyncWrite + Unpin> Gathered<S> {
         Poll::Ready(Ok(()))
     }
 
-    /// Takes so many bytes, or `None`: they pass by.
+    /// Buffers the write and returns its length, or returns `None` if the write must bypass the buffer.
     fn gather(&mut self, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> Poll<io::Result<Option<usize>>> {
         let bytes = bufs.iter().map(|buf| buf.len()).sum::<usize>();
         if !self.is_heard || self.waiting.len() + bytes > BYTES_MAX {
@@ -126,7 +126,7 @@ mod tests {
     use std::task::Waker;
     use tokio::io::AsyncWriteExt;
 
-    /// Keeps each write by itself, and has one byte to read.
+    /// A mock stream that records each write separately, and has one byte to read.
     #[derive(Default)]
     struct Line {
         writes: Vec<Vec<u8>>,
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn head_body_and_end_leave_together_once_nothing_more_comes() {
+    fn headers_body_and_end_are_sent_in_one_write() {
         let mut line = heard();
         for part in [&b"head"[..], b"body", b"end"] {
             write(&mut line, part);
@@ -186,7 +186,7 @@ mod tests {
         assert!(line.stream.is_flushed);
     }
 
-    // A task that always has more to say must not keep the other end waiting.
+    // A task that keeps writing must not keep the peer waiting.
     #[test]
     fn a_flush_is_not_put_off_for_ever() {
         let mut line = heard();
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nothing_waits_before_the_other_end_was_heard_or_after_the_end() {
+    async fn nothing_is_buffered_before_the_first_read_or_after_shutdown() {
         let mut line = Gathered::new(Line::default());
         write(&mut line, b"preface");
         assert_eq!(line.stream.writes, [b"preface"]);

@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// Wraps a stream, and fails once the peer's certificate is revoked.
 pub struct Guarded<S> {
     pub(super) stream: S,
-    /// Polled with each read, of which HTTP/2 always has one waiting: so the end wakes the connection's own task.
+    /// Completes on revocation. Each read polls it, and HTTP/2 always has a read pending, so it wakes the connection's task.
     revoked: Pin<Box<dyn Future<Output = ()> + Send>>,
     over: bool,
 }
@@ -27,7 +27,7 @@ impl<S> fmt::Debug for Guarded<S> {
 }
 
 impl<S> Guarded<S> {
-    /// Guards a connection whose other end showed `leaf`.
+    /// Guards a connection whose peer presented the certificate `leaf`.
     pub fn new(stream: S, leaf: Option<&CertificateDer<'_>>, revocations: &Revocations) -> Self {
         let revoked = Box::pin(revocations.clone().revoked(leaf.and_then(CertificateId::of)));
         Self { stream, revoked, over: false }

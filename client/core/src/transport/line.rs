@@ -1,13 +1,13 @@
 //! Keeps the queue in a router short, so that an image does not delay the heartbeats of other connections.
 //!
-//! TCP sends until the router drops a packet, and the router of a slow line may hold seconds of data before it does.
-//! A connection cannot have more bytes under way than its send buffer holds, so each connection sizes that buffer itself:
+//! TCP sends until the router drops a packet, and the router of a slow link may queue seconds of data before it does. A
+//! connection cannot have more bytes in flight than its send buffer holds, so each connection sizes that buffer itself:
 //!
 //! ```text
 //! buffer = the rate at which a full buffer drains × (2.5 × the round trip of the TLS handshake + 30 ms, or 100 ms)
 //! ```
-//! While the line has room, bytes come back sooner than that, and the buffer grows. Once a queue forms, they come back
-//! later, and it shrinks. Several connections on one line settle at the same delay as one does.
+//! While the link has spare capacity, bytes are acknowledged sooner than that, and the buffer grows. Once a queue forms, they are
+//! acknowledged later, and it shrinks. Several connections on one link settle at the same delay as one does.
 //!
 //! The delay may also come from another program, or from a radio link. Shrinking then helps no heartbeat and starves the
 //! upload. So a connection whose buffer stays at its minimum competes for a while, as any other does.
@@ -20,26 +20,26 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite, Interest, ReadBuf};
 use tokio::net::TcpStream;
 
-/// What a connection may add to a long round trip.
+/// The queueing delay that a connection may add to a long round trip.
 const QUEUE_TIME: Duration = Duration::from_millis(30);
-/// What it may make of a short one. A heartbeat must be answered within 187 ms.
+/// The target delay on a link with a short round trip. A heartbeat must be answered within 187 ms.
 const DELAY_MIN: Duration = Duration::from_millis(100);
-/// About a quarter of a second of a line of 1 Mbit/s, which is too short to start an election.
+/// The initial buffer size. It drains in about a quarter of a second at 1 Mbit/s, which is too short to start an election.
 const BYTES_FIRST: u32 = 32 << 10;
-/// The least that Linux allows: about two packets.
+/// The smallest send buffer that Linux allows: about two packets.
 const BYTES_MIN: u32 = 4_608;
-/// The most that Linux gives a socket by itself.
+/// The largest send buffer that Linux's autotuning gives a socket.
 const BYTES_MAX: u32 = 4 << 20;
 /// One measurement changes the buffer by this factor at most.
 const STEP_MAX: u32 = 4;
-/// How long a buffer stays at its minimum. A queue of this connection's own has drained by then.
+/// A buffer stays at its minimum for this long before it competes. Any queue that this connection caused has drained by then.
 const YIELD_FOR: Duration = Duration::from_secs(2);
 /// How long a connection competes, before it tests whether that is still needed.
 const COMPETE_FOR: Duration = Duration::from_secs(30);
-/// Its buffer meanwhile.
+/// The buffer size while a connection competes.
 const BYTES_COMPETING: u32 = 512 << 10;
 
-/// A TCP connection that leaves the computer.
+/// A TCP connection to another computer, with an adaptive send buffer.
 pub struct Line {
     tcp: TcpStream,
     buffer: SendBuffer,
@@ -57,7 +57,7 @@ impl Line {
         &self.tcp
     }
 
-    /// Linux doubles the size that it is given. If it refuses, the connection works with the buffer that it has.
+    /// Linux doubles the requested size. If the call fails, the connection keeps its current buffer.
     fn resize(&self, bytes: u32) {
         let _ = SockRef::from(&self.tcp).set_send_buffer_size(bytes as usize / 2);
     }
@@ -135,10 +135,10 @@ struct SendBuffer {
     bytes: u32,
     bytes_max: u32,
     first_write: Option<Instant>,
-    /// From the first write to the next read. In a TLS handshake that is one round trip at either end.
+    /// The time from the first write to the next read. In a TLS handshake that is one round trip at either end.
     round_trip: Option<Duration>,
     mode: Mode,
-    /// `None` after a change of size, because the next refill then says nothing about the line.
+    /// `None` after a change of size, because the next refill then says nothing about the link's rate.
     refill: Option<Refill>,
     drained_bytes: u64,
     drained_time: Duration,
@@ -146,15 +146,15 @@ struct SendBuffer {
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// The buffer follows the rate.
+    /// The buffer size follows the measured rate.
     Following,
     /// The buffer can shrink no further.
     AtMinimum { since: Instant },
-    /// The delay is not this connection's own.
+    /// Other traffic causes the delay, so the connection uses a large buffer for a while.
     Competing { until: Instant },
 }
 
-/// From one moment at which the buffer is full to the next. What is written meanwhile equals what the line has delivered.
+/// The interval between two moments at which the buffer is full. The bytes written in it equal the bytes delivered.
 struct Refill {
     full_at: Instant,
     first_write: Option<Instant>,
@@ -190,18 +190,18 @@ impl SendBuffer {
     fn note_full(&mut self, now: Instant) -> Option<u32> {
         if let Some(refill) = &self.refill {
             let (waited, took) = (refill.first_write? - refill.full_at, now - refill.full_at);
-            // A writer that mostly had nothing to send has measured itself, not the line.
+            // If the writer was mostly idle, the interval measures the writer and not the link.
             if waited * 2 >= took {
                 self.drained_bytes += refill.bytes;
                 self.drained_time += took;
             }
         }
         self.refill = Some(Refill { full_at: now, first_write: None, bytes: 0 });
-        // Not 1 ×, because the system counts its bookkeeping into the buffer, which on a slow line takes almost half.
+        // The factor is above 1, because Linux counts its bookkeeping into the buffer, which takes almost half on a slow link.
         let delay = (self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME).max(DELAY_MIN);
         let rate = (u128::from(self.drained_bytes) * 1_000_000).checked_div(self.drained_time.as_micros())?;
         let wanted = u32::try_from(rate * delay.as_millis() / 1_000).unwrap_or(u32::MAX);
-        // A line with much room shows it sooner, and a new connection should not start slowly.
+        // Spare capacity shows sooner, so measure for less time. A new connection should not start slowly.
         let time_needed = if wanted > self.bytes * 3 / 2 { delay / 2 } else { delay };
         (self.drained_time >= time_needed).then(|| self.decide(wanted, now))
     }
@@ -231,8 +231,8 @@ mod tests {
 
     const ROUND_TRIP: Duration = Duration::from_millis(20);
 
-    /// Sends for `seconds` over a line of `rate` bytes a second, behind a queue of `foreign` that other programs keep.
-    /// Returns the bytes that arrived.
+    /// Simulates sending for `seconds` over a link of `rate` bytes a second, where other programs cause a queueing delay of
+    /// `foreign`. Returns the bytes that arrived.
     fn send(buffer: &mut SendBuffer, now: &mut Instant, seconds: u64, rate: u64, foreign: Duration) -> u64 {
         let (end, mut arrived) = (*now + Duration::from_secs(seconds), 0);
         while *now < end {
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_of_any_speed_is_used_fully_and_its_queue_stays_short() {
+    fn link_of_any_speed_is_used_fully_and_its_queue_stays_short() {
         let (mut buffer, mut now) = connected();
         for rate in [250_000, 25_000_000, 70_000, 6_000_000] {
             send(&mut buffer, &mut now, 40, rate, Duration::ZERO);
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_queue_of_another_program_starves_no_upload_and_is_forgotten() {
+    fn competing_traffic_does_not_starve_an_upload_and_has_no_lasting_effect() {
         for foreign_ms in [50, 100, 200, 500] {
             let (mut buffer, mut now) = connected();
             let arrived = send(&mut buffer, &mut now, 100, 1_000_000, Duration::from_millis(foreign_ms));
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pause_of_the_writer_does_not_count_as_a_slow_line() {
+    fn writer_pause_does_not_count_as_a_slow_link() {
         let (mut buffer, mut now) = connected();
         send(&mut buffer, &mut now, 10, 6_000_000, Duration::ZERO);
         let before = buffer.bytes;

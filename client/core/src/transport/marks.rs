@@ -1,4 +1,4 @@
-//! What a certificate says beyond its identity. It stands in the subject's `description`, where `openssl x509` shows it:
+//! A certificate's properties beyond its identity. They are in the subject's `description`, where `openssl x509` shows them:
 //!
 //! ```text
 //! plantao leased names=reception,clinician
@@ -13,14 +13,14 @@ pub(crate) const DESCRIPTION: [u64; 4] = [2, 5, 4, 13];
 /// Properties that the authority gave a certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Marks {
-    /// It lasts as long as its root, and nodes accept it only while a replicated row says so.
+    /// A leased certificate lasts as long as its root, and nodes accept it only while the replicated state admits it.
     pub leased: bool,
     /// The roles of the people in whose name this program may act.
     pub may_name: Vec<Kind>,
 }
 
 impl Marks {
-    /// Ignores unknown words, and the descriptions of other authorities.
+    /// Parses the marks in a subject's description. Ignores unknown words, and descriptions written by other CAs.
     pub(crate) fn parse(text: &str) -> Self {
         let words = || text.strip_prefix("plantao ").unwrap_or_default().split(' ');
         let roles = words().filter_map(|word| word.strip_prefix("names=")).flat_map(|roles| roles.split(','));
@@ -31,7 +31,7 @@ impl Marks {
     }
 }
 
-/// Empty without marks.
+/// Formats the marks for a subject's description. The text is empty if there are no marks.
 impl fmt::Display for Marks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self != Self::default() {

@@ -61,28 +61,28 @@ use std::time::{SystemTime, UNIX_EPOCH};
 /// `max_decoding_message_size` and `max_encoding_message_size`.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 
-/// Largest header list of a request or an answer.
+/// The size limit for the header list of a request or a response.
 pub const HEADER_BYTES_MAX: u32 = 16 << 10;
 
-/// Largest HTTP/2 frame that is taken. With its head of nine bytes it fills four records of TLS, which is what rustls
-/// buffers: the default of 16 KiB makes a second record of nine bytes for each frame, and a system call.
+/// The largest accepted HTTP/2 frame. With its 9-byte header it fills the four TLS records that rustls buffers. The default of 16
+/// KiB would cost each frame a second record of nine bytes, and a system call.
 pub const FRAME_BYTES_MAX: u32 = (64 << 10) - 9;
 
-/// The protocol both ends must agree on: anything else is not us.
+/// The ALPN protocol that both ends must negotiate.
 pub const ALPN_H2: &[u8] = b"h2";
 
-/// Which versions of TLS are spoken.
+/// The allowed TLS versions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum TlsVersions {
     /// TLS 1.3, the default.
     #[default]
     Only13,
-    /// Also TLS 1.2, for a middlebox that cannot be replaced; has to be asked for.
+    /// TLS 1.2 and 1.3. This is an opt-in for a middlebox that cannot be replaced.
     From12,
 }
 
 impl TlsVersions {
-    /// As rustls takes them.
+    /// Returns the versions in the form that rustls needs.
     pub fn as_rustls(self) -> &'static [&'static SupportedProtocolVersion] {
         static ONLY_13: [&SupportedProtocolVersion; 1] = [&rustls::version::TLS13];
         static FROM_12: [&SupportedProtocolVersion; 2] = [&rustls::version::TLS13, &rustls::version::TLS12];

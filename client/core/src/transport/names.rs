@@ -1,4 +1,4 @@
-//! Looks names up apart from the attempts to connect, and remembers the last address of each name that worked.
+//! Resolves host names separately from connection attempts, and remembers the last working address of each name.
 //!
 //! ```text
 //! addresses(name) ─► a lookup on a thread of its own ─► in time: its answer, then the last good address
@@ -19,31 +19,31 @@ use tokio::time::timeout;
 const KNOWN_WAIT: Duration = Duration::from_millis(200);
 /// The C library gives up on three name servers after this time.
 const LOOKUP_TIME_MAX: Duration = Duration::from_secs(30);
-/// Far above the members of any network. Further names displace others.
+/// The cache size, far above the number of members of any cluster. Further names evict other entries.
 const NAMES_MAX: usize = 256;
 const ADDRESSES_MAX: usize = 16;
 
 static NAMES: Mutex<BTreeMap<String, Name>> = Mutex::new(BTreeMap::new());
 
-/// How the last lookup of a name went.
+/// The result of the last DNS lookup of a name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Lookup {
-    /// It gave an address after this time.
+    /// The lookup returned an address after this time.
     Answered(Duration),
-    /// It gave no address.
+    /// The lookup returned no address.
     Failed,
-    /// It has had no answer for this long.
+    /// The lookup has been waiting for this long.
     Waiting(Duration),
 }
 
 #[derive(Default)]
 struct Name {
-    /// The last answer that had an address.
+    /// The addresses from the last successful lookup.
     found: Vec<SocketAddr>,
     /// The last address that accepted a connection.
     good: Option<SocketAddr>,
     last: Option<Lookup>,
-    /// When the lookup that is under way began. The channel closes when it ends.
+    /// The start time of the running lookup, and a channel that closes when the lookup ends.
     under_way: Option<(Instant, watch::Receiver<()>)>,
 }
 
@@ -78,12 +78,12 @@ pub fn has_failed(address: &str) -> bool {
     names().get(address).is_some_and(|name| name.last == Some(Lookup::Failed))
 }
 
-/// The last good address of each name, for a program that keeps them over a restart.
+/// Returns the last working address of each name, so that a program can save them across a restart.
 pub fn good_addresses() -> BTreeMap<String, SocketAddr> {
     names().iter().filter_map(|(address, name)| Some((address.clone(), name.good?))).collect()
 }
 
-/// `good` has accepted a connection for `host:port`, now or before a restart.
+/// Records that `good` has accepted a connection for `host:port`, now or before a restart.
 pub fn note_good(address: &str, good: SocketAddr) {
     if address.parse::<SocketAddr>().is_err() {
         entry(&mut names(), address).good = Some(good);
@@ -102,7 +102,7 @@ fn known(address: &str) -> Vec<SocketAddr> {
     found.iter().copied().chain(good.filter(|good| !found.contains(good))).collect()
 }
 
-/// Begins a lookup unless one is under way. It runs on a plain thread, because a runtime would wait for it when it ends.
+/// Starts a lookup unless one is running. It uses a plain thread, because a Tokio runtime would wait for it at shutdown.
 fn look_up(address: &str, resolve: Resolve) -> watch::Receiver<()> {
     let mut table = names();
     let name = entry(&mut table, address);
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_late_answer_serves_the_next_attempt_and_the_last_good_address_serves_meanwhile() {
+    async fn slow_lookup_serves_the_next_attempt_and_last_good_address_is_used_meanwhile() {
         static ANSWER: Barrier = Barrier::new(2);
         let slow: Resolve = |_| {
             ANSWER.wait();

@@ -1,4 +1,4 @@
-//! Tries several ways to one goal without waiting for each to time out, as RFC 8305 does for the addresses of a name.
+//! Races staggered attempts, without waiting for each to time out, as RFC 8305 does for the addresses of a name.
 
 use super::wire::Later;
 use futures_util::StreamExt as _;
@@ -6,7 +6,7 @@ use futures_util::stream::FuturesUnordered;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The first success among `attempts`. Each begins `head_start` after the one before it, or as soon as one fails.
+/// Returns the first success among `attempts`. Each starts `head_start` after the previous attempt, or as soon as one fails.
 ///
 /// # Errors
 /// All failed. The error is that of the first attempt, which is the preferred one; `None` if there was no attempt.
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
     use tokio::time::Instant;
 
-    /// Attempts that take so many milliseconds and then succeed or fail; gives the outcome and when it came.
+    /// Races attempts, each given as its duration in milliseconds and whether it succeeds. Returns the outcome and its time.
     async fn run(attempts: &[(u64, bool)]) -> (Result<usize, Option<usize>>, u128) {
         let attempt = |(rank, &(ms, succeeds)): (usize, &(u64, bool))| -> Later<'static, _> {
             Box::pin(async move {

@@ -23,54 +23,54 @@ use x509_parser::oid_registry::{
 };
 use x509_parser::prelude::{CertificateRevocationList, FromDer};
 
-/// Largest file of lists: twenty thousand entries, far more than certificates live at once, are below it.
+/// The size limit of a revocation file. It fits twenty thousand entries, far more than the certificates valid at one time.
 pub const REVOCATION_BYTES_MAX: usize = 2 << 20;
 
-/// Lists in one file: as many as roots.
+/// A file has at most one list for each root.
 const LISTS_MAX: usize = 16;
 
-/// Why a file of revocation lists was not taken.
+/// Why a file of revocation lists was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RevocationError {
-    /// Above [`REVOCATION_BYTES_MAX`].
+    /// The file is larger than [`REVOCATION_BYTES_MAX`].
     #[error("{}", text!("client-revocation-too-large", revocation_bytes_max = REVOCATION_BYTES_MAX))]
     TooLarge,
-    /// No PEM, no X.509 revocation list, something else beside it, or more than sixteen lists.
+    /// The file is not PEM, holds anything other than X.509 revocation lists, or has more than sixteen lists.
     #[error("{}", Phrase("client-revocation-damaged"))]
     Damaged,
-    /// It only changes another list, or is about some certificates only: without the rest it would bring revoked ones back.
+    /// A list is a delta, or covers only some certificates. Used alone, it would make revoked certificates valid again.
     #[error("{}", Phrase("client-revocation-partial"))]
     Partial,
-    /// It has no number or no end, which every list of an authority has.
+    /// A list lacks its CRL number or its next update time.
     #[error("{}", Phrase("client-revocation-incomplete"))]
     Incomplete,
-    /// Nobody whom we trust made it.
+    /// No list in the file comes from a trusted root.
     #[error("{}", Phrase("client-revocation-foreign"))]
     Foreign,
-    /// It names a root that is trusted, and is not signed by it.
+    /// A list names a trusted root as its issuer, but that root did not sign it.
     #[error("{}", Phrase("client-revocation-signature"))]
     Signature,
-    /// Of the future, or the clock of this machine is behind.
+    /// A list is not valid yet, or this computer's clock is behind.
     #[error("{}", text!("client-revocation-not-yet-valid", this_update))]
     NotYetValid {
-        /// Its first second.
+        /// The start of the list's validity, in Unix seconds.
         this_update: i64,
     },
 
-    /// An older list would bring revoked certificates back.
+    /// A list is not newer than the list in use. An older list would make revoked certificates valid again.
     #[error("{}", text!("client-revocation-not-newer", found, in_use))]
     NotNewer {
-        /// Number of the one that is offered.
+        /// The CRL number of the offered list.
         found: u64,
-        /// Number of the one in use.
+        /// The CRL number of the list in use.
         in_use: u64,
     },
-    /// A root that has a list here has none in the new file.
+    /// The new file lacks a list for a root that currently has a list.
     #[error("{}", Phrase("client-revocation-lacking"))]
     Lacking,
 }
 
-/// One certificate among those of its issuer.
+/// Identifies a certificate by its issuer and serial number.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct CertificateId {
     issuer: [u8; 32],
@@ -78,7 +78,7 @@ pub struct CertificateId {
 }
 
 impl CertificateId {
-    /// Of a certificate in DER; `None` when it is none.
+    /// Parses the id from a certificate in DER. Returns `None` if the certificate is malformed.
     pub fn of(certificate: &CertificateDer<'_>) -> Option<Self> {
         let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
         Some(Self { issuer: name(parsed.issuer().as_raw()), serial: parsed.tbs_certificate.serial.to_bytes_be() })
@@ -94,7 +94,7 @@ impl CertificateId {
     }
 }
 
-/// Names are compared as bytes: our roots write theirs and those of what they sign alike.
+/// Hashes an issuer name. Comparing bytes suffices, because our roots encode their name identically in all that they sign.
 fn name(raw: &[u8]) -> [u8; 32] {
     Sha256::digest(raw).into()
 }
@@ -103,7 +103,7 @@ fn name(raw: &[u8]) -> [u8; 32] {
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct RevocationList {
     revoked: BTreeSet<CertificateId>,
-    /// By issuer.
+    /// The CRL number of each issuer's list.
     numbers: BTreeMap<[u8; 32], u64>,
     this_update: i64,
     next_update: i64,
@@ -119,13 +119,13 @@ impl fmt::Debug for RevocationList {
 }
 
 impl RevocationList {
-    /// Reads a file of lists under `roots`. Lists of other roots in it are passed over, as long as one is of a root that
-    /// is trusted here. A list past its end is read too: see [`Self::check_time`]. Total: any bytes give a list or an error.
+    /// Parses a file of lists and verifies it against `roots`. Lists of other roots are skipped, but at least one list must come
+    /// from a trusted root. An overdue list is accepted: see [`Self::check_time`]. Never panics, whatever the bytes.
     pub fn from_pem(bytes: &[u8], roots: &[CertificateDer<'_>]) -> Result<Self, RevocationError> {
         if bytes.len() > REVOCATION_BYTES_MAX {
             return Err(RevocationError::TooLarge);
         }
-        // The PEM reader passes over blocks that it does not know; here each has to be a list.
+        // The PEM reader skips unknown blocks, so count the blocks to check that each is a revocation list.
         let begun = bytes.split(|byte| *byte == b'\n').filter(|line| line.starts_with(b"-----BEGIN ")).count();
         let lists: Vec<CertificateRevocationListDer<'_>> = CertificateRevocationListDer::pem_slice_iter(bytes)
             .collect::<Result<_, _>>()
@@ -184,7 +184,7 @@ impl RevocationList {
         Ok(())
     }
 
-    /// Refuses a list from the future. A list never ends: its number protects against an older one.
+    /// Refuses a list that is not valid yet. A list never expires, because its CRL number protects against older lists.
     pub fn check_time(&self, now: i64) -> Result<(), RevocationError> {
         if now < self.this_update {
             return Err(RevocationError::NotYetValid { this_update: self.this_update });
@@ -192,7 +192,7 @@ impl RevocationList {
         Ok(())
     }
 
-    /// Whether it may take the place of `old` where `roots` are trusted: no list that is in use may go back or vanish.
+    /// Checks that this file may replace `old`: no list of a root in `roots` may get older or disappear.
     ///
     /// # Errors
     /// [`RevocationError::NotNewer`] and [`RevocationError::Lacking`].
@@ -213,27 +213,27 @@ impl RevocationList {
         Ok(())
     }
 
-    /// Whether it names the certificate.
+    /// Whether the list revokes this certificate.
     pub fn has(&self, certificate: &CertificateId) -> bool {
         self.revoked.contains(certificate)
     }
 
-    /// How many certificates it names.
+    /// Returns the number of revoked certificates.
     pub fn len(&self) -> usize {
         self.revoked.len()
     }
 
-    /// Whether it names none.
+    /// Whether the list revokes no certificate.
     pub fn is_empty(&self) -> bool {
         self.revoked.is_empty()
     }
 
-    /// The highest number of its lists; 0 when there is none.
+    /// Returns the highest CRL number in the file, or 0 if there is no list.
     pub fn number(&self) -> u64 {
         self.numbers.values().copied().max().unwrap_or(0)
     }
 
-    /// Last second before a newer one should be here, Unix time.
+    /// Returns the time by which a newer list is due, in Unix seconds.
     pub fn next_update(&self) -> i64 {
         self.next_update
     }
@@ -259,7 +259,7 @@ pub struct Revocations(Arc<watch::Sender<Refused>>);
 #[derive(Default)]
 struct Refused {
     list: Arc<RevocationList>,
-    /// Serial numbers that the network's rows have ended.
+    /// The serial numbers that are revoked in the cluster's replicated state.
     ended: BTreeSet<String>,
 }
 
@@ -282,12 +282,12 @@ impl fmt::Debug for Revocations {
 }
 
 impl Revocations {
-    /// The list of now; an empty one when there is none.
+    /// Returns the current revocation list, which is empty if none was loaded.
     pub fn current(&self) -> Arc<RevocationList> {
         Arc::clone(&self.0.borrow().list)
     }
 
-    /// From now on `list` holds: for the next handshake, and at once for connections that are open.
+    /// Installs `list`. It applies to the next handshake, and at once to open connections.
     pub fn replace(&self, list: Arc<RevocationList>) {
         self.0.send_modify(|refused| refused.list = list);
     }
@@ -297,18 +297,17 @@ impl Revocations {
         self.0.send_if_modified(|refused| std::mem::replace(&mut refused.ended, ended) != refused.ended);
     }
 
-    /// Whether the certificate is taken back. What cannot be parsed is not known to any list; the check of its chain
-    /// refuses it anyway.
+    /// Whether the certificate is revoked. A malformed certificate is not on any list, but chain verification refuses it.
     pub fn refuses(&self, certificate: &CertificateDer<'_>) -> bool {
         CertificateId::of(certificate).is_some_and(|id| self.0.borrow().has(&id))
     }
 
-    /// Ends when the certificate is taken back; never, if it is not.
+    /// Completes when the certificate is revoked, and otherwise waits for ever.
     pub async fn revoked(self, certificate: Option<CertificateId>) {
         let Some(certificate) = certificate else { return std::future::pending().await };
         let mut lists = self.0.subscribe();
         if lists.wait_for(|list| list.has(&certificate)).await.is_err() {
-            // Not while `self` holds the sender.
+            // The channel cannot close while `self` holds the sender.
             std::future::pending::<()>().await;
         }
     }
@@ -320,7 +319,7 @@ mod tests {
     use x509_parser::oid_registry::{OID_X509_EXT_ISSUER_DISTRIBUTION_POINT, OID_X509_EXT_REASON_CODE};
 
     #[test]
-    fn a_list_that_is_not_whole_is_known_by_its_extensions() {
+    fn partial_revocation_list_is_detected_by_its_extensions() {
         assert!(is_known(&OID_X509_EXT_CRL_NUMBER, false) && is_known(&OID_X509_EXT_REASON_CODE, false));
         assert!(!is_known(&OID_X509_EXT_ISSUER_DISTRIBUTION_POINT, true));
         for is_critical in [true, false] {

@@ -1,7 +1,7 @@
 //! Shares a limited number of connections between computers.
 //!
-//! A newcomer always gets a seat. When none is free, the computer that holds the most loses its least recently used one.
-//! A fixed limit for each address would instead shut out everybody behind a proxy or a router, which has one address.
+//! A new connection is always accepted. At the limit, the computer with the most connections loses its least recently used one. A
+//! fixed limit for each address would instead shut out all users behind a proxy or a router, who share one address.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -10,17 +10,17 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
-/// Up to this many connections, computers count alike. A browser opens six, and must not lose them to a computer that
-/// opens one from each of many addresses.
+/// All computers with up to this many connections rank equally for eviction. A browser opens six, and must not lose them to a
+/// computer that opens one from each of many addresses.
 const USUAL_MAX: usize = 16;
 
 /// One open connection.
 pub struct Seat {
-    /// What the limits count as one computer.
+    /// The source address. All connections with the same address count as one computer.
     pub source: IpAddr,
-    /// When it was opened, or when its latest request arrived.
+    /// When the connection was opened, or when its latest request arrived.
     pub used: watch::Receiver<Instant>,
-    /// It is aborted when the connection must give way.
+    /// The connection's task, which is aborted to evict the connection.
     pub task: JoinHandle<()>,
 }
 
@@ -31,12 +31,12 @@ pub struct Seats {
 }
 
 impl Seats {
-    /// Room for so many.
+    /// Creates an empty set that holds at most `count_max` connections.
     pub const fn new(count_max: usize) -> Self {
         Self { taken: Vec::new(), count_max }
     }
 
-    /// Returns when the connection that had to give way is closed.
+    /// Adds a connection. At the limit, evicts a connection and waits until it is closed.
     pub async fn add(&mut self, seat: Seat) {
         self.taken.retain(|seat| !seat.task.is_finished());
         self.taken.push(seat);
@@ -45,7 +45,7 @@ impl Seats {
         {
             let task = self.taken.remove(at).task;
             task.abort();
-            // It ends as cancelled, unless it had just finished.
+            // The task ends as cancelled, unless it had just finished.
             let _ = task.await;
         }
     }
@@ -64,7 +64,7 @@ impl Seats {
 mod tests {
     use super::*;
 
-    /// The sender closes when the connection does.
+    /// Adds a connection, and returns a sender that closes when the connection does.
     async fn open(seats: &mut Seats, last: u8) -> watch::Sender<Instant> {
         let (requests, used) = watch::channel(Instant::now());
         seats.add(Seat { source: [10, 0, 0, last].into(), used, task: tokio::spawn(std::future::pending()) }).await;

@@ -1,4 +1,4 @@
-//! Credentials: what loads, and why the rest does not.
+//! Tests which credentials load, and the errors for those that do not.
 
 use super::*;
 use crate::identity::ParseIdentityError;
@@ -28,7 +28,7 @@ pub(crate) fn load(signed: &SignedLeaf, roots: &str) -> Result<Credentials, Cred
 }
 
 #[test]
-fn good_credentials_say_whose_they_are_and_show_no_key() {
+fn valid_credentials_expose_their_identity_but_not_their_key() {
     let directory = tempfile::tempdir().unwrap();
     let authority = authority(directory.path());
     let signed = authority.sign_unchecked(&leaf()).unwrap();
@@ -42,7 +42,7 @@ fn good_credentials_say_whose_they_are_and_show_no_key() {
 }
 
 #[test]
-fn what_does_not_fit_together_is_refused_with_its_reason() {
+fn inconsistent_credentials_are_refused_with_the_reason() {
     let directory = tempfile::tempdir().unwrap();
     let authority = authority(&directory.path().join("a"));
     let foreign = self::authority(&directory.path().join("b"));
@@ -97,7 +97,7 @@ fn what_does_not_fit_together_is_refused_with_its_reason() {
 }
 
 #[test]
-fn old_and_new_roots_stand_side_by_side() {
+fn old_and_new_roots_are_trusted_together() {
     let directory = tempfile::tempdir().unwrap();
     let mut authority = authority(directory.path());
     let old = authority.sign_unchecked(&leaf()).unwrap();
@@ -112,7 +112,7 @@ fn old_and_new_roots_stand_side_by_side() {
     load(&old, authority.roots_pem()).unwrap_err();
 }
 
-/// Bytes from a disk never panic, and nothing that is cut or flipped passes for the file that it was.
+/// No file content causes a panic, and a truncated or corrupted file never loads as different credentials.
 #[test]
 fn every_prefix_and_every_flipped_bit_is_refused_or_harmless() {
     let directory = tempfile::tempdir().unwrap();
@@ -125,7 +125,7 @@ fn every_prefix_and_every_flipped_bit_is_refused_or_harmless() {
         Credentials::from_pem(files[0], files[1], files[2], SystemTime::now())
     };
     for (index, file) in files.into_iter().enumerate() {
-        // The last line break may go, and so may the marker's own end be checked only as far as the label.
+        // Only the final line break may be missing.
         let needed = file.len() - b"\n".len();
         for length in 0..needed {
             assert!(load(index, &file[..length]).is_err(), "file {index} cut at {length} of {}", file.len());
@@ -135,7 +135,7 @@ fn every_prefix_and_every_flipped_bit_is_refused_or_harmless() {
             let bit = 1 << (at % 8);
             bytes[at] ^= bit;
             if let Ok(credentials) = load(index, &bytes) {
-                // Base64 and line breaks have some slack; what they hold must then be the same.
+                // Base64 and line breaks tolerate some flipped bits, but the decoded certificate must then be the same.
                 assert_eq!(credentials.leaf().fingerprint, signed.fingerprint, "file {index} byte {at}");
             }
             bytes[at] ^= bit;
@@ -144,7 +144,7 @@ fn every_prefix_and_every_flipped_bit_is_refused_or_harmless() {
 }
 
 #[test]
-fn a_leaf_is_read_or_refused_whatever_the_bytes() {
+fn parsing_a_leaf_from_arbitrary_bytes_never_panics() {
     use rustls::pki_types::CertificateDer;
     use rustls::pki_types::pem::PemObject;
     let directory = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! A time that has certainly come, for a computer whose clock has lost its battery.
+//! A lower bound for the current time, for a computer whose clock battery is dead.
 
 use rustls::pki_types::UnixTime;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,23 +10,23 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 pub struct TimeFloor(Arc<Mutex<Option<(SystemTime, Instant)>>>);
 
 impl TimeFloor {
-    /// It is at least `now`. An earlier value replaces a later one, so that clocks which were once ahead expire nothing for good.
+    /// Sets the floor to `now`. The floor may go down, so that clocks that were once ahead do not expire certificates for good.
     pub fn set(&self, now: Option<SystemTime>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = now.map(|now| (now, Instant::now()));
     }
 
-    /// `None` if nothing was confirmed.
+    /// Returns the current floor, or `None` if no time was confirmed.
     pub fn get(&self) -> Option<SystemTime> {
         let (time, at) = (*self.0.lock().unwrap_or_else(PoisonError::into_inner))?;
         time.checked_add(at.elapsed())
     }
 
-    /// The later of `clock` and this.
+    /// Returns the later of `clock` and the floor.
     pub fn raise(&self, clock: SystemTime) -> SystemTime {
         self.get().map_or(clock, |floor| floor.max(clock))
     }
 
-    /// The same, in the type of a handshake.
+    /// Like `raise`, for the time type of rustls.
     pub fn raise_unix(&self, clock: UnixTime) -> UnixTime {
         let floor = self.get().and_then(|floor| floor.duration_since(UNIX_EPOCH).ok());
         floor.map(UnixTime::since_unix_epoch).map_or(clock, |floor| floor.max(clock))

@@ -21,7 +21,7 @@ pub const ALPN_TUNNEL: &[u8] = b"plantao-tunnel/1";
 /// The longest message is a refusal of one sentence.
 const MESSAGE_BYTES_MAX: u16 = 512;
 
-/// Secures a connection to a peer port for one request.
+/// Runs the TLS handshake with a peer port, for one tunnel request.
 ///
 /// # Errors
 /// The handshake fails.
@@ -29,7 +29,7 @@ pub async fn secure(tls: &ClientTls, stream: Stream, node: ExpectedServer) -> Re
     tls.handshake(stream, node, ALPN_TUNNEL).await
 }
 
-/// Asks the node at the other end of `connection` for `port` of `node`. The stream leads there, and is not secured yet.
+/// Asks the relay on `connection` for a tunnel to `port` of `node`. The returned stream has no end-to-end TLS yet.
 ///
 /// # Errors
 /// The relay refuses, or does not reach the node.

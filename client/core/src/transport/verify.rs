@@ -15,43 +15,43 @@ use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme};
 use std::sync::Arc;
 
-/// Which node has to answer.
+/// The node that a client expects at the other end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ExpectedServer {
     /// Any numbered node of the cluster.
     AnyNode,
     /// This node and no other.
     Node(u64),
-    /// The node whose certificate's fingerprint begins like this. For an invited machine, which has no root yet.
+    /// The node whose certificate's fingerprint starts with these bytes. An invited server uses this, because it has no root yet.
     Pinned([u8; 16]),
 }
 
-/// Why a server with a good chain is still not the one that was called.
+/// Why a server was refused although its certificate chain is valid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ServerRefused {
-    /// Its certificate has no identity of ours.
+    /// The server's certificate has no valid Plantão identity.
     #[error("{}", Phrase("client-server-refused-leaf"))]
     Leaf(#[source] LeafError),
-    /// It belongs to another cluster under the same root.
+    /// The server belongs to another cluster under the same root.
     #[error("{}", Phrase("client-server-refused-other-cluster"))]
     OtherCluster,
-    /// A person, a program, or a node without a number.
+    /// The server's identity is a person, a program, or a node without an id.
     #[error("{}", Phrase("client-server-refused-not-anode"))]
     NotANode,
-    /// Another node, e.g. because an address was given to a new machine.
+    /// Another node answered, for example because its address was given to a new server.
     #[error("{}", text!("client-server-refused-unexpected-node", expected, found))]
     UnexpectedNode {
-        /// The one that was called.
+        /// The id of the node that the client called.
         expected: u64,
-        /// The one that answered.
+        /// The id of the node that answered.
         found: u64,
     },
-    /// Somebody else answers at the address of an invitation.
+    /// The server's certificate does not match the pin in the invitation.
     #[error("{}", Phrase("client-server-refused-not-pinned"))]
     NotPinned,
 }
 
-/// Chain by webpki, then the identity.
+/// Verifies a server's chain with webpki, and then its identity.
 #[derive(Debug)]
 pub(super) struct NodeVerifier {
     roots: Arc<RootCertStore>,

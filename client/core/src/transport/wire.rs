@@ -18,31 +18,31 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 /// How long one address of a name is tried alone: the value that RFC 8305 recommends.
 const ADDRESS_HEAD_START: Duration = Duration::from_millis(250);
 
-/// The largest TCP segment that fits the 1,280 bytes which every path must carry. Some routers, often those with PPPoE, drop
-/// larger packets without a word. Heartbeats would pass and entries would not, so a leader would stay and commit nothing.
+/// The largest TCP segment that fits the 1,280 bytes which every path must carry. Some routers, often those with PPPoE, silently
+/// drop larger packets. Heartbeats would pass and entries would not, so a leader would stay and commit nothing.
 const SEGMENT_BYTES_MAX: u32 = 1_220;
 
-/// A future on the heap, for what is behind a trait object.
+/// A boxed future, for the methods of trait objects.
 pub type Later<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// A connection that is not a socket of the operating system: a simulated one, or a tunnel.
 pub trait Socket: AsyncRead + AsyncWrite + Send + Unpin + 'static {
-    /// Where its other end is.
+    /// Returns the peer's address.
     ///
     /// # Errors
-    /// It is not connected any more.
+    /// The socket is no longer connected.
     fn peer_addr(&self) -> io::Result<SocketAddr>;
 }
 
 /// A listening port from another provider than the operating system.
 pub trait Port: Send + Sync + 'static {
-    /// Where it listens.
+    /// Returns the address on which the port listens.
     ///
     /// # Errors
-    /// It is closed.
+    /// The port is closed.
     fn local_addr(&self) -> io::Result<SocketAddr>;
 
-    /// The next connection, and where it comes from. Must be cancel safe.
+    /// Accepts the next connection, and returns it with the peer's address. Must be cancel safe.
     fn accept(&self) -> Later<'_, io::Result<(Box<dyn Socket>, SocketAddr)>>;
 }
 
@@ -55,13 +55,13 @@ pub trait Sockets: Send + Sync + 'static {
     fn listen(&self, address: SocketAddr) -> Later<'_, io::Result<Box<dyn Port>>>;
 }
 
-/// Where sockets come from.
+/// The provider of sockets.
 #[derive(Clone, Default)]
 pub enum Network {
     /// The operating system.
     #[default]
     System,
-    /// Somebody else.
+    /// Another provider, such as a simulation.
     Foreign(Arc<dyn Sockets>),
 }
 
@@ -78,7 +78,7 @@ impl Network {
     /// Opens a port; port 0 takes any free one.
     ///
     /// # Errors
-    /// The port is taken, or not ours to open.
+    /// The port is in use, or the process may not bind it.
     pub async fn listen(&self, address: SocketAddr) -> io::Result<Listener> {
         Ok(match self {
             Self::System => Listener::Tcp(TcpListener::bind(address).await?),
@@ -86,8 +86,8 @@ impl Network {
         })
     }
 
-    /// Connects to `host:port`: to the first address of the name that answers. Nothing that is sent waits for more.
-    /// `send_buffer_bytes` bounds what the system may hold to be sent.
+    /// Connects to the first address of `host:port` that answers, with `TCP_NODELAY`. `send_buffer_bytes` limits the socket's
+    /// send buffer.
     ///
     /// # Errors
     /// The name has no address, or none of its addresses accepts the connection.
@@ -115,11 +115,11 @@ impl Network {
 async fn connect_tcp(address: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     if let Some(bytes) = send_buffer_bytes {
-        // Before connecting: the system makes its windows by it.
+        // Set the size before connecting, because the kernel derives its TCP windows from it.
         socket.set_send_buffer_size(bytes)?;
     }
     if !is_loopback(address) {
-        // The handshake announces it, so it holds in both directions.
+        // The TCP handshake announces the segment size, so the limit holds in both directions.
         socket2::SockRef::from(&socket).set_tcp_mss(SEGMENT_BYTES_MAX)?;
     }
     Stream::of_tcp(socket.connect(address).await?, address, send_buffer_bytes)
@@ -131,9 +131,9 @@ fn is_loopback(address: SocketAddr) -> bool {
 
 /// An open port.
 pub enum Listener {
-    /// Of the operating system.
+    /// A listener of the operating system.
     Tcp(TcpListener),
-    /// Of somebody else.
+    /// A listener of another provider, such as a simulation.
     Foreign(Box<dyn Port>),
 }
 
@@ -144,10 +144,10 @@ impl fmt::Debug for Listener {
 }
 
 impl Listener {
-    /// Where it really listens.
+    /// Returns the bound address, with the actual port if port 0 was requested.
     ///
     /// # Errors
-    /// The system does not say.
+    /// The provider cannot report the address.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         match self {
             Self::Tcp(listener) => listener.local_addr(),
@@ -155,10 +155,10 @@ impl Listener {
         }
     }
 
-    /// The next connection, and where it comes from; nothing that is sent on it waits for more. Cancel safe.
+    /// Accepts the next connection, with `TCP_NODELAY`, and returns it with the peer's address. Cancel safe.
     ///
     /// # Errors
-    /// No file descriptor is left, or the caller is gone already.
+    /// No file descriptor is left, or the peer has already disconnected.
     pub async fn accept(&self) -> io::Result<(Stream, SocketAddr)> {
         match self {
             Self::Tcp(listener) => {
@@ -175,11 +175,11 @@ impl Listener {
 
 /// A connection, before TLS.
 pub enum Stream {
-    /// Of the operating system, within this computer.
+    /// A TCP connection within this computer.
     Tcp(TcpStream),
-    /// Of the operating system, to another computer.
+    /// A TCP connection to another computer.
     Line(Box<Line>),
-    /// Of somebody else.
+    /// A simulated connection or a tunnel.
     Foreign(Box<dyn Socket>),
 }
 
@@ -195,10 +195,10 @@ impl Stream {
         Ok(if is_loopback(peer) { Self::Tcp(tcp) } else { Self::Line(Box::new(Line::new(tcp, send_buffer_bytes))) })
     }
 
-    /// Where its other end is.
+    /// Returns the peer's address.
     ///
     /// # Errors
-    /// It is not connected any more.
+    /// The stream is no longer connected.
     pub fn peer_addr(&self) -> io::Result<SocketAddr> {
         match self {
             Self::Tcp(tcp) => tcp.peer_addr(),

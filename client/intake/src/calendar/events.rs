@@ -18,13 +18,13 @@ const READ: [&str; 19] = [
     "RRULE", "RDATE", "EXDATE", "RECURRENCE-ID", "X-MICROSOFT-CDO-ALLDAYEVENT", "X-MICROSOFT-CDO-BUSYSTATUS", "X-WR-CALNAME",
     "X-WR-TIMEZONE",
 ];
-/// What a parsed property or parameter takes in memory besides its text.
+/// Memory overhead of a parsed property or parameter, on top of its text.
 const OVERHEAD_BYTES: usize = 128;
-/// More than Windows has.
+/// Limit on time zone definitions in a calendar. Windows has fewer zones than this.
 const ZONES_MAX: usize = 200;
 
 pub(super) struct Property {
-    /// In capitals.
+    /// The name is in upper case.
     name: String,
     pub(super) value: String,
     parameters: Vec<(String, String)>,
@@ -36,7 +36,7 @@ impl Property {
             std::str::from_utf8(rest).map_err(|error| Fault::NotUtf8 { at: name.len() + error.valid_up_to() })?;
         let line = format!("{name}{rest}");
         let parsed = parser::Property::try_from(line.as_str()).map_err(|_| Fault::Damaged)?;
-        // The crate knows that the standard's own texts have escapes, but not that of extensions.
+        // `icalendar` unescapes the text of standard properties, but not of `X-` extensions.
         let value = if name.starts_with("X-") { parsed.val.unescape_text() } else { parsed.val };
         let parameter = |it: &parser::Parameter<'_>| {
             let value = it.val.as_ref().map_or("", |value| value.as_str().trim_matches('"'));
@@ -46,7 +46,7 @@ impl Property {
         Ok(Self { name: name.to_owned(), value: value.as_str().trim().to_owned(), parameters })
     }
 
-    /// Empty if it is not there.
+    /// Returns the empty string if the parameter is missing.
     pub(super) fn parameter(&self, name: &str) -> &str {
         self.parameters.iter().find(|(found, _)| found == name).map_or("", |(_, value)| value)
     }
@@ -56,9 +56,9 @@ impl Property {
 #[derive(Default)]
 pub(super) struct Event {
     pub(super) line: u32,
-    /// About how much memory it takes.
+    /// Approximate memory use of the event.
     pub(super) bytes: usize,
-    /// Why some of its properties are missing.
+    /// Set if some of the event's properties could not be read.
     pub(super) fault: Option<Fault>,
     properties: Vec<Property>,
 }
@@ -72,7 +72,7 @@ impl Event {
         self.all(name).next()
     }
 
-    /// Empty if it is not there.
+    /// Returns the empty string if the property is missing.
     pub(super) fn text(&self, name: &'static str) -> &str {
         self.get(name).map_or("", |property| &property.value)
     }
@@ -92,24 +92,24 @@ impl Event {
     }
 }
 
-/// What a `VCALENDAR` says about all its events. What it does not say is empty.
+/// The properties of a `VCALENDAR` that apply to all its events. Missing values are empty.
 #[derive(Clone, Default)]
 pub(super) struct Header {
     pub(super) name: String,
     pub(super) zone: String,
-    /// The zones that it defines, by their names.
+    /// The time zones that the calendar defines, by name.
     pub(super) defined: Arc<BTreeMap<String, TimeZone>>,
 }
 
 pub(super) struct Events<'a> {
     text: &'a mut dyn BufRead,
-    /// Of the calendar that the last event stands in.
+    /// The header of the calendar that contains the last event.
     pub(super) header: Header,
-    /// How many lines have been read.
+    /// The number of lines read so far.
     pub(super) line: u32,
     /// A calendar has begun, and has not ended.
     pub(super) is_open: bool,
-    /// The next event, if the last one lacked its end.
+    /// The next event, if it began before the previous event's `END`.
     begun: Option<Event>,
 }
 
@@ -120,7 +120,7 @@ impl<'a> Events<'a> {
 
     pub(super) fn next(&mut self) -> io::Result<Option<Event>> {
         let mut event = self.begun.take();
-        // How deep the line stands in alarms, time zones or tasks.
+        // Nesting depth inside alarms, time zones or tasks.
         let mut depth = 0_u32;
         let (mut bytes, mut zone) = (Vec::new(), None::<Definition>);
         while let Some(line) = self.unfolded_line(&mut bytes)? {
@@ -159,7 +159,7 @@ impl<'a> Events<'a> {
                 }
             }
         }
-        // The event tells of the missing end, so the file need not.
+        // The event reports the missing `END`, so the file need not report it again.
         self.is_open &= event.is_none();
         Ok(event.map(|event| Event { fault: Some(Fault::Truncated), ..event }))
     }
@@ -173,7 +173,7 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Reads a line and those that continue it, and returns the number of the first. A fold may split a character, so these are bytes.
+    /// Reads a line and its continuation lines, and returns its number. Works on bytes, as a fold may split a character.
     fn unfolded_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<Option<u32>> {
         bytes.clear();
         if self.text.fill_buf()?.is_empty() {
@@ -190,7 +190,7 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Adds the next line, which may end in LF, CRLF or CR. What is beyond the limit of a line is dropped.
+    /// Appends the next line, which may end in LF, CRLF or CR. Drops the bytes beyond the line length limit.
     fn add_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<()> {
         loop {
             let buffer = self.text.fill_buf()?;

@@ -1,4 +1,4 @@
-//! Finds the name of a known patient in the title of an event. Such a name outweighs every guess from the words around it.
+//! Finds the name of a known patient in the title of an event. A known name overrides any guess based on the title's words.
 
 use super::subject::{self, BLOCKS, CALLED_OFF, ERRANDS, LINKS, is_in};
 use crate::fault::Fault;
@@ -8,7 +8,7 @@ use crate::values::{self, key};
 use std::ops::Range;
 
 const NAME_WORDS_MAX: usize = 8;
-/// Beside a name, these say that the booking may be for somebody else.
+/// Beside a name, these words suggest that the booking is for somebody else.
 #[rustfmt::skip]
 const RELATIVES: &[&str] = &[
     "mae", "pai", "filho", "filha", "filhos", "neto", "neta", "junior", "jr", "sobrinho", "sobrinha", "esposa", "esposo", "marido",
@@ -17,20 +17,20 @@ const RELATIVES: &[&str] = &[
 ];
 const CROSSES: [char; 4] = ['❌', '✖', '🚫', '⛔'];
 
-/// A known patient whom a title names.
+/// A known patient found in the title of an event.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Named {
-    /// As the title writes it.
+    /// The patient's name as written in the title.
     pub name: String,
-    /// What the title says besides.
+    /// The rest of the title, used as the booking's service.
     pub service: String,
-    /// What a word of the title says.
+    /// The status that a word of the title states, if any.
     pub status: Option<Status>,
     /// Why the booking may not be this patient's, or may be cancelled.
     pub doubt: Option<Fault>,
 }
 
-/// `None` if the title names no known patient, or is an errand or a pause that only mentions one.
+/// Finds a known patient in `title`. Returns `None` if there is none, or if the event is an errand or a break that mentions one.
 pub fn named_in(title: &str, is_known: &dyn Fn(&str) -> bool) -> Option<Named> {
     let words = words_of(title);
     let (first, others) = match &names(title, &words, is_known)[..] {
@@ -62,7 +62,7 @@ pub fn named_in(title: &str, is_known: &dyn Fn(&str) -> bool) -> Option<Named> {
     Some(Named { name: name.to_owned(), service: subject::service_beside("", &parts), status, doubt })
 }
 
-/// The bytes of each word.
+/// Returns the byte range of each word.
 fn words_of(title: &str) -> Vec<Range<usize>> {
     let is_of_word = |c: char| c.is_alphabetic() || matches!(c, '\'' | '’' | '\u{300}'..='\u{36f}');
     let mut words: Vec<Range<usize>> = Vec::new();
@@ -75,12 +75,12 @@ fn words_of(title: &str) -> Vec<Range<usize>> {
     words
 }
 
-/// Whether only what joins the parts of a name stands between a word and the next one.
+/// Whether word `at` and the next word are separated only by characters that can occur inside a name.
 fn is_joined(title: &str, words: &[Range<usize>], at: usize) -> bool {
     words.get(at + 1).is_some_and(|next| matches!(&title[words[at].end..next.start], " " | "-" | "." | ". "))
 }
 
-/// The longest known names, as ranges of words.
+/// Returns the longest known names in the title, as ranges of word indices.
 fn names(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str) -> bool) -> Vec<Range<usize>> {
     let (mut found, mut first) = (Vec::new(), 0);
     while first < words.len() {
@@ -92,12 +92,12 @@ fn names(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str) -> bool) -
     found
 }
 
-/// Whether a word beside the known name may make it another person's, as in "Maria Joana Freitas" or "Joana Freitas Lima".
+/// Whether an adjacent word may extend the known name to another person's, as in "Maria Joana Freitas" or "Joana Freitas Lima".
 fn goes_on(title: &str, words: &[Range<usize>], name: &Range<usize>) -> bool {
     let word = |at: usize| &title[words[at].clone()];
     let is_before = name.start.checked_sub(1).is_some_and(|at| is_joined(title, words, at) && is_common_name(word(at)));
     let behind = (name.end..).take_while(|at| is_joined(title, words, at - 1)).map(word).find(|it| !is_in(LINKS, it));
-    // Where the name is written like the words around it, letter case says nothing.
+    // If the name itself is not capitalised, the next word's letter case is no evidence.
     let has_case = word(name.end - 1).starts_with(char::is_uppercase);
     let is_behind = behind.is_some_and(|it| {
         is_common_name(it)

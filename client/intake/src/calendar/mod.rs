@@ -1,8 +1,8 @@
 //! A calendar (ICS) of one professional, as Google Calendar and Outlook export it. Each occurrence of an event becomes a booking or
 //! a block.
 //!
-//! A booking's id is its event's `UID`, and in a series also its original day, so an occurrence that is moved stays the same
-//! booking. The event that moves it may stand anywhere in the file, so such events wait for its end, and series come last.
+//! A booking's id is its event's `UID`, plus its original day in a series, so a moved occurrence stays the same booking. The
+//! event that moves it may be anywhere in the file, so such events are buffered until the end, and series are expanded last.
 
 mod events;
 mod known;
@@ -29,19 +29,19 @@ use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 use times::{Naming, Period, Series, When};
 
-/// A series without an end is followed this far.
+/// A series without an end is expanded this far ahead.
 const YEARS_AHEAD: i16 = 2;
-/// The memory for the series of one file, and for the events that change their occurrences.
+/// Memory limit per file for buffered series and for the events that change their occurrences.
 const WAITING_BYTES_MAX: usize = 64 << 20;
-/// The bookings of one file. A few lines of a calendar can mean thousands.
+/// Limit on bookings per file. A few lines of a calendar can expand to thousands.
 const ENTRIES_MAX: u32 = 1_000_000;
-/// The rules of one file that may name days that never come.
+/// Limit per file on recurrence rules that run out of matching days, because searching such a rule is slow.
 const EXHAUSTED_RULES_MAX: u32 = 16;
-/// A node takes no longer block, so a vacation is a block for each day.
+/// A node rejects longer blocks, so a vacation becomes one block per day.
 const BLOCK_LENGTH_MAX: SignedDuration = SignedDuration::from_hours(24);
 const BLOCK_DAYS_MAX: i32 = 400;
 
-/// Reads a calendar. The inner error is a fault of the whole file, with its line.
+/// Reads a calendar. The inner error is a fault of the whole file, with its line number.
 pub(crate) fn read(
     part: u32,
     file_stem: &str,
@@ -67,9 +67,9 @@ struct Reader<'a, 'b> {
     file_stem: &'a str,
     sink: Sink<'b>,
     horizon: Date,
-    /// Those of the series, by `UID`.
+    /// The naming scheme of each series, by `UID`.
     namings: HashMap<String, Naming>,
-    /// The occurrences that have an event of their own.
+    /// The ids of the occurrences that a separate event overrides.
     changed: HashSet<String>,
     entries: u32,
     exhausted_rules: u32,
@@ -121,7 +121,7 @@ impl Reader<'_, '_> {
         ControlFlow::Continue(())
     }
 
-    /// `None` for an event that takes nobody's time, such as a birthday.
+    /// Expands an event into its occurrences. Returns `None` for an event that takes nobody's time, such as a birthday.
     fn occurrences(&mut self, event: &Event, header: &Header) -> Result<Option<(Draft, Vec<Occurrence>)>, Fault> {
         let uid = event.text("UID");
         let id_at = |naming: &Naming, start: &When| match uid {
@@ -167,7 +167,7 @@ impl Reader<'_, '_> {
     }
 }
 
-/// What tells the bookings of one event apart.
+/// The values that differ between the bookings of one event.
 struct Occurrence {
     id: String,
     start: When,
@@ -178,7 +178,7 @@ fn is_series(event: &Event) -> bool {
     event.get("RECURRENCE-ID").is_none() && (event.get("RRULE").is_some() || event.get("RDATE").is_some())
 }
 
-/// What all occurrences of an event have in common.
+/// The values that all occurrences of an event share.
 struct Draft {
     period: Period,
     subject: Subject,
@@ -186,7 +186,7 @@ struct Draft {
     room: Option<Mention>,
     status: Status,
     document: Bytes,
-    /// The event says more about its series than this reader follows.
+    /// This reader expands only a part of the event's series.
     is_in_part: bool,
 }
 
@@ -196,14 +196,14 @@ impl Draft {
         let practitioner = practitioner(event, header, file_stem);
         let mut subject = Subject::of(event, &practitioner);
         if period.is_all_day {
-            // Google Calendar marks every all-day event as free unless told otherwise, also a vacation.
+            // Google Calendar marks every all-day event as free by default, even a vacation.
             let is_free = event.says("TRANSP", "TRANSPARENT") || event.says("X-MICROSOFT-CDO-BUSYSTATUS", "FREE");
             if is_free && !subject.is_absence {
                 return Ok(None);
             }
             subject = Subject::block(event.text("SUMMARY"));
         }
-        // `CONFIRMED` is what calendars say of every event. It is no promise of the patient's.
+        // Calendars mark every event `CONFIRMED`, so that status does not mean that the patient has confirmed.
         let status = if event.says("STATUS", "CANCELLED") { Some(Status::Cancelled) } else { subject.status };
         let place = values::line(event.text("LOCATION"), NAME_CHARS_MAX);
         let document = document(event, &place, &mut subject);
@@ -220,7 +220,7 @@ impl Draft {
         }))
     }
 
-    /// One booking, or a block for each day.
+    /// Returns one booking, or one block per day.
     fn bookings(&self, id: &str, start: &When) -> Vec<Result<Booking, Fault>> {
         if self.subject.patient.is_some() {
             return vec![self.booking(id.to_owned(), start, SignedDuration::ZERO, self.period.length)];
@@ -230,7 +230,7 @@ impl Draft {
         }
         let days = (0..BLOCK_DAYS_MAX).map(|day| (day, BLOCK_LENGTH_MAX * day));
         let blocks = days.take_while(|(_, from)| *from < self.period.length).map(|(day, from)| {
-            // A meeting has the same `UID` in the calendar of everybody who takes part.
+            // A meeting has the same `UID` in every participant's calendar.
             let own = values::short_id(&format!("{id}-{day}-{}", values::key(&self.practitioner)));
             let id = if id.is_empty() { String::new() } else { own };
             self.booking(id, start, from, self.period.length.min(from + BLOCK_LENGTH_MAX))
@@ -262,7 +262,8 @@ fn named(name: String) -> Mention {
     Mention::Named { code: String::new(), name }
 }
 
-/// The calendar's name, else the organiser's, else the file's. Google calls a calendar by its owner's address, which is the last resort.
+/// Picks the professional's name: the calendar's name, else the organiser's, else the file's. An e-mail address, which Google
+/// uses as a calendar's name, is the last resort.
 fn practitioner(event: &Event, header: &Header, file_stem: &str) -> String {
     let organiser = event.get("ORGANIZER").map_or("", |organiser| organiser.parameter("CN"));
     let names = [header.name.as_str(), organiser, file_stem].map(without_calendar_words);
@@ -270,7 +271,7 @@ fn practitioner(event: &Event, header: &Header, file_stem: &str) -> String {
     best.unwrap_or_else(|| values::line(file_stem, NAME_CHARS_MAX))
 }
 
-/// "Agenda da Dra. Ana" is Dra. Ana's.
+/// Reduces a calendar's name such as "Agenda da Dra. Ana" to "Dra. Ana".
 pub(crate) fn without_calendar_words(name: &str) -> String {
     let name = values::line(name, NAME_CHARS_MAX);
     let is_noun = |word: &&str| matches!(values::key(word).as_str(), "" | "agenda" | "calendario" | "calendar");
@@ -280,13 +281,14 @@ pub(crate) fn without_calendar_words(name: &str) -> String {
     words.join(" ")
 }
 
-/// A FHIR `Appointment` with the event's own words. It has no time and no `DTSTAMP`, so it is the same in every export.
+/// Builds a FHIR `Appointment` from the event's texts. It has no time and no `DTSTAMP`, so it is the same in every export.
 fn document(event: &Event, place: &str, subject: &mut Subject) -> Bytes {
     #[derive(Serialize)]
     #[serde(rename_all = "camelCase")]
     struct Appointment<'a> {
         resource_type: &'a str,
-        /// A node shows this text as the service, even if it is empty, and else the description, which names the patient.
+        /// A node shows this text as the service, even if empty. Otherwise it would show the description, which names the
+        /// patient.
         service_type: [serde_json::Value; 1],
         #[serde(skip_serializing_if = "str::is_empty")]
         description: &'a str,

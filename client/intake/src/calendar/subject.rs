@@ -1,4 +1,4 @@
-//! Whom an event is for, from the words that people type into a calendar.
+//! Guesses the patient of an event from the free text that people type into a calendar.
 //!
 //! An event that names no patient is a block: the professional is busy, and nobody is registered by mistake.
 
@@ -11,7 +11,7 @@ use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, key};
 const DESCRIPTION_LINES_MAX: usize = 200;
 const NAME_WORDS_MAX: usize = 10;
 
-// These lists have whole words, as `values::key` writes them.
+// These lists hold whole words, normalised by `values::key`.
 #[rustfmt::skip]
 pub(super) const BLOCKS: &[&str] = &[
     "almoco", "jantar", "cafe", "lanche", "intervalo", "pausa", "reuniao", "reunioes", "ferias", "feriado", "folga", "recesso",
@@ -19,7 +19,7 @@ pub(super) const BLOCKS: &[&str] = &[
     "curso", "aula", "palestra", "treinamento", "viagem", "plantao", "academia", "representante", "lunch", "break", "meeting",
     "vacation", "holiday", "busy", "blocked", "unavailable", "training", "conference", "office",
 ];
-/// Beside a name these are a remark about the patient. On their own they are a block.
+/// Beside a name, these words are a remark about the patient. On their own, they make the event a block.
 #[rustfmt::skip]
 const REMARKS: &[&str] = &[
     "particular", "convenio", "plano", "unimed", "amil", "bradesco", "sulamerica", "hapvida", "sus", "cortesia", "pago", "online",
@@ -43,12 +43,12 @@ const SERVICES: &[&str] = &[
     "curativo", "biopsia", "ultrassom", "coleta", "retirada", "pontos", "pos", "pre", "operatorio", "appointment", "consultation",
     "follow", "up", "checkup", "visit", "session", "exam",
 ];
-/// Whole words, because "Cancela" and "Faltin" are family names.
+/// Words that cancel a booking. They match only as whole words, because "Cancela" and "Faltin" are family names.
 #[rustfmt::skip]
 pub(crate) const CALLED_OFF: &[&str] = &[
     "cancelado", "cancelada", "cancelou", "desmarcado", "desmarcada", "desmarcou", "desistiu", "faltou", "cancelled", "canceled",
 ];
-/// Like those above, these end a name.
+/// Other words about a booking's status. Like `CALLED_OFF`, they end a name.
 #[rustfmt::skip]
 const OTHER_NEWS: &[&str] = &[
     "nao", "quase", "remarcou", "remarcado", "remarcada", "reagendou", "reagendado", "reagendada", "confirmou", "confirmado",
@@ -56,16 +56,16 @@ const OTHER_NEWS: &[&str] = &[
 ];
 pub(super) const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
 
-/// What an event is about.
+/// The patient and the service of an event.
 pub(crate) struct Subject {
     /// `None` for a block.
     pub(crate) patient: Option<Who>,
     /// The service, or the reason of a block.
     pub(crate) service: String,
-    /// What a word of the summary says, as in "Maria Silva - faltou".
+    /// The status that a word of the summary states, as in "Maria Silva - faltou".
     pub(crate) status: Option<Status>,
     pub(crate) title: Title,
-    /// The summary says in so many words that the professional is away.
+    /// The summary states explicitly that the professional is away.
     pub(super) is_absence: bool,
     pub(super) set_aside: Vec<Problem>,
 }
@@ -125,7 +125,7 @@ impl Subject {
     }
 }
 
-/// It has a frequent name, or each of its words begins with a capital.
+/// Whether `name` contains a common name, or each of its words is capitalised.
 fn looks_like_a_name(name: &str) -> bool {
     let mut words = name.split(' ').filter(|word| !is_in(LINKS, word));
     words.clone().any(crate::folders::is_common_name) || words.all(|word| word.starts_with(char::is_uppercase))
@@ -139,7 +139,7 @@ fn has_service(text: &str) -> bool {
     key(text).split(' ').any(|word| SERVICES.contains(&word) || matches!(word, "paciente" | "cliente" | "patient"))
 }
 
-/// The pieces of a summary between its dashes, colons and brackets. A hyphen within a word separates only a service.
+/// Splits a summary at dashes, colons and brackets. A hyphen inside a word splits it only if one half is a service.
 pub(super) fn parts_of(summary: &str) -> Vec<String> {
     let is_hyphenated_service = |word: &str| word.split('-').filter(|half| is_in(SERVICES, half)).count() == 1;
     let words =
@@ -155,8 +155,8 @@ fn status_in(part: &str) -> Option<Status> {
     values::status(&key).filter(|status| is_one_word || *status == Status::Cancelled)
 }
 
-/// Takes a word that calls the booking off out of a part that otherwise has only the name and services, as in "Retorno
-/// cancelado". Among other words it may be about another booking, as in "vaga de quem cancelou".
+/// Removes a cancelling word from a part that otherwise has only the name and services, as in "Retorno cancelado". Among other
+/// words, it may refer to another booking, as in "vaga de quem cancelou".
 pub(super) fn take_status(part: &mut String, name: &str) -> Option<Status> {
     let (called_off, rest): (Vec<&str>, Vec<&str>) =
         part.split_whitespace().partition(|word| CALLED_OFF.contains(&key(word).as_str()));
@@ -166,7 +166,7 @@ pub(super) fn take_status(part: &mut String, name: &str) -> Option<Status> {
     Some(status)
 }
 
-/// The part that looks most like a person's name. Of equal ones the first counts.
+/// Returns the part that looks most like a person's name. The first part wins a tie.
 fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
     let untitled = |name: &str| key(name).split(' ').filter(|it| !values::has_doctor_title(it)).collect::<String>();
     let named = parts.iter().filter(|part| status_in(part).is_none()).filter_map(|part| Some((part, name_in(part)?)));
@@ -195,7 +195,7 @@ fn name_in(part: &str) -> Option<String> {
     (1..=NAME_WORDS_MAX).contains(&words.len()).then(|| words.join(" "))
 }
 
-/// What a summary says besides the name and the numbers.
+/// Returns the summary's text without the name and the numbers.
 pub(super) fn service_beside(name: &str, parts: &[String]) -> String {
     let (name, labels) = (key(name), ["paciente", "cliente", "patient", "sr", "sra", "tel", "cel", "cpf"]);
     let rest = parts.iter().map(|part| {
@@ -211,7 +211,7 @@ pub(super) fn service_beside(name: &str, parts: &[String]) -> String {
     values::line(&rest.flatten().collect::<Vec<_>>().join(" - "), SERVICE_CHARS_MAX)
 }
 
-/// The name of the one person who is invited, besides the professional and the organiser.
+/// Returns the attendee's name, if exactly one person besides the professional and the organiser is invited.
 fn only_attendee(event: &Event, practitioner: &str) -> Option<String> {
     let is_guest = |attendee: &&Property| {
         let is_person = matches!(attendee.parameter("CUTYPE").to_ascii_uppercase().as_str(), "" | "INDIVIDUAL");
@@ -223,7 +223,7 @@ fn only_attendee(event: &Event, practitioner: &str) -> Option<String> {
     (name.contains(' ') && !name.contains('@') && !values::has_doctor_title(&name)).then_some(name)
 }
 
-/// The lines of a description. Google Calendar writes some of them in HTML.
+/// Returns the lines of a description as plain text. Google Calendar writes some descriptions in HTML.
 fn plain_text(description: &str) -> Vec<String> {
     let broken = ["<br>", "<br/>", "<br />", "</p>", "</li>"]
         .iter()
@@ -236,13 +236,13 @@ fn plain_text(description: &str) -> Vec<String> {
         .collect()
 }
 
-/// What follows one of the labels and a colon at the beginning of a line.
+/// Returns the text after the colon of a line that begins with one of `labels`.
 fn labelled<'a>(lines: &'a [String], labels: &[&str]) -> Option<&'a str> {
     let mut pairs = lines.iter().filter_map(|line| line.split_once(':'));
     pairs.find(|(label, _)| labels.contains(&key(label).as_str())).map(|(_, value)| value.trim())
 }
 
-/// What tells a patient from another one of the same name.
+/// Details that distinguish patients of the same name.
 #[derive(Default)]
 struct Contact {
     who: Who,
@@ -264,7 +264,7 @@ impl Contact {
         contact
     }
 
-    /// A number counts if its label or its form says what it is. The mother's CPF, or the code of a video call, must not.
+    /// Takes a number only if its label or format identifies it. The mother's CPF or the code of a video call must not be taken.
     fn read_line(&mut self, line: &str) {
         const PHONE_LABELS: [&str; 8] = ["tel", "telefone", "fone", "cel", "celular", "whatsapp", "contato", "phone"];
         let is_of_number = |c: char| c.is_ascii_digit() || "+-(). ".contains(c);
@@ -291,7 +291,7 @@ impl Contact {
     }
 }
 
-/// It ends as `3333-4444` does, or is a mobile number with its area code.
+/// Whether `number` ends like `3333-4444`, or is a mobile number with its area code.
 fn has_phone_form(number: &str) -> bool {
     let digits: Vec<u8> = number.bytes().filter(u8::is_ascii_digit).collect();
     let is_hyphenated = number.rsplit_once('-').is_some_and(|(before, last)| {

@@ -39,7 +39,7 @@ fn instant(text: &str) -> Moment {
 }
 
 #[test]
-fn a_word_that_calls_a_booking_off_is_no_part_of_a_name() {
+fn a_cancelling_word_is_not_part_of_the_patients_name() {
     for (summary, name, status) in [
         ("CANCELADO Isa Dom - Botox", "Isa Dom", Status::Cancelled),
         ("Isa Dom faltou", "Isa Dom", Status::NoShow),
@@ -97,7 +97,7 @@ fn a_description_or_the_one_guest_names_the_patient() {
 }
 
 #[test]
-fn the_professional_is_the_calendar_else_the_organiser_else_the_file() {
+fn the_professionals_name_comes_from_calendar_then_organiser_then_file_name() {
     let of = |header, lines| bookings(header, &[&format!("{AT_NINE}\n{lines}")]).remove(0).practitioner.unwrap();
     assert_eq!(of("X-WR-CALNAME:Agenda da Dra. Ana", "ORGANIZER;CN=Bia:mailto:b"), named("Dra. Ana".into()));
     assert_eq!(of("X-WR-CALNAME:Calendário", "ORGANIZER;CN=Bia:mailto:b"), named("Bia".into()));
@@ -146,7 +146,7 @@ fn a_calendars_own_zone_counts_and_an_unknown_one_holds_the_event() {
 }
 
 #[test]
-fn a_vacation_blocks_each_day_and_a_birthday_nothing() {
+fn a_vacation_blocks_each_day_and_a_birthday_blocks_nothing() {
     let all_day = |rest| format!("UID:u\nDTSTART;VALUE=DATE:20240304\nDTEND;VALUE=DATE:20240306\n{rest}");
     let midnight = |day| Moment::Local(date(2024, 3, day).into());
     for lines in ["SUMMARY:Férias\nTRANSP:TRANSPARENT", "SUMMARY:São Paulo"] {
@@ -159,7 +159,7 @@ fn a_vacation_blocks_each_day_and_a_birthday_nothing() {
 }
 
 #[test]
-fn a_moved_occurrence_keeps_its_id_wherever_its_event_stands() {
+fn a_moved_occurrence_keeps_its_id_wherever_its_event_is_in_the_file() {
     // São Paulo's clocks went forward on 4 November 2018.
     let series = "UID:u\nSUMMARY:Ana Reis\nDTSTART;TZID=America/Sao_Paulo:20181022T090000\n\
                   RRULE:FREQ=WEEKLY;BYDAY=MO;UNTIL=20181112T110000Z\nEXDATE;TZID=America/Sao_Paulo:20181029T090000";
@@ -196,7 +196,7 @@ fn a_series_keeps_its_ids_at_another_hour_and_cancels_a_deleted_occurrence() {
 }
 
 #[test]
-fn a_series_is_bounded_and_keeps_its_future() {
+fn a_long_series_is_truncated_and_keeps_its_future_occurrences() {
     let series = |rule: &str| format!("UID:{}\nSUMMARY:Ana Reis\n{AT_NINE}\nRRULE:{rule}", "u".repeat(200));
     let mut daily = read_all(&calendar("", &[&series("FREQ=DAILY")]));
     assert_eq!(daily.remove(0), Err((Fault::SeriesInPart, 3)));
@@ -209,7 +209,7 @@ fn a_series_is_bounded_and_keeps_its_future() {
 }
 
 #[test]
-fn the_document_has_the_events_own_words_and_nothing_that_changes_with_each_export() {
+fn the_document_has_the_events_texts_and_is_the_same_in_every_export() {
     let mut text = calendar(
         "",
         &[&format!(
@@ -225,7 +225,7 @@ fn the_document_has_the_events_own_words_and_nothing_that_changes_with_each_expo
 }
 
 #[test]
-fn a_bad_event_costs_only_itself_and_a_missing_end_is_reported() {
+fn a_bad_event_does_not_affect_others_and_a_missing_end_is_reported() {
     let text = calendar("", &["DTSTART:amanhã", AT_NINE]);
     let faults = |text: &[u8]| Vec::from_iter(read_all(text).into_iter().map(Result::err));
     let bad = Some((Fault::BadTime { field: "start" }, 3));
@@ -238,7 +238,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    fn any_event_gives_bookings_that_a_node_takes(
+    fn any_event_gives_bookings_that_a_node_accepts(
         words in r#"([-;:=,"(\\<é \n]|Ana|Reis|CPF|retorno|[0-9]{1,5}){0,12}"#,
         start in "(1900|2024|9999)(0131|1230)(T235959Z?)?",
         rule in "FREQ=(WEEKLY|MONTHLY|YEARLY);COUNT=3(;(INTERVAL|BYMONTHDAY|BYSETPOS|BYWEEKNO|BYYEARDAY)=-?[0-9]{1,2}|;BYDAY=-?[0-9]MO){0,2}",

@@ -10,13 +10,13 @@ use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Span, Timestamp};
 use std::collections::{BTreeSet, HashSet};
 
-/// A series gives at most this many bookings: its last ones.
+/// A series yields at most this many bookings. The latest occurrences are kept.
 const OCCURRENCES_MAX: usize = 1000;
-/// A daily series is followed for about 50 years.
+/// Limit on the steps of a recurrence rule: about 50 years of a daily series.
 const STEPS_MAX: usize = 20_000;
 const DAY: SignedDuration = SignedDuration::from_hours(24);
 
-/// What Windows calls the zones of Brazil and of the places that a computer is most often set to by mistake.
+/// Windows' names for the zones of Brazil, and for the zones that computers are most often set to by mistake.
 const WINDOWS_ZONES: [(&str, &str); 16] = [
     ("e south america", "America/Sao_Paulo"),
     ("brasilia", "America/Sao_Paulo"),
@@ -36,8 +36,8 @@ const WINDOWS_ZONES: [(&str, &str); 16] = [
     ("romance", "Europe/Paris"),
 ];
 
-/// An IANA name, also behind a vendor's prefix; a Windows name; the calendar's own definition; or a label with an offset, such as
-/// `(UTC-04:00) Manaus`. A known name comes first, because Outlook's definitions keep rules that no longer hold.
+/// Resolves an IANA name (even with a vendor's prefix), a Windows name, the calendar's own definition, or a label with an offset
+/// such as `(UTC-04:00) Manaus`. Known names come first, because Outlook's definitions keep obsolete rules.
 fn zone_named(name: &str, header: &Header) -> Option<TimeZone> {
     let mut endings = std::iter::once(name).chain(name.rmatch_indices('/').take(3).map(|(at, _)| &name[at + 1..]));
     if let Some(zone) = endings.find_map(|ending| TimeZone::get(ending).ok()) {
@@ -58,11 +58,11 @@ fn zone_named(name: &str, header: &Header) -> Option<TimeZone> {
     Offset::from_seconds(seconds).ok().map(TimeZone::fixed)
 }
 
-/// A time on somebody's clock.
+/// A wall-clock time with its time zone.
 #[derive(Clone)]
 pub(super) struct When {
     pub(super) clock: DateTime,
-    /// `None` for the unit's own clock.
+    /// `None` means the unit's time zone.
     zone: Option<TimeZone>,
     is_date: bool,
 }
@@ -99,22 +99,22 @@ impl When {
         values::later(Moment::Instant(zone.to_timestamp(self.clock).ok()?.as_millisecond()), SignedDuration::ZERO)
     }
 
-    /// What the clock of `other` shows at this time.
+    /// Converts this time to the time zone of `other`.
     fn on_clock_of(&self, other: &Self) -> DateTime {
         let instant = self.zone.as_ref().and_then(|zone| zone.to_timestamp(self.clock).ok());
         instant.zip(other.zone.as_ref()).map_or(self.clock, |(instant, zone)| zone.to_datetime(instant))
     }
 
-    /// This time on the clock of a series. A day alone has the series' hour.
+    /// Converts this time to the time zone of a series. A date without a time gets the series' time of day.
     fn in_series(&self, first: &Self) -> DateTime {
         if self.is_date { self.clock.date().to_datetime(first.clock.time()) } else { self.on_clock_of(first) }
     }
 }
 
-/// Names the occurrences of a series by their days, so that they stay the same when the series gets another hour.
+/// Names the occurrences of a series by their days, so that their ids stay the same when the series moves to another hour.
 pub(super) struct Naming {
     first: When,
-    /// Those that were added at another hour. They may share their day, so their names have the time too.
+    /// Occurrences that `RDATE` adds at another hour. They may share a day with others, so their names include the time.
     added: HashSet<DateTime>,
 }
 
@@ -124,7 +124,7 @@ impl Naming {
         Self { first: first.clone(), added: added.filter(|clock| clock.time() != first.clock.time()).collect() }
     }
 
-    /// The same in whatever zone the original start is written.
+    /// Returns the name of an occurrence, which does not depend on the zone in which its original start is written.
     pub(super) fn name(&self, original: &When) -> String {
         let clock = original.in_series(&self.first);
         clock.strftime(if self.added.contains(&clock) { "%Y%m%dT%H%M%S" } else { "%Y%m%d" }).to_string()
@@ -159,14 +159,14 @@ impl Period {
     }
 }
 
-/// The starts of a series up to the day `horizon`, on the clock of its first one.
+/// The start times of a series up to the day `horizon`, in the time zone of its first occurrence.
 pub(super) struct Series {
     pub(super) starts: Vec<DateTime>,
-    /// Those of them that were deleted.
+    /// The start times that `EXDATE` deletes.
     pub(super) deleted: HashSet<DateTime>,
-    /// The rule was searched in vain for a further day, which is slow.
+    /// The search for the rule's next day found none. Such a search is slow.
     pub(super) is_exhausted: bool,
-    /// It has a second rule, a day with a length of its own, or more days than are taken.
+    /// The series is incomplete: it has a second rule, an `RDATE` with its own duration, or too many occurrences.
     pub(super) is_in_part: bool,
 }
 
@@ -200,7 +200,7 @@ fn listed(event: &Event, field: &'static str, header: &Header) -> Result<Vec<Whe
     Ok(all)
 }
 
-/// An `RRULE`. Its library gets the clock's times as if they were UTC, and so knows nothing of zones or of the series' end.
+/// An `RRULE`. The library gets wall-clock times as if they were UTC, and knows nothing of zones or of the series' end.
 struct Rule {
     endless: RRuleSet,
     count: usize,
@@ -209,7 +209,7 @@ struct Rule {
 
 impl Rule {
     fn read(text: &str, first: &When, header: &Header) -> Option<Self> {
-        // The library cuts the names of days at fixed bytes, and panics inside a longer character.
+        // The library slices weekday names at fixed byte offsets, and panics inside a multi-byte character.
         let text = text.is_ascii().then(|| text.to_ascii_uppercase())?;
         let (mut kept, mut count, mut until) = (Vec::new(), STEPS_MAX, DateTime::MAX);
         for part in text.split(';').filter(|part| !part.is_empty()) {
@@ -219,7 +219,7 @@ impl Rule {
                     let last = When::read(last, "", header)?;
                     until = if last.is_date { last.clock.end_of_day() } else { last.on_clock_of(first) };
                 }
-                // No agenda repeats within a day, and such a rule can mean millions of times.
+                // No agenda repeats within a day, and such a rule can yield millions of occurrences.
                 ("FREQ", "HOURLY" | "MINUTELY" | "SECONDLY") => return None,
                 ("BYHOUR" | "BYMINUTE" | "BYSECOND", list) if list.contains(',') => return None,
                 _ => kept.push(part),

@@ -4,7 +4,7 @@ use jiff::tz::{Offset, TimeZone};
 
 const WEEKDAYS: [&str; 7] = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"];
 
-/// A `VTIMEZONE` while it is read.
+/// A `VTIMEZONE` that is being parsed.
 #[derive(Default)]
 pub(super) struct Definition {
     pub(super) name: String,
@@ -21,7 +21,7 @@ struct Observance {
 }
 
 impl Definition {
-    /// Takes one line. A third observance of a kind says nothing new to [`Self::zone`].
+    /// Adds one line. Keeps at most two observances of each kind, because more would not change the result of [`Self::zone`].
     pub(super) fn add(&mut self, name: &str, value: String) {
         if name == "BEGIN" {
             self.is_in_daylight = value.eq_ignore_ascii_case("DAYLIGHT");
@@ -38,7 +38,7 @@ impl Definition {
         }
     }
 
-    /// One offset, or two that alternate by a yearly rule. A history of rules comes with a name that the time zone database knows.
+    /// Supports one offset, or two that alternate by a yearly rule. A zone with more rules has a name in the zone database.
     pub(super) fn zone(&self) -> Option<TimeZone> {
         match (&self.standard[..], &self.daylight[..]) {
             ([standard], [daylight]) if standard.offset != daylight.offset => {
@@ -57,13 +57,13 @@ impl Definition {
 }
 
 impl Observance {
-    /// Of an offset such as `-0300`.
+    /// Converts an offset such as `-0300` to seconds.
     fn seconds(&self) -> Option<i32> {
         let number: i32 = self.offset.get(..5)?.parse().ok()?;
         Some(number / 100 * 3600 + number % 100 * 60)
     }
 
-    /// `FREQ=YEARLY;BYDAY=3SU;BYMONTH=10` at two o'clock is `M10.3.0/02:00`.
+    /// Returns the rule in POSIX form: `FREQ=YEARLY;BYDAY=3SU;BYMONTH=10` at two o'clock is `M10.3.0/02:00`.
     fn onset(&self) -> Option<String> {
         let part = |name: &str| self.rule.split(';').find_map(|part| part.strip_prefix(name));
         let day = part("BYDAY=").filter(|_| part("UNTIL=").is_none())?;

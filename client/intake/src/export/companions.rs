@@ -8,10 +8,10 @@ use crate::table::Corrections;
 use crate::text;
 use std::collections::{HashMap, HashSet};
 
-/// A larger file is no list of counts and no file of corrections.
+/// A larger file cannot be a list of counts or a corrections file.
 const SMALL_BYTES_MAX: u64 = 256 << 10;
 
-/// Gives each such file the shape [`Shape::Ignored`].
+/// Gives each accompanying file the shape [`Shape::Ignored`].
 pub(super) fn mark(files: &mut [Found]) {
     let layouts = Layouts::of(files);
     let reasons: Vec<Option<Fault>> =
@@ -21,7 +21,7 @@ pub(super) fn mark(files: &mut [Found]) {
     }
 }
 
-/// The paths of the folders in one of Plantão's own layouts.
+/// The folders that hold one of Plantão's own export layouts.
 struct Layouts<'a> {
     standard: HashSet<&'a str>,
     extracts: HashSet<&'a str>,

@@ -1,4 +1,4 @@
-//! An export as a whole: what its files are, and their entries phase by phase.
+//! A whole export: classifies its files, and yields their entries phase by phase.
 
 mod companions;
 mod part;
@@ -26,27 +26,27 @@ use std::path::PathBuf;
 
 /// See [`Export::carried`].
 pub const CARRIED_FILE: &str = "carried.ndjson";
-/// A held record in Base64 is the longest.
+/// The longest line is a held record in Base64.
 const CARRIED_LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// How an export is read.
 #[derive(Clone, Default)]
 pub struct Options {
-    /// What a person says about the tables, where their titles mislead.
+    /// The user's corrections for tables whose column titles mislead.
     pub corrections: Corrections,
-    /// How much the export may hold.
+    /// Size limits of the export.
     pub limits: Limits,
 }
 
-/// Why nothing of an export is read. A fault of one file is in its [`Outline`] instead.
+/// An error that prevents reading the whole export. A fault of one file is in its [`Outline`] instead.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// A path that was named is not there, or cannot be read.
+    /// A given path does not exist, or cannot be read.
     #[error("{} cannot be read", path.display())]
     Path {
-        /// As it was named.
+        /// The path as it was given.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         source: io::Error,
     },
     /// See [`Limits::files_max`].
@@ -57,23 +57,23 @@ pub enum OpenError {
     },
 }
 
-/// A part could not be read again as it was when the export was opened. All entries so far were of the unchanged file.
+/// A part has changed or become unreadable since the export was opened. All entries yielded so far came from the unchanged file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{fault}")]
 pub struct Interrupted {
-    /// The index of its [`Outline`].
+    /// The index of the part's [`Outline`].
     pub part: u32,
     /// Mostly [`Fault::Changed`].
     pub fault: Fault,
 }
 
-/// The files that a clinic brings. Its memory grows with the number of files, and not with what they hold.
+/// The files that a clinic imports. Memory use grows with the number of files, not with their content.
 pub struct Export {
     outlines: Vec<Outline>,
-    /// One for each outline.
+    /// One part per outline.
     parts: Vec<Part>,
     paths: Paths,
-    /// The first part of each file that `paths` knows.
+    /// The index of the first part of each file in `paths`.
     first_parts: Vec<u32>,
     fhir: fhir::Reader,
     limits: Limits,
@@ -91,7 +91,7 @@ impl Export {
         survey::run(Inventory::of_paths(paths, &options.limits, &|bytes| meter.add(bytes))?, &options, &meter)
     }
 
-    /// Reads one open file, which a browser has sent under `name`.
+    /// Reads one open file, which a browser has uploaded under `name`.
     ///
     /// # Errors
     /// The file cannot be read, or it is an archive with too many files.
@@ -99,39 +99,39 @@ impl Export {
         survey::run(Inventory::of_upload(name, file, &options.limits)?, &options, &Meter::silent())
     }
 
-    /// Every part, whether it is read or not. [`Place::part`](crate::Place::part) is an index into this.
+    /// Returns the outline of every part, read or not. [`Place::part`](crate::Place::part) is an index into this slice.
     pub fn outlines(&self) -> &[Outline] {
         &self.outlines
     }
 
-    /// How many entries [`Self::read`] gives.
+    /// Returns the number of entries that [`Self::read`] yields.
     pub fn count(&self, phase: Phase) -> u64 {
         self.outlines.iter().map(|outline| u64::from(outline.entries[phase as usize])).sum()
     }
 
-    /// When the newest file that is read was last written, in milliseconds since 1970; 0 if none is read.
+    /// Returns the newest modification time among the files that are read, in milliseconds since 1970, or 0 if none is read.
     pub fn exported_ms(&self) -> i64 {
         let read = self.parts.iter().zip(&self.outlines).filter(|(_, outline)| outline.verdict == Verdict::Read);
         read.map(|(part, _)| part.modified_ms).max().unwrap_or_default()
     }
 
-    /// When a part was last written, in milliseconds since 1970.
+    /// Returns a part's modification time, in milliseconds since 1970.
     pub fn modified_ms(&self, part: u32) -> i64 {
         self.parts.get(part as usize).map_or(0, |part| part.modified_ms)
     }
 
-    /// The corrections with which it was read, for the source's next export: see [`Corrections::for_later`].
+    /// Returns the corrections that were applied, for reuse with the source's next export. See [`Corrections::for_later`].
     pub fn corrections_for_later(&self) -> Corrections {
         self.corrections.for_later(&self.outlines)
     }
 
-    /// Whether it has rows that an earlier import refused, so that it is no whole export.
+    /// Whether the export has rows that an earlier import refused. Such an export is not a complete one.
     pub fn has_refused_rows(&self) -> bool {
         self.parts.iter().any(|part| matches!(&part.reading, Reading::Table(it) if it.table.is_of_refused_rows()))
     }
 
-    /// Visits the patients whom a table names on the wanted lines, also if the table or those rows are not read, and those of a
-    /// FHIR file of which nothing is read.
+    /// Visits the patients that a table names on the wanted lines, even if the table or those rows are not imported. For a FHIR
+    /// file, visits the patients of the resources that cannot be imported.
     pub fn patients_named(
         &self,
         part: u32,
@@ -143,7 +143,7 @@ impl Export {
         }) = self.parts.get(part as usize)
         {
             let opener = Opener { limits: &self.limits, meter: &Meter::silent() };
-            // The table is reported already, and a file that has changed names nobody.
+            // Errors are ignored: the table is already reported, and a changed file names no patient.
             let _ =
                 opener.with_rows(source, listing.sheet, &mut |rows| listing.table.each_patient(rows, is_wanted, visit));
         } else if let Some(Part { source: Some(source), reading: Reading::Fhir(standard), .. }) =
@@ -156,7 +156,7 @@ impl Export {
         }
     }
 
-    /// The part that says what a network brings along besides its items, if this is the output of `plantaod extract`.
+    /// For the output of `plantaod extract`, returns the part with the state that is carried over besides the items.
     pub fn carried(&self) -> Option<u32> {
         let is_carried = |outline: &Outline| {
             outline.verdict == Verdict::Ignored(Fault::SecondView.into())
@@ -165,10 +165,10 @@ impl Export {
         (0..).zip(&self.outlines).find(|(_, outline)| is_carried(outline)).map(|(part, _)| part)
     }
 
-    /// Visits the lines of a part, each with its number.
+    /// Visits the lines of a part, each with its line number.
     ///
     /// # Errors
-    /// The file cannot be read as it was, or has a line that is too long.
+    /// The file has changed, cannot be read, or has a line that is too long.
     pub fn lines(&self, part: u32, visit: &mut dyn FnMut(u32, &[u8]) -> ControlFlow<()>) -> Result<(), Interrupted> {
         let failed = |fault| Interrupted { part, fault };
         let source =
@@ -189,7 +189,7 @@ impl Export {
         Ok(())
     }
 
-    /// Hands the entries of one phase to `take`, part after part, until it breaks.
+    /// Passes the entries of one phase to `take`, part by part, until `take` breaks.
     ///
     /// # Errors
     /// A file has changed or cannot be read any more. The parts after it were not read.
@@ -214,7 +214,7 @@ impl Export {
     /// Opens the bytes of an attachment, and checks them against the size and the digest that its row gives.
     ///
     /// # Errors
-    /// The file is another than the row says, has changed, or is none that a node takes.
+    /// The file does not match its row, has changed, or is of a kind that a node rejects.
     pub fn content(&self, attachment: &Attachment) -> Result<Content, Fault> {
         let source = match &attachment.location {
             Location::Inline(bytes) => Source::Held(Window::of_memory(bytes.clone())),
@@ -232,7 +232,7 @@ impl Export {
         }
     }
 
-    /// WhatsApp removes the camera's date, and puts the day into the name.
+    /// Returns the day in the file's name. WhatsApp removes the camera's date, and puts the day into the name.
     fn named_day(&self, location: &Location) -> Option<Moment> {
         let Location::Part(part) = location else { return None };
         let Reading::Attachment(loose) = &self.parts.get(*part as usize)?.reading else { return None };
@@ -242,7 +242,7 @@ impl Export {
     /// Writes the `rows` of a table as CSV, each given by its line and followed by its reason.
     ///
     /// # Errors
-    /// The part is no table that is read, its file has changed, or `out` fails.
+    /// The part is not an imported table, its file has changed, or `out` fails.
     pub fn write_refused(&self, part: u32, rows: &[(u32, String)], out: &mut dyn Write) -> io::Result<()> {
         let Some(Part { source: Some(source), reading: Reading::Table(listing), .. }) = self.parts.get(part as usize)
         else {
@@ -252,7 +252,7 @@ impl Export {
         opener.with_rows(source, listing.sheet, &mut |all| listing.table.write_refused(all, rows, out))
     }
 
-    /// Hands all entries of a part to `sink`. A fault comes with its line, or with 0.
+    /// Passes all entries of a part to `sink`. An error has the fault and its line number, or 0 for no line.
     fn read_part(&self, part: u32, meter: &Meter<'_>, sink: crate::Sink<'_>) -> Result<(), (Fault, u32)> {
         let Part { source: Some(source), reading, .. } = &self.parts[part as usize] else {
             return Ok(());

@@ -1,4 +1,4 @@
-//! How a part is read again, and the readers of text and of rows that this takes.
+//! The state needed to read a part again, and the openers for its text and rows.
 
 use crate::inventory::Address;
 use crate::inventory::source::{Source, Window, error};
@@ -15,17 +15,17 @@ pub(super) struct Part {
     pub(super) modified_ms: i64,
 }
 
-/// Which reader gives the entries of a part.
+/// Selects the reader for the entries of a part.
 pub(super) enum Reading {
-    /// It is not read, or its entries stand elsewhere: in the members of an archive, or in the row that names it.
+    /// The part is not read, or its entries are elsewhere: in the members of an archive, or in the row that names the file.
     Nothing,
-    /// With the phase whose file it is in the standard layout.
+    /// FHIR, with the file's phase if it belongs to the standard layout.
     Fhir(Option<Phase>),
     Calendar {
         file_stem: String,
     },
     Table(Box<Listing>),
-    /// A table that needs attention. Only the patients whom it names are read.
+    /// A table that needs the user's attention. Only the patients that it names are read.
     Unread(Box<Listing>),
     Attachment(Box<Loose>),
 }
@@ -35,7 +35,7 @@ pub(super) struct Listing {
     pub(super) table: Table,
     /// `None` in a CSV file.
     pub(super) sheet: Option<usize>,
-    /// Of its file. The paths in its rows start there.
+    /// The address of the table's file. Paths in the rows are relative to it.
     pub(super) address: Address,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct Loose {
     pub(super) kind: &'static str,
     pub(super) is_document: bool,
     pub(super) name: String,
-    /// The day that its name or its folder gives.
+    /// The day in the name of the file or of its folder.
     pub(super) day: Option<jiff::civil::Date>,
 }
 
@@ -86,7 +86,7 @@ impl<'a> Opener<'a> {
         Workbook::open(file, self.limits.workbook_bytes_max, self.limits.workbook_strings_bytes_max).map_err(error)
     }
 
-    /// Calls `read` with the rows of a sheet, or without one of a CSV file.
+    /// Calls `read` with the rows of a sheet, or with the rows of a CSV file if no sheet is given.
     pub(super) fn with_rows<T>(
         self,
         source: &Source,
@@ -97,12 +97,12 @@ impl<'a> Opener<'a> {
             return read(&mut table::csv(&|| self.text(source)));
         };
         let outcome = read(&mut *self.workbook(source)?.rows(sheet));
-        // The library for workbooks reports every error of reading as damage, also that of a file which has changed.
+        // The workbook library reports every read error as damage, even if the cause is that the file has changed.
         outcome.or_else(|failure| source.head(1).and(Err(failure)))
     }
 }
 
-/// Adds up the bytes that were read, for a display of progress.
+/// Counts the bytes read, for a progress display.
 pub(super) struct Meter<'a> {
     bytes: Cell<u64>,
     on_read: &'a dyn Fn(u64),

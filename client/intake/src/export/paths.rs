@@ -1,5 +1,5 @@
-//! Finds the file that a table's row names. Programs write such a path as it was on their own computer, so the search gets more
-//! lenient step by step. It never takes a file that lies in another patient's folder than the row says.
+//! Finds the file that a table's row names. Programs write such paths as they were on their own computer, so the search gets more
+//! lenient step by step. It never takes a file from the folder of a patient other than the one in the row's path.
 
 use crate::fault::Fault;
 use crate::folders;
@@ -8,7 +8,7 @@ use crate::recognise::{Shape, names};
 use crate::values;
 use std::cmp::Ordering;
 
-/// The files of an export, sorted by their folded paths read backwards, so that those with the same ending stand together.
+/// The files of an export, sorted by their reversed folded paths, so that paths with the same suffix are adjacent.
 #[derive(Default)]
 pub(super) struct Paths(Vec<Listed>);
 
@@ -16,12 +16,12 @@ struct Listed {
     path: String,
     root_at: usize,
     folded: String,
-    /// The index under which it is read, or why it cannot be.
+    /// The index under which the file is read, or why it cannot be read.
     outcome: Result<usize, Fault>,
 }
 
 impl Paths {
-    /// `original` gives the index under which a file is read.
+    /// `original` maps a file's index to the index under which the file is read.
     pub(super) fn of(files: &[Found], original: &dyn Fn(usize) -> usize) -> Self {
         let listed = |(index, Found { address, .. }): (usize, &Found)| Listed {
             path: address.path.clone(),
@@ -38,7 +38,7 @@ impl Paths {
         Self(all)
     }
 
-    /// The index of the file that a row of `table` means by `written`, a path with `/`.
+    /// Returns the index of the file that a row of `table` names as `written`, a path with `/` separators.
     pub(super) fn find(&self, table: &Address, written: &str) -> Result<usize, Fault> {
         let is_absolute = names::is_absolute(written);
         let as_written = self.at(&join(if is_absolute { "" } else { table.folder() }, written));
@@ -50,20 +50,20 @@ impl Paths {
         }
     }
 
-    /// The one file whose path ends as `wanted` does.
+    /// Finds the only file whose path ends like `wanted`.
     fn elsewhere(&self, table: &Address, wanted: &str) -> Option<&Listed> {
-        // `1042/a.jpg` for `fotos/1042/a.jpg`.
+        // Matches the written `1042/a.jpg` to `fotos/1042/a.jpg`.
         let folded = fold(wanted);
         if let Some(file) = only(self.ending_in(&folded)) {
             return Some(file);
         }
-        // `C:/Sistema/fotos/1042/a.jpg` for the same.
+        // Matches the written `C:/Sistema/fotos/1042/a.jpg` to `fotos/1042/a.jpg`.
         let (folder, file_name) = split_last(wanted);
         let mut endings = folder.match_indices('/').map(|(at, _)| &wanted[at..]);
         if let Some(file) = endings.find_map(|ending| self.at(&format!("{}{ending}", table.folder()))) {
             return Some(file);
         }
-        // The row has other folders than the file, so these must not be a patient's.
+        // Only the file name matches, so the file must not be in a folder that may be a patient's.
         only(self.ending_in(&fold(&format!("/{file_name}")))).filter(|file| {
             let below = file.path.strip_prefix(table.folder()).unwrap_or(&file.path[file.root_at..]);
             !split_last(below).0.split('/').any(folders::may_be_a_patients)
@@ -91,7 +91,7 @@ fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     items.next().filter(|_| items.next().is_none())
 }
 
-/// The path from the root, without `.` and `..`.
+/// Joins two paths, and resolves `.` and `..`.
 fn join(folder: &str, relative: &str) -> String {
     let mut components = Vec::new();
     for component in folder.split('/').chain(relative.split('/')) {
@@ -104,7 +104,7 @@ fn join(folder: &str, relative: &str) -> String {
     format!("/{}", components.join("/"))
 }
 
-/// Without letter case and accents, which file systems and archives do not keep reliably.
+/// Removes letter case and accents, which file systems and archives do not preserve reliably.
 fn fold(path: &str) -> String {
     let mut folded = String::with_capacity(path.len());
     for c in path.chars() {

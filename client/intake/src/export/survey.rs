@@ -1,4 +1,4 @@
-//! The first reading of an export, which gives every file its verdict.
+//! The first pass over an export, which gives every file its verdict.
 //!
 //! ```text
 //! companions ─► tables: their columns ─► tables: the files that their rows name ─► every other file: its reader ─► counts
@@ -73,7 +73,7 @@ fn is_register(file: &Found, sheets: &[Sheet]) -> bool {
     sheets.iter().any(lists_patients) || names::has_ending(file.address.file_name(), "ndjson")
 }
 
-/// The parts of an export, while they are added.
+/// Collects the parts of an export.
 struct Parts<'a> {
     export: Export,
     names: UniqueNames,
@@ -107,7 +107,7 @@ impl Parts<'_> {
                     Reading::Calendar { file_stem },
                 );
             }
-            // An XLS or ODS file in a patient's folder is a document, as early imports stored it.
+            // An XLS or ODS file in a patient's folder is a document, because early imports stored it as one.
             Shape::Document(_) if self.folders.owners_by_folder(file).names_a_person => {
                 self.push_document(file, Vec::new())
             }
@@ -125,7 +125,7 @@ impl Parts<'_> {
         }
     }
 
-    /// Whether the file is FHIR, or could not be read.
+    /// Returns whether a part was added, which is the case if the file is FHIR or could not be read.
     fn push_fhir(&mut self, file: &Found, standard: Option<Phase>) -> bool {
         let Some(source) = &file.source else {
             return false;
@@ -165,7 +165,7 @@ impl Parts<'_> {
             || names::has_ending(file.address.file_name(), "csv")
             || sheets.iter().any(|sheet| sheet.survey.layout.is_some());
         let is_understood = sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.kind.is_some()));
-        // A table may be about many patients, so a number is too little to put it into a chart.
+        // A table may be about many patients, so a folder's number alone is too little evidence to put it into a chart.
         if !is_understood && (owners.names_a_person || (!is_table && owners.is_convincing)) {
             return self.push_loose(file, owners.all);
         }
@@ -214,7 +214,7 @@ impl Parts<'_> {
         self.push_reading(file, outline, Reading::Attachment(Box::new(loose)));
     }
 
-    /// The row's size and digest are those of the file as it is stored.
+    /// Adds a file that a row names. The file is not unpacked, because the row's size and digest refer to the stored bytes.
     fn push_listed(&mut self, file: &Found) {
         let source = file.source.as_ref().map(|source| source.as_stored().clone());
         let part = Part { source, reading: Reading::Nothing, modified_ms: file.modified_ms };
@@ -255,7 +255,7 @@ impl Parts<'_> {
     }
 }
 
-/// Whether a resource stands near the beginning of a file. A damaged line of any length that is allowed may come before it.
+/// Whether a resource occurs near the start of a file. The sample has room for one damaged line of maximum length before it.
 fn mentions_fhir(file: &Found) -> bool {
     let head = file.source.as_ref().and_then(|source| source.head(2 * LINE_BYTES_MAX as u64).ok());
     let is_fhir = |text: String| {

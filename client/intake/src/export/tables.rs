@@ -22,7 +22,7 @@ pub(super) struct Sheet {
     pub(super) survey: Survey,
 }
 
-/// The tables in a file. If it cannot be read, it gets another shape.
+/// Returns the tables in a file. If the file cannot be read, this changes its shape to the fault.
 pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
     let Some(source) = &file.source else {
         return Vec::new();
@@ -30,7 +30,7 @@ pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Correct
     let sheets = match file.shape {
         Shape::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
         Shape::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
-        // If it cannot be read, it keeps its shape: a chart may still take it as a document.
+        // A file that cannot be read as a workbook keeps its shape, because it may still go into a chart as a document.
         Shape::Document(fault) if is_other_workbook(file, fault) => {
             let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
             if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {
@@ -46,7 +46,7 @@ pub(super) fn survey(file: &mut Found, opener: Opener<'_>, corrections: &Correct
     })
 }
 
-/// XLS or ODS, or a web page that has the name of a workbook. Other web pages with a table are mostly reports about one patient.
+/// Whether the file is XLS, ODS, or HTML named like a workbook. Other HTML tables are mostly reports about one patient.
 fn is_other_workbook(file: &Found, fault: Fault) -> bool {
     let is_binary = || {
         file.source
@@ -67,7 +67,7 @@ fn survey_csv(name: &str, source: &Source, opener: Opener<'_>, corrections: &Cor
     Ok(Sheet { name: name.to_owned(), index: None, survey })
 }
 
-/// A note that begins with "Paciente, 40 anos" looks like a table of patients, and each further line like a name.
+/// Detects free text. A note that begins "Paciente, 40 anos" looks like a table of patients, with a name on each line.
 fn is_prose(layout: &Layout) -> bool {
     layout.columns.len() <= 3 && layout.columns.iter().filter(|column| column.meaning.is_some()).count() < 2
 }
@@ -89,7 +89,7 @@ fn survey_workbook(
     Ok(sheets)
 }
 
-/// The indices of the files that rows name. `sheets` has the tables of each file in the inventory.
+/// Returns the indices of the files that rows name. `sheets` has the tables of each file in the inventory.
 pub(super) fn find_listed(
     inventory: &mut Inventory<'_>,
     sheets: &[Vec<Sheet>],
@@ -106,7 +106,7 @@ pub(super) fn find_listed(
 
     let paths = Paths::of(&inventory.files, &|index| inventory.original(index));
     let listed = RefCell::new(BTreeSet::new());
-    // A list that another list names is a document, and names nothing itself. It lies deeper than that one.
+    // A list of files that another list names is a document, and its rows are ignored. It lies deeper than that list.
     lists.sort_by_key(|(index, _)| ancestors(&inventory.files[*index].address.path).count());
     for (index, sheet) in lists {
         if listed.borrow().contains(&index) {
@@ -157,7 +157,7 @@ impl Sheet {
         let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else {
             return;
         };
-        // An error here comes again when the rows are counted.
+        // An error is ignored here, because it occurs again when the rows are counted.
         let _ = opener.with_rows(source, self.index, &mut |rows| {
             table.read(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
         });

@@ -1,4 +1,4 @@
-//! An `Appointment` as a booking, or without a patient as a block.
+//! Converts an `Appointment` to a booking, or to a block if it has no patient.
 
 use super::index::Index;
 use super::json::{Json, Object};
@@ -12,7 +12,7 @@ use jiff::SignedDuration;
 
 /// The extension by which `plantaod extract` says that the patient has promised to come.
 pub const CONFIRMED_URL: &str = "urn:plantao:confirmed";
-/// The participants of one booking that are read.
+/// Limit on the participants that are read from one booking.
 const PARTICIPANTS_MAX: usize = 64;
 
 pub(super) fn booking(
@@ -64,7 +64,7 @@ fn moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fa
     values::moment(&text, DateOrder::DayFirst).filter(|_| has_time(&text)).map(Some).ok_or(Fault::BadTime { field })
 }
 
-/// As a node derives it from a booking's document, so that the two compare equal.
+/// Derives the service the way a node derives it from a booking's document, so that the two compare equal.
 fn service(fields: &Object<'_>) -> String {
     let service = fields.get("serviceType").first();
     let named =
@@ -75,7 +75,7 @@ fn service(fields: &Object<'_>) -> String {
     if shown.trim_matches(' ') == line { shown } else { line }
 }
 
-/// The first of each kind. Further ones stay in the document.
+/// The first participant of each kind. Further participants stay only in the document.
 #[derive(Default)]
 struct Participants {
     patient: Option<Who>,
@@ -88,7 +88,7 @@ impl Participants {
     fn read(resource: &Resource<'_>, index: &Index) -> Result<Self, Fault> {
         let listed = resource.fields.get("participant").items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
         let actors = listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, kind_of_role(it.get("type")))));
-        // R5 names the patient apart.
+        // FHIR R5 names the patient in `subject`.
         let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
         let (mut found, mut patients, mut unknown) = (Self::default(), Vec::new(), Vec::new());
         for (actor, role) in subject.into_iter().chain(actors) {
@@ -106,7 +106,7 @@ impl Participants {
                 None => unknown.push(actor),
             }
         }
-        // The index knows every participant of these files except the patients. So a single stranger is the patient.
+        // The index knows every participant in these files except the patients, so a single unknown participant is the patient.
         let unclear = Fault::UnknownReference { field: "participant" };
         let patient = match (patients.first(), &unknown[..]) {
             (Some(patient), _) | (None, [patient]) => Some(patient),
@@ -119,7 +119,7 @@ impl Participants {
     }
 }
 
-/// What HL7's participation types say about the one who takes part.
+/// Maps HL7's participation types to the participant's resource type.
 fn kind_of_role(types: Json<'_>) -> Option<&'static str> {
     types.items().into_iter().flat_map(concept_codes).find_map(|code| match code.as_ref() {
         "ATND" | "PPRF" | "SPRF" | "CON" | "ADM" => Some("Practitioner"),

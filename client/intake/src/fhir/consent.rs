@@ -1,5 +1,5 @@
-//! What a FHIR `Consent` says. Only a plain permission becomes a consent of the network. A refusal, an advance directive, a
-//! permission with limits, or words that this reader does not understand are for a person to enter.
+//! Interprets a FHIR `Consent`. Only a plain permission becomes a consent in the cluster. Staff must enter a refusal, an advance
+//! directive, a permission with limits, or a consent whose wording this reader does not understand.
 
 use super::index::Index;
 use super::json::{Json, Object};
@@ -11,14 +11,14 @@ use crate::item::{Answer, Consent, Purpose};
 use bytes::Bytes;
 use std::borrow::Cow;
 
-/// The code system of the network's own purposes: `treatment`, `clinical-images`, `sharing`, `research` and `marketing`.
+/// The code system of Plantão's own purposes: `treatment`, `clinical-images`, `sharing`, `research` and `marketing`.
 pub const PURPOSE_SYSTEM: &str = "urn:plantao:consent-purpose";
 
 /// A longer text may mention photographs or research without allowing them.
 const SENTENCE_BYTES_MAX: usize = 200;
 /// Any other member of a provision narrows it to some people, data or actions, or makes an exception.
 const PLAIN_PROVISION: [&str; 4] = ["id", "type", "period", "purpose"];
-/// Limits as STU3 wrote them, and the extension that turns a resource round in a way that only its sender knows.
+/// STU3's members for limits, and `modifierExtension`, which changes a resource's meaning in a way only its sender knows.
 const LIMITS: [&str; 8] =
     ["except", "actor", "action", "data", "dataPeriod", "securityLabel", "purpose", "modifierExtension"];
 
@@ -89,7 +89,7 @@ fn has_refusing_words(fields: &Object<'_>) -> bool {
     texts.any(|text| is_refusal(&text)) || is_refusal(&prose(fields))
 }
 
-/// The narrative without its tags, and the title of the signed form.
+/// Returns the narrative without its tags, and the title of the signed form.
 fn prose(fields: &Object<'_>) -> String {
     let narrative = fields.get("text");
     let html = if narrative.is_string() { narrative.text() } else { narrative.get("div").text() };
@@ -98,7 +98,7 @@ fn prose(fields: &Object<'_>) -> String {
     without_entities(&between_tags.chain([title.as_ref()]).collect::<Vec<_>>().join(" "))
 }
 
-/// `n&atilde;o` and `n&#227;o` must both be seen as a no.
+/// Decodes HTML entities, because `n&atilde;o` and `n&#227;o` must both be read as "no".
 fn without_entities(html: &str) -> String {
     let mut pieces = html.split('&');
     let mut text = pieces.next().unwrap_or_default().to_owned();
@@ -116,12 +116,12 @@ fn without_entities(html: &str) -> String {
     text
 }
 
-/// What all that may speak of a purpose says together.
+/// Combines the purposes from every member that may state one.
 fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> Reading {
     let mut stated = provision.get("purpose").items();
     let is_ours = |coding: &Json<'_>| coding.get("system").text() == PURPOSE_SYSTEM;
     let mut scope = Reading::default();
-    // Purposes of our own system are the whole list: FHIR demands a scope, which must not add one.
+    // Purposes in Plantão's own code system are the complete list. FHIR requires a scope, which must not add a purpose.
     if stated.iter().any(is_ours) {
         stated.retain(is_ours);
     } else {
@@ -130,7 +130,7 @@ fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> Reading {
     }
     let mut reading = stated.into_iter().map(|it| Concept::read(it).reading()).fold(Reading::default(), Reading::and);
     if reading.purposes.is_empty() && is_only_treatment(&scope.purposes) {
-        // Prose has many words that name no purpose. It counts only where it does speak of one.
+        // Prose has many words that name no purpose, so it counts only if it mentions a purpose.
         let prose = prose(fields);
         let mut said = read_words(&prose);
         if !said.purposes.is_empty() {
@@ -138,7 +138,7 @@ fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> Reading {
             reading = reading.and(said);
         }
     }
-    // Words say what the patient signed. The scope beside them is only there because FHIR demands one.
+    // The wording says what the patient signed. The scope beside it is present only because FHIR requires one.
     if reading.is_in_words && !scope.is_in_words {
         (scope.purposes, scope.assumed) = (Vec::new(), 0);
     }
@@ -152,7 +152,7 @@ fn is_only_treatment(purposes: &[Purpose]) -> bool {
 /// A `CodeableConcept`, a `Coding` or a plain text.
 struct Concept<'a> {
     codes: Vec<Cow<'a, str>>,
-    /// Its text, and then the names of its codes.
+    /// The concept's text, followed by the display names of its codes.
     words: Vec<Cow<'a, str>>,
     has_text: bool,
 }

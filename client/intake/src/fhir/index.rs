@@ -1,7 +1,7 @@
-//! What the survey remembers of all files, so that a reference can be followed to a resource that comes later or elsewhere.
+//! An index of all files, built in the first pass, which resolves references to resources that come later or in another file.
 //!
-//! Records are never remembered, and patients only if their Bundle calls them by something other than their id. When a table is
-//! full, further references stay as they are written, and the importer reports those that it cannot follow.
+//! Records are never indexed, and patients only if their `fullUrl` differs from their id. When a table is full, further
+//! references stay as they are written, and the importer reports those that it cannot resolve.
 
 use super::json::Object;
 use super::people;
@@ -13,18 +13,18 @@ use crate::values::{self, ID_BYTES_MAX};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-/// The keys of one table. With ordinary keys, a full table takes about 20 MiB.
+/// Limit on the keys of one table. With ordinary keys, a full table takes about 20 MiB.
 const KEYS_MAX: usize = 100_000;
-/// The identifiers of one resource that are remembered.
+/// Limit on the indexed identifiers of one resource.
 const IDENTIFIERS_MAX: usize = 4;
-/// The servers that are remembered. An export is usually of one.
+/// Limit on the indexed FHIR servers. An export usually comes from one.
 const SERVERS_MAX: usize = 1_000;
-/// The longest `fullUrl` that is remembered.
+/// The longest `fullUrl` that is indexed.
 const URL_BYTES_MAX: usize = 512;
 
 #[derive(Default)]
 pub(super) struct Index {
-    /// Whatever else takes part in a booking, and organizations.
+    /// Organizations, and the participants of bookings other than patients.
     directory: Table,
     patients: Table,
     /// The servers in the `fullUrl`s of patients.
@@ -39,13 +39,13 @@ pub(super) struct Index {
 #[derive(PartialEq, Eq)]
 struct Target {
     kind: String,
-    /// Its id; of a drug, its name.
+    /// The resource's id, or the name if it is a drug.
     value: String,
 }
 
 #[derive(Default)]
 struct Table {
-    /// `None` if resources that differ have claimed the key.
+    /// The value is `None` if different resources have claimed the key.
     anywhere: HashMap<String, Option<Arc<Target>>>,
     /// Some programs use the same `fullUrl` in every Bundle, each time for another patient.
     in_bundle: HashMap<(Scope, String), Arc<Target>>,
@@ -104,7 +104,7 @@ impl Index {
             self.patient_servers.extend(server_of(patient.full_url));
         }
         if referenced_id(patient.full_url, "Patient") != Some(&id) {
-            // No key: outside of this Bundle the same URL may mean another patient.
+            // No global key: outside this Bundle, the same URL may mean another patient.
             self.patients.insert(patient, Vec::new(), id);
         }
     }
@@ -123,7 +123,7 @@ impl Index {
         self.roles.insert(id.to_owned(), practitioner);
     }
 
-    /// The patient whom a reference in `resource` means.
+    /// Resolves a reference in `resource` to a patient.
     pub(super) fn patient(&self, reference: &Reference, resource: &Resource<'_>) -> Result<Who, Fault> {
         let unknown = Fault::UnknownReference { field: "subject" };
         if !reference.id.is_empty() {
@@ -148,13 +148,13 @@ impl Index {
         }
     }
 
-    /// Patient 2 of another server is not patient 2 of these files.
+    /// Whether the reference points to another FHIR server. Patient 2 there is not patient 2 of these files.
     fn is_of_other_server(&self, patient: &Reference) -> bool {
         let known = &self.patient_servers;
         !known.is_empty() && server_of(&patient.url).is_some_and(|server| !known.contains(&server))
     }
 
-    /// The unit, professional or room that a reference means.
+    /// Resolves a reference to a unit, a professional or a room.
     pub(super) fn mention(&self, reference: &Reference, kind: &str, resource: &Resource<'_>) -> Option<Mention> {
         let target = self.directory.find(reference, kind, resource.scope);
         let id = target.map_or(&reference.id, |target| &target.value);
@@ -186,7 +186,7 @@ impl Index {
         }
     }
 
-    /// The type of a participant whose reference does not say it, unless that is a patient.
+    /// Finds the resource type of a participant whose reference does not state it. Does not find patients.
     pub(super) fn kind_of_actor(&self, reference: &Reference, resource: &Resource<'_>) -> Option<&'static str> {
         let inner = contained(reference, resource).map(|fields| fields.text("resourceType")).unwrap_or_default();
         ACTORS.into_iter().find(|kind| inner == *kind || self.directory.find(reference, kind, resource.scope).is_some())
@@ -207,11 +207,11 @@ fn server_of(url: &str) -> Option<String> {
     (host.len() <= URL_BYTES_MAX).then(|| host.to_ascii_lowercase())
 }
 
-/// What may take part in a booking, besides a patient.
+/// The resource types that can take part in a booking, besides `Patient`.
 const ACTORS: [&str; 6] =
     ["Practitioner", "PractitionerRole", "Location", "HealthcareService", "Device", "RelatedPerson"];
 
-/// All that [`Reference::keys`] may give for a reference to this resource.
+/// Returns every key that [`Reference::keys`] may give for a reference to this resource.
 fn keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
     let mut keys = vec![format!("{}/{id}", resource.kind)];
     keys.extend((1..=URL_BYTES_MAX).contains(&resource.full_url.len()).then(|| resource.full_url.to_owned()));

@@ -1,4 +1,4 @@
-//! A view of JSON that parses a value only when somebody asks for it, and keeps the text of the others.
+//! A lazy view of JSON, which parses a value only on access and keeps the text of the others.
 //!
 //! It forgives the shapes that programs get wrong: one value counts as a list of one, a number as its digits, and anything
 //! unexpected as absent.
@@ -19,7 +19,7 @@ impl<'a> Json<'a> {
         self.0
     }
 
-    /// FHIR has no empty values, so one of them says nothing.
+    /// Whether the value is present and not empty. FHIR has no empty values, so an empty value counts as absent.
     pub(super) fn is_present(self) -> bool {
         !matches!(self.0, "" | "null" | "\"\"" | "[]" | "{}")
     }
@@ -28,7 +28,7 @@ impl<'a> Json<'a> {
         self.0.starts_with('"')
     }
 
-    /// A string or the digits of a number. Anything else is the empty text.
+    /// Returns a string's text or a number's digits, and the empty string for any other value.
     pub(super) fn text(self) -> Cow<'a, str> {
         if self.0.starts_with(|c: char| c.is_ascii_digit()) {
             return self.0.into();
@@ -69,7 +69,7 @@ impl<'a> Object<'a> {
         serde_json::from_str(text).map_err(|error| Fault::NotJson { column: error.column() })
     }
 
-    /// Of two members with one name the last counts, as it does for the node and the page.
+    /// If two members have the same name, the last one wins, as it does in the node and the web app.
     pub(super) fn get(&self, name: &str) -> Json<'a> {
         self.members().rfind(|(found, _)| *found == name).map(|(_, value)| value).unwrap_or_default()
     }

@@ -10,7 +10,7 @@
 //! | any other resource about a patient | a record ([`record`]) |
 //! | what is too large for a document | attachments ([`oversize`]) |
 //!
-//! The document of a line of NDJSON is that line, byte for byte, without its line feed. Earlier imports are found again by it.
+//! The document of an NDJSON line is that line, byte for byte, without its line feed. Re-imports match on these bytes.
 
 mod booking;
 mod consent;
@@ -50,20 +50,20 @@ use std::ops::ControlFlow;
 #[derive(Default)]
 pub(crate) struct Reader {
     index: Index,
-    /// For each file, the ids of the patients whose `fullUrl` ends in another id. A damaged resource may refer to them by it.
+    /// Maps a part and the id in a patient's `fullUrl` to the patients' own differing ids. A damaged resource may use the URL.
     called: HashMap<(u32, String), Vec<String>>,
 }
 
-/// Of all files, and of one id: some programs use the same `fullUrl` in every Bundle.
+/// Limits on `called`: keys in all files, and patients per key. Some programs use the same `fullUrl` in every Bundle.
 const CALLED_MAX: usize = 500_000;
 const NAMESAKES_MAX: usize = 32;
 
-/// What the first reading of a file found.
+/// The result of the first pass over a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Surveyed {
-    /// 0 if the file is no FHIR.
+    /// The number of resources, which is 0 if the file is not FHIR.
     pub(crate) resources: u32,
-    /// Those of them that are about no patient.
+    /// The number of resources that are skipped because they concern no patient.
     pub(crate) passed_over: u32,
 }
 
@@ -132,9 +132,9 @@ impl Reader {
         if fitted.is_abridged && attachments.is_empty() && item.is_ok() {
             set_aside.push(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }.into());
         }
-        // A part of a record could mislead, so the whole one in its attachment replaces it.
+        // An abridged record could mislead, so the attachment with the whole resource replaces it.
         let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
-        // A chart lists no allergy that is only an attachment, so it must warn.
+        // A chart does not list an allergy that is only an attachment, so this is an error, which makes the chart warn.
         let (item, is_replaced) = match is_replaced && resource.kind == "AllergyIntolerance" {
             true => (Err(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }), false),
             false => (item, is_replaced),
@@ -159,7 +159,7 @@ impl Reader {
             "Patient" => people::patient(resource, index, document, set_aside).map(Item::Patient),
             "Appointment" => booking::booking(resource, index, document, set_aside).map(Item::Booking),
             "Consent" => consent::consent(resource, index, document).map(Item::Consent),
-            // These may hide clinical data, so they are reported and not passed over.
+            // These resources may contain clinical data, so they are reported instead of skipped.
             "Bundle" | "Parameters" => Err(Fault::NotARecord),
             "Binary" if record::patient_of(resource, index).is_err() => Err(Fault::NoOwner),
             _ => record::record(resource, index, document, set_aside).map(Item::Record),
@@ -169,7 +169,7 @@ impl Reader {
 
 type OnResource<'a> = &'a mut dyn FnMut(&Resource<'_>, Place, Sink<'_>) -> ControlFlow<()>;
 
-/// Parses each resource of a file. What is no resource goes to the sink, in the phase of the one before it.
+/// Parses each resource of a file. Other text goes to the sink as a fault, in the phase of the previous resource.
 fn each_resource(
     part: u32,
     standard: Option<Phase>,
@@ -211,16 +211,16 @@ fn phase_of(kind: &str) -> Phase {
 fn is_passed_over(resource: &Resource<'_>) -> bool {
     match resource.kind.as_ref() {
         "Bundle" => !resource.fields.get("entry").is_present(),
-        // Without a name it cannot be one of the clinic's units or rooms, and nothing about a patient is lost with it.
+        // A resource without a name cannot be one of the clinic's units or rooms, and skipping it loses no patient data.
         "Organization" | "Location" => resource.standard.is_none() && people::name(&resource.fields).is_none(),
         _ => record::is_impersonal(resource),
     }
 }
 
-/// What one resource says on its own, and the values that were set aside. The item has no document.
+/// Reads one resource without an index, and returns its item and the values that were set aside. The item has no document.
 ///
 /// # Errors
-/// Why it is no item.
+/// The fault that keeps the resource from becoming an item.
 pub fn read_alone(resource: &[u8]) -> Result<(Item, Vec<Problem>), Fault> {
     let piece = split::Piece { bytes: resource, full_url: "", bundle: 0, is_line: true };
     let mut set_aside = Vec::new();

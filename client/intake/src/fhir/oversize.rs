@@ -1,5 +1,4 @@
-//! Resources that are too large for a document. Nothing of them is lost: the files within them, or else they themselves, become
-//! attachments.
+//! Oversized resources lose no data: their embedded files, or else the whole resources, become attachments.
 
 use super::json::{Json, Object, write_object};
 use super::resource::Resource;
@@ -11,10 +10,10 @@ use std::borrow::Cow;
 
 /// FHIR has attachments at most this deep in a resource.
 const DEPTH_MAX: usize = 8;
-/// A resource with more files stays whole.
+/// A resource with more embedded files than this stays whole.
 const FILES_MAX: usize = 64;
 
-/// A resource's document within its limit, and what had to leave it.
+/// A resource's document, cut to the size limit, and the files that were taken out of it.
 pub(super) struct Fitted {
     pub(super) document: Bytes,
     pub(super) files: Vec<InnerFile>,
@@ -61,7 +60,7 @@ fn without_files<'a>(value: Json<'a>, depth: usize, files: &mut Vec<InnerFile>) 
     Object::parse(raw).map_or(raw.into(), |fields| object_without_files(&fields, depth, files).into())
 }
 
-/// The bytes of an `Attachment`. `SampledData` has `data` too, but those are numbers.
+/// Returns the bytes of an `Attachment`. `SampledData` also has a `data` member, but that holds numbers.
 fn inner_file(fields: &Object<'_>) -> Option<InnerFile> {
     if !fields.get("data").is_string() || fields.get("origin").is_present() {
         return None;
@@ -72,7 +71,7 @@ fn inner_file(fields: &Object<'_>) -> Option<InnerFile> {
     Some(InnerFile { name: values::line(&fields.text("title"), NAME_CHARS_MAX), bytes: bytes.into() })
 }
 
-/// As many members as fit, the smallest first, in their own order.
+/// Keeps as many members as fit, preferring the smallest, in their original order.
 fn abridged(fields: &Object<'_>, bytes_max: usize) -> Bytes {
     let mut members: Vec<(usize, &str, &str)> =
         fields.members().enumerate().map(|(at, (name, value))| (at, name, value.raw())).collect();
@@ -87,7 +86,7 @@ fn abridged(fields: &Object<'_>, bytes_max: usize) -> Bytes {
     compact(write_object(members.into_iter().map(|(_, name, value)| (name, value.into()))).as_bytes()).into()
 }
 
-/// The files of `item`'s resource, in the chart of its patient.
+/// Turns the files of `item`'s resource into attachments in the patient's chart.
 pub(super) fn attachments(resource: &Resource<'_>, item: &Item, files: Vec<InnerFile>) -> Vec<Attachment> {
     let (id, patient, date) = match item {
         Item::Record(record) if !record.is_entered_in_error => (&record.id, record.patient.clone(), record.authored),

@@ -63,11 +63,11 @@ fn add_contact(patient: &mut Patient, contact: &Object<'_>) -> Option<Fault> {
     }
 }
 
-/// A former number may belong to somebody else by now.
+/// Whether a value is still in use. A former phone number may have passed to somebody else.
 fn is_current(fields: &Object<'_>) -> bool {
     let end = fields.get("period").get("end").text();
     let last_day = values::date(&end, DateOrder::DayFirst).map_or_else(|| end.to_string(), |day| day.to_string());
-    // A year or a month lasts until it is over, so only as much of today is compared as the end says.
+    // An end such as `2024` or `2024-03` lasts to its last day, so today's date is compared at the same precision.
     let has_ended = !end.is_empty() && values::today().to_string().get(..last_day.len()) > Some(&last_day);
     fields.text("use") != "old" && !has_ended
 }
@@ -76,7 +76,7 @@ fn identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
     fields.get("identifier").items().into_iter().filter_map(Identifier::read)
 }
 
-/// A patient who stands within another resource, and so has no id.
+/// Reads a patient who is contained in another resource, and so has no id.
 pub(super) fn who(fields: &Object<'_>) -> Option<Who> {
     let cpf = identifiers(fields).find(Identifier::is_cpf).and_then(|cpf| values::cpf(&cpf.value).ok());
     let birth_date = values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst).unwrap_or_default();
@@ -87,7 +87,7 @@ pub(super) fn name(fields: &Object<'_>) -> Option<String> {
     best_name(fields, written_name)
 }
 
-/// The name that counts today: the official one, else the usual one, and a former one or a nickname only if there is no other.
+/// Picks the current name: the official one, else the usual one. A former name or a nickname is the last resort.
 fn best_name(fields: &Object<'_>, write: fn(Json<'_>) -> String) -> Option<String> {
     let rank = |name: Json<'_>| match name.get("use").text().as_ref() {
         "official" => 0,
@@ -100,7 +100,7 @@ fn best_name(fields: &Object<'_>, write: fn(Json<'_>) -> String) -> Option<Strin
     names.filter(|(_, text)| !text.is_empty()).min_by_key(|(rank, _)| *rank).map(|(_, text)| text)
 }
 
-/// Only its suffix tells a son from his father.
+/// Includes the name's suffix, which may be all that distinguishes a son from his father.
 fn name_of_patient(name: Json<'_>) -> String {
     let mut text = written_name(name);
     for suffix in name.get("suffix").items().into_iter().map(Json::text) {
@@ -111,7 +111,7 @@ fn name_of_patient(name: Json<'_>) -> String {
     text
 }
 
-/// A `HumanName`, or a plain text.
+/// Formats a `HumanName`, or takes a plain string.
 fn written_name(name: Json<'_>) -> String {
     let fields = name.object();
     let text = values::line(&if name.is_string() { name.text() } else { fields.text("text") }, NAME_CHARS_MAX);
@@ -122,7 +122,7 @@ fn written_name(name: Json<'_>) -> String {
     values::line(&parts.map(Json::text).collect::<Vec<_>>().join(" "), NAME_CHARS_MAX)
 }
 
-/// An entry of the directory that has no id is known by its first identifier, or else by its name.
+/// A directory entry without an id is identified by its first identifier, or else by its name.
 pub(super) fn directory_id(resource: &Resource<'_>) -> Result<String, Fault> {
     let id = resource.id()?;
     if !id.is_empty() {

@@ -1,4 +1,4 @@
-//! What is read of a clinical resource besides its document: whose it is, when it was written, and whether it ever was true.
+//! Reads the metadata of a clinical resource: its patient, its date, and whether it was entered in error.
 
 use super::index::Index;
 use super::json::{Object, write_object, write_string};
@@ -14,11 +14,10 @@ use std::borrow::Cow;
 /// The extension in which `plantaod extract` says when, in which unit and by whom a record was written: `at`, `unit` and `by`.
 pub const WRITTEN_URL: &str = "urn:plantao:written";
 
-/// The members that name a resource's patient. The first one that is there counts.
+/// The members that name a resource's patient. The first one present wins.
 const PATIENT_MEMBERS: [&str; 5] = ["subject", "patient", "beneficiary", "for", "individual"];
 
-/// The members that date a resource. The first one that is there counts, so their order must stay: records that were imported
-/// have their dates from it.
+/// The members that date a resource. The first one present wins. Keep the order: imported records' dates depend on it.
 #[rustfmt::skip]
 const DATES: [(&str, Option<&str>); 35] = [
     ("period", START), ("effectiveDateTime", None), ("effectivePeriod", START), ("effectiveInstant", None), ("issued", None),
@@ -32,7 +31,7 @@ const DATES: [(&str, Option<&str>); 35] = [
 ];
 const START: Option<&str> = Some("start");
 
-/// The kinds of R4 that are about no patient, unless they name one: definitions, catalogues, and the exporter's bookkeeping.
+/// The R4 resource types that concern no patient unless they name one: definitions, catalogues, and the exporter's bookkeeping.
 #[rustfmt::skip]
 const IMPERSONAL_KINDS: &[&str] = &[
     "ActivityDefinition", "AppointmentResponse", "AuditEvent", "BiologicallyDerivedProduct", "CapabilityStatement", "CatalogEntry",
@@ -62,7 +61,7 @@ fn patient_reference(resource: &Resource<'_>) -> Result<Reference, Fault> {
         return Err(missing);
     }
     references.retain(|reference| reference.may_be("Patient"));
-    // What is about a group, a device or several patients belongs into no single chart.
+    // A resource about a group, a device or several patients belongs in no single chart.
     references.pop().filter(|_| references.is_empty()).ok_or(Fault::NotARecord)
 }
 
@@ -70,11 +69,11 @@ pub(super) fn patient_of(resource: &Resource<'_>, index: &Index) -> Result<Who, 
     index.patient(&patient_reference(resource)?, resource)
 }
 
-/// Whom a resource may be about that cannot be imported.
+/// Returns the patients that a resource may concern, for a resource that cannot be imported.
 pub(super) fn patients_named(resource: &Resource<'_>, index: &Index) -> Vec<Who> {
     match patient_of(resource, index) {
         Ok(who) => vec![who],
-        // The reference is clear, and leads to nobody here.
+        // The reference is readable, and matches no patient here.
         Err(Fault::UnknownReference { .. }) => Vec::new(),
         Err(_) => patients_in(&resource.document()),
     }
@@ -120,13 +119,13 @@ fn first_date<'a>(fields: &Object<'a>) -> Option<Cow<'a, str>> {
     dates.find(|date| !date.is_empty())
 }
 
-/// FHIR says that such a resource must not be taken for what it looks like.
+/// FHIR says that a resource entered in error must not be treated as valid.
 fn is_entered_in_error(fields: &Object<'_>) -> bool {
     let mut codes = ["status", "verificationStatus"].into_iter().flat_map(|member| concept_codes(fields.get(member)));
     codes.any(|code| code == "entered-in-error")
 }
 
-/// A `Medication` is not imported, so a prescription that only points at one would not say what was prescribed.
+/// Adds the drug's name to a prescription that only refers to a `Medication`, because `Medication` resources are not imported.
 fn with_drug_name(resource: &Resource<'_>, index: &Index, document: &[u8]) -> Option<Bytes> {
     const MEMBER: &str = "medicationReference";
     let drug = resource.fields.get(MEMBER);

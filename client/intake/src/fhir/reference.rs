@@ -1,4 +1,4 @@
-//! The ways in which one resource points at another, taken apart. [`super::index`] finds what they mean.
+//! Parses the forms of reference between resources. [`super::index`] resolves them.
 //!
 //! A `fullUrl` counts only within its Bundle, because programs reuse them and charts would mix.
 
@@ -11,13 +11,13 @@ use crate::values::{self, NAME_CHARS_MAX};
 const CPF_OID: &str = "2.16.840.1.113883.13.237";
 /// No real URL or identifier is longer. The limit bounds what the index remembers.
 const KEY_BYTES_MAX: usize = 256;
-/// Patients that are taken from one damaged resource.
+/// Limit on the patients that are extracted from one damaged resource.
 const NAMED_MAX: usize = 32;
 
-/// A FHIR `Reference`. What it does not say is empty.
+/// A FHIR `Reference`. Missing values are empty.
 #[derive(Clone, Default)]
 pub(super) struct Reference {
-    /// The type of its target.
+    /// The resource type of the target.
     pub(super) kind: String,
     pub(super) id: String,
     /// `reference`, as it is written.
@@ -55,7 +55,7 @@ impl Reference {
         self.kind.is_empty() || self.kind == kind
     }
 
-    /// Under which the index may know its target, if that is a `kind`.
+    /// Returns the keys under which the index may have the target, assuming that its type is `kind`.
     pub(super) fn keys(&self, kind: &str) -> Vec<String> {
         let by_id = (!self.id.is_empty()).then(|| format!("{kind}/{}", self.id));
         let by_identifier = self.identifier.as_ref().map(|identifier| identifier.key(kind));
@@ -64,17 +64,17 @@ impl Reference {
     }
 }
 
-/// The id in `kind/ID`, in a URL that ends so, or in `urn:uuid:ID`. Which version of the target is meant does not matter.
+/// Returns the id in `kind/ID`, in a URL with that suffix, or in `urn:uuid:ID`. A version in the reference is ignored.
 #[must_use]
 pub fn referenced_id<'a>(reference: &'a str, kind: &str) -> Option<&'a str> {
     let (found, id) = kind_and_id(reference);
     (!id.is_empty() && (found == kind || reference.starts_with("urn:"))).then_some(id)
 }
 
-/// The patients that the references in a text may mean. The text need not be JSON.
+/// Returns the patients that the references in a text may mean. The text need not be valid JSON.
 pub(super) fn patients_in(text: &[u8]) -> Vec<Who> {
     let text = String::from_utf8_lossy(text);
-    // The last piece may be a part of an id.
+    // The text after the last quote may be a truncated id.
     let whole = text.rsplit_once('"').map_or("", |(whole, _)| whole);
     let strings = whole.split('"').filter(|string| string.len() <= 2 * KEY_BYTES_MAX);
     let urls = strings.map(|string| string.replace("\\/", "/"));
@@ -89,7 +89,7 @@ fn kind_and_id(url: &str) -> (&str, &str) {
     }
     match url.rsplit_once('/') {
         Some((path, id)) => (last_segment(path), id),
-        // A resource within the one that refers to it has no id of its own.
+        // A contained resource has no id outside its container.
         None if url.starts_with('#') => ("", ""),
         None => ("", url),
     }
@@ -140,7 +140,7 @@ impl Identifier {
     }
 }
 
-/// Whether an identifier of this system is a CPF. RNDS, BR Core and others each have a system of their own; all end alike.
+/// Whether an identifier of this system is a CPF. RNDS, BR Core and others each have their own system, but all end alike.
 #[must_use]
 pub fn is_cpf_system(system: &str) -> bool {
     let system = system.trim_end_matches('/').to_ascii_lowercase();

@@ -23,7 +23,7 @@ pub(super) struct Resource<'a> {
     pub(super) fields: Object<'a>,
     pub(super) full_url: &'a str,
     pub(super) scope: Scope,
-    /// The file of the standard layout in which it stands, unless a Bundle wraps it.
+    /// The phase of the standard layout's file that holds the resource, unless a Bundle wraps it.
     pub(super) standard: Option<Phase>,
     text: &'a str,
     is_line: bool,
@@ -46,7 +46,7 @@ impl<'a> Resource<'a> {
         Ok(Self { kind, fields, full_url: piece.full_url, scope, standard, text, is_line: piece.is_line })
     }
 
-    /// Its own id, else the one in its `fullUrl`. Outside the standard layout it may be empty, or any short line.
+    /// Returns the resource's id, else the id in its `fullUrl`. Outside the standard layout it may be empty or any short line.
     pub(super) fn id(&self) -> Result<String, Fault> {
         let own = self.fields.text("id");
         let id = if own.is_empty() { referenced_id(self.full_url, &self.kind).unwrap_or_default() } else { &own };
@@ -58,20 +58,20 @@ impl<'a> Resource<'a> {
         }
     }
 
-    /// A line of NDJSON as it is, and anything else without its white space.
+    /// Returns the bytes to store: an NDJSON line unchanged, and any other resource without its white space.
     pub(super) fn document(&self) -> Bytes {
         if self.is_line { Bytes::copy_from_slice(self.text.as_bytes()) } else { compact(self.text.as_bytes()).into() }
     }
 }
 
-/// Whether FHIR allows this as the id of a resource.
+/// Whether `id` is a valid FHIR resource id.
 #[must_use]
 pub fn is_fhir_id(id: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'.';
     (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(plain)
 }
 
-/// The first moment of a `date`, `dateTime` or `instant`: that of the year, the month or the day where it says no more.
+/// Returns the first moment of a `date`, `dateTime` or `instant`. A bare year, month or day gives its start.
 pub(super) fn start_of(text: &str) -> Option<Moment> {
     match whole_days(text) {
         Some((first, _)) => Some(Moment::Local(first.into())),
@@ -79,7 +79,7 @@ pub(super) fn start_of(text: &str) -> Option<Moment> {
     }
 }
 
-/// Where an inclusive end is over: the midnight after the year, the month or the day, or the instant itself.
+/// Converts an inclusive end to an exclusive one: the midnight after the year, month or day. An instant is unchanged.
 pub(super) fn end_of(text: &str) -> Option<Moment> {
     let Some((first, length)) = whole_days(text) else { return values::moment(text, DateOrder::DayFirst) };
     // `9999-12-31` stands for "without an end".
@@ -90,7 +90,7 @@ pub(super) fn has_time(text: &str) -> bool {
     text.contains([':', 'T', 'h'])
 }
 
-/// The first day of `2024`, `2024-03` or a date without a time, and how long it lasts.
+/// Returns the first day and the length of `2024`, `2024-03` or a date without a time.
 fn whole_days(text: &str) -> Option<(Date, Span)> {
     let (day, length) = match text.len() {
         4 => (format!("{text}-01-01").into(), 1.year()),

@@ -5,7 +5,7 @@
 //! resource = "{" … "entry": "[" entry… "]" … "}"     a Bundle, if an entry has a resource
 //! entry    = "{" … "resource": resource … "}"
 //! ```
-//! This module only follows strings and brackets. Whether a resource is JSON is for its parser to say.
+//! This module only tracks strings and brackets. The resource's parser checks that it is valid JSON.
 
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
@@ -18,31 +18,31 @@ use std::ops::{ControlFlow, Range};
 pub(super) const RESOURCE_BYTES_MAX: usize = 16 << 20;
 /// Bundles within Bundles are followed this deep.
 const DEPTH_MAX: usize = 8;
-/// What stays of a resource that is too large: enough to see the name of the member that comes next.
+/// Bytes kept of an oversized resource: enough to see the name of the next member.
 const TAIL_BYTES: usize = 256;
 
-/// The bytes of one resource, and where they stand.
+/// The bytes of one resource, and their position in the file.
 pub(super) struct Piece<'a> {
     pub(super) bytes: &'a [u8],
     /// The bytes are a whole line of NDJSON, without its line feed.
     pub(super) is_line: bool,
-    /// The number of its Bundle within the file, from 1; 0 outside of one.
+    /// The number of the resource's Bundle within the file, from 1, or 0 outside a Bundle.
     pub(super) bundle: u32,
-    /// What its Bundle calls it, or empty.
+    /// The resource's `fullUrl` in its Bundle, or empty.
     pub(super) full_url: &'a str,
 }
 
-/// What stands where a resource should.
+/// Damaged text in the place of a resource.
 pub(super) struct Broken<'a> {
     pub(super) fault: Fault,
-    /// What is kept of it, and perhaps of what surrounds it.
+    /// The buffered bytes of the damaged text, perhaps with some of its surroundings.
     pub(super) remains: &'a [u8],
 }
 
 /// Takes the line on which a resource begins, and the resource or the reason why there is none.
 pub(super) type OnPiece<'a> = &'a mut dyn FnMut(u32, Result<Piece<'_>, Broken<'_>>) -> ControlFlow<()>;
 
-/// Hands every resource of `text` to `on_piece`.
+/// Passes every resource of `text` to `on_piece`.
 pub(super) fn split(text: &mut dyn BufRead, on_piece: OnPiece<'_>) -> io::Result<()> {
     let mut splitter = Splitter {
         text,
@@ -68,16 +68,16 @@ pub(super) fn split(text: &mut dyn BufRead, on_piece: OnPiece<'_>) -> io::Result
     }
 }
 
-/// Why the splitter leaves the value that it is in.
+/// Why the splitter abandons the current value.
 enum Stop {
-    /// The value has no end. The next one begins here.
+    /// The value is not terminated. The next value begins here.
     Broken(Fault),
-    /// The text is over, or the caller wants no more.
+    /// The input has ended, or the caller wants no more.
     Done,
     Io(io::Error),
 }
 
-/// Where in a value a line ends.
+/// The position of a line break within a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Within {
     Text,
@@ -86,26 +86,26 @@ enum Within {
     List,
 }
 
-/// A resource whose bytes have been kept.
+/// A resource whose bytes are in the buffer.
 struct Found {
     line: u32,
     range: Range<usize>,
-    /// It is a Bundle, and its resources have been handed on.
+    /// The resource is a Bundle whose inner resources have been emitted.
     is_emptied: bool,
 }
 
 struct Splitter<'a, 'b> {
     text: &'a mut dyn BufRead,
     on_piece: OnPiece<'b>,
-    /// The bytes of the present top value, without the resources that have been handed on.
+    /// The bytes of the current top-level value, without the resources that have been emitted.
     kept: Vec<u8>,
-    /// Bytes that were dropped from the front of `kept` because it was full. Positions count them.
+    /// The number of bytes dropped from the front of `kept` because it was full. Positions include them.
     dropped: usize,
     line: u32,
     /// The line on which the innermost open resource begins.
     first_line: u32,
     spans_lines: bool,
-    /// An earlier resource filled exactly one line, so a line that stays open is a damaged one.
+    /// An earlier resource filled exactly one line, so a line that leaves its value open is damaged.
     is_ndjson: bool,
     bundles: u32,
 }
@@ -114,7 +114,7 @@ impl Splitter<'_, '_> {
     fn top_value(&mut self) -> Result<(), Stop> {
         self.kept.clear();
         (self.dropped, self.spans_lines, self.first_line) = (0, false, self.line);
-        // Files that were joined have a byte order mark in the middle.
+        // Concatenated files have a byte order mark in the middle.
         let first = self.keep_until(|byte| !is_blank(byte) && !matches!(byte, 0xef | 0xbb | 0xbf))?;
         self.kept.retain(|byte| is_blank(*byte));
         match first.ok_or(Stop::Done)? {
@@ -143,7 +143,7 @@ impl Splitter<'_, '_> {
         self.hand_on(&Found { range, ..found }, is_line, 0, "")
     }
 
-    /// Passes the rest of a line that is no resource. Of a value on many lines it passes all up to the next one.
+    /// Skips the rest of a line that is not a resource. If values span lines, skips to the start of the next value.
     fn rest_of_bad_line(&mut self) -> Result<Stop, Stop> {
         let mut is_ended = self.keep_until(|byte| byte == b'\n')?.is_some();
         while self.spans_lines && is_ended {
@@ -201,7 +201,7 @@ impl Splitter<'_, '_> {
         Ok(Found { line, range: start..self.position(), is_emptied })
     }
 
-    /// Hands on the resources of a Bundle, and says whether there were any. The entries of a `List` have none, and stay kept.
+    /// Emits the resources of a Bundle, and returns whether there were any. A `List`'s entries have none, and stay buffered.
     fn entries(&mut self, depth: usize) -> Result<bool, Stop> {
         self.step(b'[');
         self.bundles = self.bundles.saturating_add(1);
@@ -241,7 +241,7 @@ impl Splitter<'_, '_> {
         Ok(true)
     }
 
-    /// Reads the parts of an entry that stand around its resource.
+    /// Reads `fullUrl` from the parts of an entry before and after its resource.
     fn full_url(&self, before: Range<usize>, after: Range<usize>) -> Option<String> {
         #[derive(Deserialize)]
         struct Entry {
@@ -252,8 +252,8 @@ impl Splitter<'_, '_> {
         serde_json::from_slice::<Entry>(&entry).ok()?.full_url
     }
 
-    /// A brace too many ends a resource early, and what is left may say the opposite of the whole. So a resource counts only if
-    /// another element or the end of the list follows it.
+    /// Emits a resource only if another element or the end of the list follows it. A stray brace ends a resource early, and the
+    /// truncated resource may say the opposite of the whole.
     fn finish_element(&mut self, found: &Found, bundle: u32, full_url: &str) -> Result<(), Stop> {
         match self.next_in_list()? {
             None | Some(b'{' | b']') => self.hand_on(found, false, bundle, full_url),
@@ -275,7 +275,7 @@ impl Splitter<'_, '_> {
         self.keep_until(|byte| matches!(byte, b'{' | b']' | b'\n')).map(drop)
     }
 
-    /// Goes on through an object. Stops with `true` before the `bracket` that opens its member `name`, or with `false` behind its end.
+    /// Scans an object. Returns `true` before the `bracket` that opens the member `name`, or `false` after its end.
     fn advance_to_member(&mut self, nesting: &mut Nesting, name: &[u8], bracket: u8) -> Result<bool, Stop> {
         loop {
             match self.keep_until(|byte| nesting.stops_at(byte, bracket))?.ok_or(Stop::Broken(Fault::Truncated))? {
@@ -296,7 +296,7 @@ impl Splitter<'_, '_> {
         }
     }
 
-    /// Passes a line feed within a value, and decides whether the value goes on or is a damaged line of NDJSON.
+    /// Consumes a line feed within a value, and decides whether the value continues or is a damaged NDJSON line.
     fn cross_line(&mut self, within: Within) -> Result<(), Stop> {
         let column = self.position();
         let so_far = self.kept.trim_ascii();
@@ -330,7 +330,7 @@ impl Splitter<'_, '_> {
         stop_on_break((self.on_piece)(line, Err(Broken { fault, remains: &self.kept })))
     }
 
-    /// Keeps bytes up to the first one for which `stops` holds, and returns that one without passing it.
+    /// Buffers bytes up to the first one for which `stops` holds, and returns that byte without consuming it.
     fn keep_until(&mut self, mut stops: impl FnMut(u8) -> bool) -> Result<Option<u8>, Stop> {
         loop {
             if self.kept.len() > RESOURCE_BYTES_MAX {
@@ -352,7 +352,7 @@ impl Splitter<'_, '_> {
         self.keep_until(|_| true)
     }
 
-    /// Passes the byte that was just seen.
+    /// Consumes the byte that was just peeked.
     fn step(&mut self, byte: u8) {
         self.kept.push(byte);
         self.text.consume(1);
@@ -380,7 +380,7 @@ fn is_blank(byte: u8) -> bool {
     matches!(byte, b' ' | b'\t' | b'\r')
 }
 
-/// How far into an object its bytes have led.
+/// The scanner's bracket depth and string state within an object.
 #[derive(Default)]
 struct Nesting {
     depth: u64,
@@ -389,7 +389,7 @@ struct Nesting {
 }
 
 impl Nesting {
-    /// Follows one byte, unless it is a line feed, the end of the object, or a `bracket` that opens one of its own members.
+    /// Tracks one byte. Returns `true` at a line feed, at the object's end, or at a `bracket` that opens a direct member.
     fn stops_at(&mut self, byte: u8, bracket: u8) -> bool {
         match byte {
             b'\n' => return true,

@@ -1,5 +1,6 @@
-//! Strict reading, for `/fhir`. An import forgives wrong shapes, because nobody can mend an old export. A program can be mended, and
-//! must learn that a member would be ignored. This checks shapes and plain codes, not FHIR's invariants or terminologies.
+//! Strict validation for `/fhir`. An import tolerates wrong shapes, because nobody can fix an old export. A client program can be
+//! fixed, and must learn that a member would be ignored. This checks shapes and plain codes, not FHIR's invariants or
+//! terminologies.
 
 use super::json::{Json, Object};
 use super::resource::{end_of, is_fhir_id, start_of};
@@ -11,24 +12,24 @@ use plantao_message::Phrase;
 /// Deep questionnaires in a Bundle reach about 20.
 const DEPTH_MAX: usize = 32;
 const VALUES_MAX: usize = 50_000;
-/// Of a name that a refusal repeats.
+/// Limit on the length of a name that an error quotes.
 const NAME_CHARS_MAX: usize = 64;
 
 /// A resource with the shape of R4. The resources in a Bundle's entries are not checked with it.
 #[derive(Debug)]
 pub struct Checked {
-    /// Its `resourceType`.
+    /// The value of `resourceType`.
     pub kind: String,
-    /// Without white space.
+    /// The resource's JSON, without white space.
     pub json: String,
 }
 
-/// Why a text is no resource. It repeats no value.
+/// Why a text is not a valid resource. The error never quotes a value.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Malformed {
-    /// Such as `Patient.name[0].given`. Empty for the whole text.
+    /// The faulty member, such as `Patient.name[0].given`. Empty if the fault concerns the whole text.
     pub path: String,
-    /// Continues a sentence that begins with the path.
+    /// The reason, worded to continue a sentence that begins with the path.
     pub why: String,
 }
 
@@ -44,7 +45,7 @@ fn malformed<T>(why: impl Into<String>) -> Result<T, Malformed> {
 
 impl Checked {
     /// # Errors
-    /// The first thing that is wrong.
+    /// The first fault found.
     pub fn new(bytes: &[u8]) -> Result<Self, Malformed> {
         let text = str::from_utf8(bytes).or_else(|_| malformed("is not UTF-8"))?.trim_start_matches('\u{feff}');
         check_extent(text)?;
@@ -62,7 +63,7 @@ fn members_of_resource(fields: &Object<'_>) -> Option<&'static [Member]> {
     shapes::members(&fields.text("resourceType")).filter(|members| shapes::is_resource(members))
 }
 
-/// Bounds the time and the memory of all later steps.
+/// Limits the nesting depth and the number of values, which bounds the time and memory of all later steps.
 fn check_extent(text: &str) -> Result<(), Malformed> {
     let (mut bytes, mut is_in_string, mut depth, mut values) = (text.bytes(), false, 0_usize, 0);
     while let Some(byte) = bytes.next() {
@@ -179,7 +180,7 @@ fn is_instant(text: &str) -> bool {
         && ["Z", "+00:00", "-00:00"].iter().any(|form| has_form(offset, form))
 }
 
-/// The first moment of a date in a search, and the first after it. A time without an offset is the clinic's.
+/// Returns the half-open interval that a date in a search covers. A time without an offset is in the clinic's zone.
 #[must_use]
 pub fn span_of(text: &str) -> Option<(Moment, Moment)> {
     let start = start_of(text)?;
@@ -199,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_names_the_member_that_an_import_would_forgive() {
+    fn an_error_names_the_malformed_member_that_an_import_would_tolerate() {
         for (members, path) in [
             (r#""name":{"text":"Ana"}"#, "Patient.name"),
             (r#""name":[{"given":"Ana"}]"#, "Patient.name[0].given"),

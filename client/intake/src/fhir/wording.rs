@@ -1,13 +1,13 @@
-//! The codes and words of consents, in Portuguese and English. In doubt a text refuses, or grants less.
+//! The codes and words of consents, in Portuguese and English. An ambiguous text is read as a refusal, or as granting less.
 
 use crate::item::Purpose;
 use crate::values;
 
-/// Categories that say what shall be done with the patient, or whom to tell in an emergency, and a permission with restrictions.
+/// Categories that grant nothing: advance directives, emergency instructions, and a permission with restrictions.
 const NO_PERMISSIONS: [&str; 10] =
     ["adr", "acd", "dnr", "hcd", "polst", "emrgonly", "42348 3", "75320 2", "86533 7", "optinr"];
 
-// Each entry of these lists is how a word begins, as `values::key` writes it. A blank at its end makes it a whole word.
+// Each entry of these lists is a word prefix, normalised by `values::key`. A trailing blank makes it match a whole word.
 #[rustfmt::skip]
 const REFUSALS: &[&str] = &[
     "nao ", "sem ", "nunca ", "nenhum", "recus", "nega ", "negad", "negou", "nego ", "negativa", "revog", "proib", "vedad", "veto",
@@ -18,7 +18,7 @@ const REFUSALS: &[&str] = &[
     "withdr", "withh", "revok", "revoc", "prohibit", "forbid", "advance directive", "living will", "except", "exclud", "unless",
     "only ",
 ];
-/// These narrow a permission to a purpose, which is what every consent does.
+/// These phrases only limit a permission to a purpose, which every consent does.
 #[rustfmt::skip]
 const HARMLESS_LIMITS: [&str; 8] = [
     "somente para fins", "apenas para fins", "exclusivamente para fins", "somente para uso", "apenas para uso",
@@ -27,7 +27,7 @@ const HARMLESS_LIMITS: [&str; 8] = [
 const IMAGES: &[&str] = &["image", "foto", "photo", "picture", "filmage", "video"];
 const CLINICAL_USE: &[&str] =
     &["fins clinicos", "uso clinico", "finalidade clinica", "prontuario", "clinical purpose", "clinical use"];
-/// These mean clinical use only where no other purpose is named: "divulgação de casos clínicos" is marketing.
+/// These words mean clinical use only if no other purpose is named: "divulgação de casos clínicos" is marketing.
 #[rustfmt::skip]
 const CLINICAL_HINTS: &[&str] = &[
     "clinico", "clinicas ", "clinical", "imagem clinica", "fotografia clinica", "documentacao", "acompanhamento", "diagnos",
@@ -44,7 +44,7 @@ const MARKETING: &[&str] = &[
 ];
 const RESEARCH: &[&str] = &["pesquisa", "research"];
 const SHARING: &[&str] = &["compartilh", "sharing"];
-/// Beside these, the words above mean something else than the network's purposes.
+/// Beside these words, the words above do not refer to Plantão's consent purposes.
 const OTHER_SENSES: &[&str] = &[
     "divulgacao de dados",
     "divulgacao de informac",
@@ -60,14 +60,14 @@ const GENERAL: &[&str] = &[
     "document",
 ];
 
-/// What a code or a text says about the purposes of a consent.
+/// The purposes of a consent, as read from a code or a text.
 #[derive(Default)]
 pub(super) struct Reading {
-    /// If it is unclear, those that it may concern.
+    /// If the reading is unclear, these are the purposes that the consent may concern.
     pub(super) purposes: Vec<Purpose>,
     pub(super) is_in_words: bool,
     pub(super) is_unclear: bool,
-    /// How often `purposes` has treatment only for the scope `patient-privacy`.
+    /// The number of treatment entries in `purposes` that are only inferred from the scope `patient-privacy`.
     pub(super) assumed: usize,
 }
 
@@ -81,7 +81,7 @@ impl Reading {
     }
 }
 
-/// `None` for a code that is not known.
+/// Returns `None` for an unknown code.
 pub(super) fn read_code(code: &str) -> Option<Reading> {
     let purpose = match code {
         "treatment" | "patient-privacy" | "TREAT" => Purpose::Treatment,
@@ -124,7 +124,7 @@ pub(super) fn is_refusal(text: &str) -> bool {
     NO_PERMISSIONS.contains(&key.as_str()) || Words(rest).has(REFUSALS)
 }
 
-/// The key of a text, with a blank at both ends.
+/// A text normalised by `values::key`, with a blank at both ends.
 struct Words(String);
 
 impl Words {

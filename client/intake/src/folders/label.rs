@@ -9,12 +9,12 @@ const SMALL_NUMBERS_END: u64 = 100;
 /// A longer number is a time, a telephone number or a device's identifier.
 const ID_DIGITS_MAX: usize = 10;
 
-/// What the name of a folder or a file may mean.
+/// The possible meaning of a folder's or a file's name.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Label {
-    /// A person. It is sure if it has a CPF, an id of FHIR or a frequent name; else its words are just unknown.
+    /// A person. `is_sure` is set if the name has a CPF, a FHIR id or a common name, and not merely unknown words.
     Person { who: Who, is_sure: bool },
-    /// One number, and nothing that says whose it is.
+    /// One number, without a person's name.
     Number(Number),
     /// Several numbers.
     Numbers,
@@ -26,7 +26,7 @@ pub(super) enum Label {
     Word,
     /// See [`Word::Device`].
     Device,
-    /// Nothing that bears on the patient.
+    /// A name that says nothing about the patient.
     Neutral,
 }
 
@@ -34,7 +34,7 @@ pub(super) enum Label {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Number {
     pub(super) digits: String,
-    /// A word such as *paciente* stands beside it.
+    /// A word such as *paciente* is next to the number.
     pub(super) is_marked: bool,
 }
 
@@ -60,7 +60,7 @@ pub(super) fn is_small(digits: &str) -> bool {
 enum Token<'a> {
     Number(&'a str),
     Cpf(String),
-    /// With the day, if it is a whole date that may be a birth date.
+    /// A date or time. Holds the day if it is a complete date that may be a birth date.
     Time(Option<String>),
     Known(&'a str, Word),
     Unknown(&'a str),
@@ -78,7 +78,7 @@ impl Label {
         if is_year(text) {
             return Self::Year;
         }
-        // `Silva, Maria`
+        // Reorders a name written as `Silva, Maria`.
         let text = text.split_once(',').map_or_else(|| text.to_owned(), |(family, given)| format!("{given} {family}"));
         let tokens = tokens(&text);
         let has = |wanted: Word| tokens.iter().any(|token| matches!(token, Token::Known(_, word) if *word == wanted));
@@ -117,7 +117,7 @@ impl Label {
     }
 }
 
-/// The kind of file that a word of this name stands for.
+/// Returns the kind of file that a word in this name indicates.
 pub(super) fn kind(text: &str) -> Option<&'static str> {
     let key = values::key(text);
     let mut kinds = key.split(|c: char| !c.is_alphabetic()).filter_map(|word| match words::find(word) {
@@ -125,12 +125,12 @@ pub(super) fn kind(text: &str) -> Option<&'static str> {
         _ => None,
     });
     let first = kinds.next()?;
-    // `antes e depois`
+    // A name such as `antes e depois` has both kinds, so it gets neither.
     (!matches!(first, "before" | "after") || kinds.all(|other| !matches!(other, "before" | "after") || other == first))
         .then_some(first)
 }
 
-/// The first whole date in a name that is not in the future, and not older than digital photographs.
+/// Returns the first complete date in a name that is neither in the future nor older than digital photography.
 pub(super) fn day(text: &str) -> Option<jiff::civil::Date> {
     let days = tokens(text)
         .into_iter()
@@ -186,7 +186,7 @@ fn person(tokens: &[Token<'_>]) -> Option<Label> {
     Some(Label::Person { who, is_sure })
 }
 
-/// The first run of words that has a frequent name in it, or else the longest.
+/// Returns the first run of words that contains a common name, or else the longest run.
 fn best_name<'a, 'b>(tokens: &'a [Token<'b>]) -> Option<&'a [Token<'b>]> {
     let is_particle = |token: &Token<'_>| matches!(token, Token::Known(_, Word::Particle));
     let mut runs = Vec::new();
@@ -247,7 +247,7 @@ fn tokens(text: &str) -> Vec<Token<'_>> {
     tokens
 }
 
-/// What groups of digits begin with, and how many of them that takes.
+/// Returns the token at the start of some digit groups, and the number of groups that it consumes.
 fn of_digits<'a>(groups: &[&'a str]) -> (Token<'a>, usize) {
     let lengths: Vec<usize> = groups.iter().take(4).map(|group| group.len()).collect();
     let cpf_groups = match lengths[..] {
@@ -284,7 +284,7 @@ fn is_year(digits: &str) -> bool {
     digits.len() == 4 && digits.parse().is_ok_and(|year: u16| (1950..2050).contains(&year))
 }
 
-/// `202403`, `032024`, `150324` or `240315`.
+/// Whether the digits are a date such as `202403`, `032024`, `150324` or `240315`.
 fn is_short_date(digits: &str) -> bool {
     let within = |field: &str, last: u8| field.parse().is_ok_and(|value: u8| (1..=last).contains(&value));
     digits.len() == 6 && {

@@ -1,7 +1,7 @@
-//! Says whose a file may be when no table names it: by its folders, else by its own name, else by its DICOM header.
+//! Finds the candidate patients of a file that no table names: by its folders, else by its own name, else by its DICOM header.
 //!
-//! A name or a CPF proves itself, because the importer must find exactly that person. A bare number does not: every number up to
-//! the clinic's last one is somebody's. So a number counts only if nothing else in the path could explain it.
+//! A name or a CPF is safe evidence, because the importer must find exactly that person. A bare number is not: every number up to
+//! the clinic's highest belongs to a patient. So a number counts only if nothing else in the path could explain it.
 
 mod label;
 #[cfg(test)]
@@ -17,26 +17,26 @@ use std::collections::HashSet;
 
 const RELATIVES: [&str; 7] = ["filho", "filha", "mae", "pai", "esposa", "esposo", "marido"];
 
-/// What the other files of an export say about its folders. Each set holds their paths.
+/// Facts about an export's folders, learnt from the files in them. Each set holds folder paths.
 #[derive(Default)]
 pub(crate) struct Folders<'a> {
-    /// They hold the data of many patients, so their names are no patient's.
+    /// Folders that hold the data of many patients, so that their names identify no patient.
     of_clinic: HashSet<&'a str>,
-    /// They hold a `DICOMDIR`. The device has named everything inside.
+    /// Folders that hold a `DICOMDIR`. The device has named everything inside.
     discs: HashSet<&'a str>,
-    /// They hold a program.
+    /// Folders that hold a program.
     of_programs: HashSet<&'a str>,
-    /// The numbers in the names of their files count the files.
+    /// Folders in which the numbers in file names are counters.
     with_counters: HashSet<&'a str>,
 }
 
-/// Whose a file may be.
+/// The patients to whom a file may belong.
 #[derive(Default, Debug)]
 pub(crate) struct Candidates {
     pub(crate) all: Vec<Who>,
-    /// One of them is more than a few unknown words.
+    /// At least one candidate rests on more than a few unknown words.
     pub(crate) is_convincing: bool,
-    /// One of them has a CPF or a frequent name.
+    /// At least one candidate has a CPF or a common name.
     pub(crate) names_a_person: bool,
 }
 
@@ -63,12 +63,12 @@ impl<'a> Folders<'a> {
         self.of_clinic.extend(ancestors(&address.path));
     }
 
-    /// Notes a file that a table names. The numbers in the names of its neighbours are then the table's, and no patient's.
+    /// Notes a file that a table names. Numbers in its neighbours' names then belong to the table, and identify no patient.
     pub(crate) fn add_listed(&mut self, address: &'a Address) {
         self.with_counters.insert(address.folder());
     }
 
-    /// Whether the file belongs to the program that a CD brings along to show its images.
+    /// Whether the file belongs to the image viewer that is bundled on a DICOM CD.
     pub(crate) fn is_of_viewer(&self, file: &Found) -> bool {
         let path = &file.address.path;
         let Some(disc) = ancestors(path).find(|folder| self.discs.contains(folder)) else {
@@ -80,7 +80,7 @@ impl<'a> Folders<'a> {
             || (file.shape != Shape::Dicom && folders_inside.any(|folder| self.of_programs.contains(folder)))
     }
 
-    /// For an image, a DICOM file or a PDF.
+    /// Returns the candidate patients of an image, a DICOM file or a PDF.
     pub(crate) fn owners(&self, file: &Found) -> Vec<Who> {
         let header = || file.source.as_ref().filter(|_| file.shape == Shape::Dicom).and_then(media::patient_of);
         let mut found = self.owners_by_folder(file);
@@ -100,7 +100,7 @@ impl<'a> Folders<'a> {
         found.all
     }
 
-    /// Whom the folders around a file may mean.
+    /// Returns the candidate patients that the enclosing folders suggest.
     pub(crate) fn owners_by_folder(&self, file: &Found) -> Candidates {
         let labels = self.labels(file);
         let mut found = Candidates::default();
@@ -127,7 +127,7 @@ impl<'a> Folders<'a> {
         found
     }
 
-    /// Those of the folders from the one that the user named inwards, as far as they may be a patient's.
+    /// Returns the labels of the enclosing folders that may be a patient's, from the user's path inwards.
     fn labels(&self, file: &Found) -> Vec<Label> {
         let Address { path, root_at, .. } = &file.address;
         let may_be_patients = |folder: &&str| folder.len() > *root_at && !self.of_clinic.contains(folder);
@@ -136,7 +136,7 @@ impl<'a> Folders<'a> {
             let is_archive = names::has_ending(name, "zip");
             match Label::of(if is_archive { names::split_ending(name).0 } else { name }) {
                 _ if self.is_named_by_disc(file, folder) => Label::Neutral,
-                // The parts of a large export, and the series of a CD.
+                // These numbers count the archives of a large export, or the series of a CD.
                 Label::Number(number) if (is_archive && is_counter(&number)) || self.is_inside_disc(folder) => {
                     Label::Neutral
                 }
@@ -156,7 +156,7 @@ impl<'a> Folders<'a> {
         file.shape == Shape::Dicom && self.is_inside_disc(path)
     }
 
-    /// Devices number the folders of their series. Around a whole CD, a number is not theirs.
+    /// Whether the number may be a DICOM series, whose folders devices number. A number around a whole CD is not a series.
     fn is_series(&self, file: &Found, number: &Number) -> bool {
         file.shape == Shape::Dicom && number.is_small() && !number.is_marked && !self.is_inside_disc(&file.address.path)
     }
@@ -185,7 +185,8 @@ impl Candidates {
         }
     }
 
-    /// A file that has another patient's name may lie in the wrong folder. If both are patients, the importer holds it back.
+    /// Adds the person in a file's name if it differs from the folder's: the file may be misfiled. If both are patients, the
+    /// importer holds the file.
     fn add_rival(&mut self, who: Who) {
         let name = values::key(&who.name);
         let has_name = |own: &Who| {
@@ -202,7 +203,7 @@ impl Candidates {
     }
 }
 
-/// The number among the folders, if it is the only one and no other part of the path could explain it.
+/// Returns the number in the folder names, if it is the only one and no other part of the path could explain it.
 fn only_number<'a>(folders: &'a [Label], file: &Label) -> Option<&'a Number> {
     let is_number = |label: &Label| matches!(label, Label::Number(_));
     let is_marked = |label: &Label| matches!(label, Label::Number(number) if number.is_marked);
@@ -233,8 +234,8 @@ fn only_number<'a>(folders: &'a [Label], file: &Label) -> Option<&'a Number> {
     (!is_explained).then_some(number)
 }
 
-/// Whether the user named a numbered folder such as `Maria Silva/1` or `2024/3`. The folder above it can only rule the number
-/// out: it may well be the home of the user, who may be a patient too.
+/// Whether the user gave a numbered folder such as `Maria Silva/1` or `2024/3`. The parent folder can only rule the number out,
+/// and never identifies a patient: it may be the home directory of the user, who may be a patient too.
 fn is_inside_other_owner(address: &Address, labels: &[Label]) -> bool {
     let above = split_last(address.path[..address.root_at].trim_end_matches('/')).1;
     let root = address.path[address.root_at..].split('/').next().unwrap_or_default();
@@ -257,17 +258,17 @@ fn label_of_file(file_name: &str) -> Label {
     }
 }
 
-/// Whether the name of a folder may say whose files it holds.
+/// Whether a folder's name may identify a patient.
 pub(crate) fn may_be_a_patients(folder_name: &str) -> bool {
     !matches!(Label::of(folder_name), Label::Neutral | Label::Word | Label::Device)
 }
 
-/// `before`, `after`, `term` or `exam`, from the innermost name that says so; empty if none does.
+/// Returns `before`, `after`, `term` or `exam`, from the innermost name that indicates a kind, or else the empty string.
 pub(crate) fn kind(address: &Address) -> &'static str {
     address.path[address.root_at..].rsplit('/').find_map(label::kind).unwrap_or_default()
 }
 
-/// The day on which a file was made, as its own name or the innermost folder says. A date beside a person's name is their birth.
+/// Returns a file's day, from its name or the innermost folder. A date beside a person's name is a birth date.
 pub(crate) fn day(address: &Address) -> Option<jiff::civil::Date> {
     let mut names = address.path[address.root_at..].rsplit('/');
     let file = names.next().map(|name| names::split_ending(names::without_gzip(name)).0);

@@ -1,4 +1,4 @@
-//! Whom a path leads to, and whom it must not.
+//! Tests of finding a file's patient from its path.
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
@@ -27,7 +27,7 @@ fn owner_of(path: &str, bytes: &[u8]) -> String {
 }
 
 #[test]
-fn folders_and_file_names_say_whose_a_photograph_is() {
+fn folder_and_file_names_identify_the_patient_of_a_photograph() {
     for (path, wanted) in [
         ("fotos/1042/IMG_0412.JPG", "1042"),
         ("pacientes/7/antes/1.jpg", "7"),
@@ -70,7 +70,7 @@ fn a_path_that_names_two_people_does_not_choose_between_them() {
 }
 
 #[test]
-fn a_number_that_may_be_something_else_leads_to_no_chart() {
+fn an_ambiguous_number_identifies_no_patient() {
     for folder in [
         "2024",
         "2024/3",
@@ -102,7 +102,7 @@ fn a_number_that_may_be_something_else_leads_to_no_chart() {
 }
 
 #[test]
-fn the_series_of_a_cd_are_no_patients_and_its_header_comes_last() {
+fn series_numbers_on_a_cd_are_not_patients_and_the_dicom_header_is_the_last_resort() {
     let image = dicom_of("SOUZA^JOAO");
     for path in ["1/IM1", "DICOM/1042/IM1", "1042.dcm"] {
         assert_eq!(owner_of(path, &image), "JOAO SOUZA+1981-01-25", "{path}");

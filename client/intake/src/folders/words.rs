@@ -1,27 +1,27 @@
-//! The words that people use in the names of folders and files, as [`values::key`](crate::values::key) writes them.
+//! The words that people use in the names of folders and files, normalised by [`values::key`](crate::values::key).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-/// What a word is known to be.
+/// The class of a known word.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Word {
-    /// It says that the number beside it is a patient's.
+    /// Marks the adjacent number as a patient's.
     Marker,
-    /// It says what kind of file this is.
+    /// Names the kind of file.
     Kind(&'static str),
-    /// It makes the words around it the name of a clinic.
+    /// Makes the words around it the name of a clinic.
     Institution,
-    /// The name after it is a professional's.
+    /// Marks the following name as a professional's.
     Title,
-    /// A camera or a CD numbers the folders inside it.
+    /// Names a folder whose subfolders a camera or a CD numbers.
     Device,
-    /// The name beside it may be that of the patient, or of their relative.
+    /// A word for a relative. The adjacent name may be the patient's or the relative's.
     Relative,
     Month,
-    /// Any other word that is no name.
+    /// Any other word that is not a name.
     Ordinary,
-    /// It joins the parts of a name.
+    /// Joins the parts of a name.
     Particle,
     /// A frequent given name or surname in Brazil.
     CommonName,

@@ -15,13 +15,13 @@ use zip::unstable::read::ZipIterable;
 
 /// The fixed part of the header in front of each member.
 const LOCAL_HEADER_BYTES: u64 = 30;
-/// Linux takes no longer path.
+/// The longest path that Linux accepts.
 const PATH_BYTES_MAX: usize = 4_096;
 
 /// A file in a ZIP archive.
 pub(super) struct Member {
     pub(super) path: String,
-    /// Its bytes, or why they are not read.
+    /// The member's bytes, or why they are not read.
     pub(super) source: Result<Source, Shape>,
 }
 
@@ -34,9 +34,9 @@ pub(super) struct Directory {
 impl Directory {
     pub(super) fn read(archive: Source, limits: &Limits) -> Result<Self, Fault> {
         let damage = |failure| fault_of(from_zip(failure));
-        // The library seeks before each entry, which empties the buffer: it need not hold more than one.
+        // The library seeks before each entry, which empties the buffer, so the buffer need not hold more than one entry.
         let reader = BufReader::with_capacity(512, archive.window().map_err(fault_of)?);
-        // Unlike `ZipArchive`, this knows the number of entries before it reads them, and keeps two of one name.
+        // Unlike `ZipArchive`, `ZipIterable` knows the number of entries before it reads them, and keeps duplicate names.
         let mut directory = ZipIterable::try_new(reader, Config::default()).map_err(damage)?;
         if directory.len() > limits.archive_entries_max {
             return Err(Fault::TooLarge);
@@ -49,7 +49,7 @@ impl Directory {
         self.entries.iter().any(|entry| entry.name_raw().eq_ignore_ascii_case(name.as_bytes()))
     }
 
-    /// The members in the order of their paths. Their sizes are taken from `bytes_left`.
+    /// Returns the members sorted by path, and subtracts their sizes from `bytes_left`.
     pub(super) fn into_members(mut self, bytes_left: &mut u64, limits: &Limits) -> Result<Vec<Member>, Fault> {
         let bytes = self.entries.iter().fold(0, |sum: u64, entry| sum.saturating_add(entry.size()));
         *bytes_left = bytes_left.checked_sub(bytes).ok_or(Fault::TooLarge)?;
@@ -65,7 +65,7 @@ impl Directory {
     }
 }
 
-/// Where the next member begins at the earliest. Members that share their bytes are a way to build a bomb.
+/// Returns the earliest offset at which the next member may begin. Overlapping members are a way to build a ZIP bomb.
 fn end_of(entry: &OwnedZipFileEntry) -> u64 {
     entry.header_start().saturating_add(LOCAL_HEADER_BYTES).saturating_add(entry.compressed_size())
 }
@@ -93,7 +93,7 @@ impl Member {
     }
 }
 
-/// The content of a gzip file. Such a file does not state its size, so this expands it once, up to `bytes_left`.
+/// Returns the content of a gzip file. The file does not state its size, so this expands it once, up to `bytes_left`.
 pub(super) fn gunzip(packed: &Source, bytes_left: &mut u64, limits: &Limits) -> Result<Source, Fault> {
     let allowed = limits.allowance(packed.bytes()).min(*bytes_left);
     let mut unpacked = MultiGzDecoder::new(Counted { inner: packed.stream().map_err(fault_of)?, bytes: 0 });
@@ -109,7 +109,7 @@ pub(super) fn gunzip(packed: &Source, bytes_left: &mut u64, limits: &Limits) -> 
         }
         bytes += more;
         *bytes_left = bytes_left.saturating_sub(more);
-        // Judging by what was read so far ends a large bomb as early as a small one.
+        // Checking the ratio against the bytes read so far stops a large bomb as early as a small one.
         if bytes > allowed.min(limits.allowance(unpacked.get_ref().bytes)) {
             return Err(Fault::TooLarge);
         }

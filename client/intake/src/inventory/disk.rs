@@ -13,15 +13,15 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// What the walk has seen.
+/// The state of the directory walk.
 #[derive(Default)]
 pub(super) struct Visited {
-    /// What the user named, without links.
+    /// The paths that the user gave, with symbolic links resolved.
     roots: Vec<PathBuf>,
     paths: HashSet<PathBuf>,
     /// The index of each file in the inventory, by its device and inode.
     files: HashMap<(u64, u64), usize>,
-    /// The index of each further path of a file, with that file's device and inode.
+    /// The inventory index of each additional path to a file, with that file's device and inode.
     repeats: Vec<(usize, (u64, u64))>,
     folders: Vec<(PathBuf, Address, Stamp)>,
 }
@@ -90,7 +90,7 @@ impl<'a> Inventory<'a> {
         if depth > 0 && names::is_clutter_folder(address.file_name()) {
             return self.list(address, Shape::Ignored(Fault::NoClinicalData));
         }
-        // These hold a file for each record, which may be millions.
+        // These folders hold a file per record, which can be millions of files.
         if layouts::is_folder_of_views(address.file_name()) && path.parent().is_some_and(is_extract) {
             return self.list(shown(address), Shape::Ignored(Fault::SecondView));
         }
@@ -118,7 +118,7 @@ impl<'a> Inventory<'a> {
         Ok(())
     }
 
-    /// Sorted. It stops at one more than an export may have.
+    /// Returns the sorted names in a folder. Stops at one more than the export's file limit.
     fn children(&self, folder: &Path) -> io::Result<Vec<OsString>> {
         let entries = fs::read_dir(folder)?.take(self.limits.files_max as usize + 1);
         let mut children = entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
@@ -142,7 +142,7 @@ impl<'a> Inventory<'a> {
         self.list(address, Shape::Ignored(Fault::SecondView))
     }
 
-    /// The index under which the file at `index` is read: another one if this is a further path to it.
+    /// Returns the index under which the file at `index` is read. It differs if `index` is an additional path to the file.
     pub(crate) fn original(&self, index: usize) -> usize {
         let repeat = self.disk.repeats.binary_search_by_key(&index, |(repeat, _)| *repeat).ok();
         repeat.and_then(|at| self.disk.files.get(&self.disk.repeats[at].1)).copied().unwrap_or(index)
@@ -162,7 +162,7 @@ impl<'a> Inventory<'a> {
         self.visit(path, beside.join(&below.to_string_lossy()), &metadata, 0, &|_| ())
     }
 
-    /// The names of what has appeared in a folder since it was listed: the export was not finished.
+    /// Returns the names of files that have appeared since their folder was listed, which means that the export was unfinished.
     pub(crate) fn newcomers(&self) -> Vec<String> {
         let mut newcomers = Vec::new();
         for (folder, address, stamp) in &self.disk.folders {
@@ -190,13 +190,13 @@ fn open_root(path: &Path) -> io::Result<(PathBuf, Metadata)> {
     Ok((path.canonicalize()?, metadata))
 }
 
-/// The path without links in its folders.
+/// Resolves symbolic links in the path's folders, but not in its last component.
 fn place_of(written: &Path) -> Option<PathBuf> {
     let written = std::path::absolute(written).ok()?;
     Some(written.parent()?.canonicalize().ok()?.join(written.file_name()?))
 }
 
-/// The only folder that a user named has no name below itself.
+/// Names are relative to a single given folder, so that folder's own name is empty. This shows its file name instead.
 fn shown(address: Address) -> Address {
     if address.name.is_empty() { Address { name: address.file_name().to_owned(), ..address } } else { address }
 }

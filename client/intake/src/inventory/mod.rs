@@ -1,5 +1,5 @@
 //! Finds every file of an export: in folders, in ZIP archives and behind gzip. It reads only enough of each to recognise it.
-//! Whatever it does not follow or unpack is listed too, with the reason.
+//! Anything that it does not follow or unpack is listed too, with the reason.
 
 mod archive;
 mod disk;
@@ -17,14 +17,14 @@ use std::fs::File;
 /// The longest name of a part, in characters.
 const NAME_CHARS_MAX: usize = 1_000;
 
-/// Where a file is. Both forms have `/` between their components, and treat an archive as a folder.
+/// The location of a file. Both `path` and `name` use `/` separators, and treat an archive as a folder.
 #[derive(Clone, Debug)]
 pub(crate) struct Address {
-    /// From the root of the file system, so that files which were named one by one still stand beside each other.
+    /// The absolute path, so that files that the user gave one by one still share their folder.
     pub(crate) path: String,
-    /// Where the file or folder that the user named begins in `path`.
+    /// The offset in `path` of the file or folder that the user gave.
     pub(crate) root_at: usize,
-    /// For people: [`Outline::name`](crate::Outline::name).
+    /// The display name: [`Outline::name`](crate::Outline::name).
     pub(crate) name: String,
 }
 
@@ -43,12 +43,12 @@ impl Address {
     }
 }
 
-/// A path's folder and its last component.
+/// Splits a path into its folder and its last component.
 pub(crate) fn split_last(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
-/// The folders around a path, from the innermost one out.
+/// Returns the enclosing folders of a path, innermost first.
 pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     path.rmatch_indices('/').map(|(end, _)| &path[..end])
 }
@@ -57,10 +57,10 @@ pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
 #[derive(Debug)]
 pub(crate) struct Found {
     pub(crate) address: Address,
-    /// `None` if its bytes are out of reach.
+    /// `None` if the file's bytes cannot be read.
     pub(crate) source: Option<Source>,
     pub(crate) shape: Shape,
-    /// When the file on the disk that holds it was last written.
+    /// The modification time of the file, or of the archive on disk that contains it.
     pub(crate) modified_ms: i64,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Found {
 pub(crate) struct Inventory<'a> {
     pub(crate) files: Vec<Found>,
     limits: &'a Limits,
-    /// Files and folders, also those that are not in `files`.
+    /// The number of files and folders, including those that are not in `files`.
     count: u32,
     scratch: Scratch,
     disk: disk::Visited,
@@ -77,7 +77,7 @@ pub(crate) struct Inventory<'a> {
 /// The file on the disk that is being unpacked.
 struct Outermost {
     modified_ms: i64,
-    /// What it may still expand to.
+    /// The remaining budget for the file's expanded bytes.
     bytes_left: u64,
 }
 
@@ -128,7 +128,7 @@ impl<'a> Inventory<'a> {
         Ok(())
     }
 
-    /// Recognises a file. `source` becomes the way in which it is read from now on.
+    /// Recognises a file, and replaces `source` with its decompressed form if it is gzip.
     fn look_into(
         &mut self,
         source: &mut Source,
@@ -160,7 +160,7 @@ impl<'a> Inventory<'a> {
         Ok(Shape::Archive)
     }
 
-    /// Lists something whose bytes are not read.
+    /// Lists an entry whose bytes are not read.
     fn list(&mut self, address: Address, shape: Shape) -> Result<(), OpenError> {
         self.push(Found { address, source: None, shape, modified_ms: 0 })
     }
@@ -178,10 +178,10 @@ impl<'a> Inventory<'a> {
     }
 }
 
-/// Hands out names that are safe to show and differ from each other.
+/// Generates names that are unique and safe to display.
 #[derive(Default)]
 pub(crate) struct UniqueNames {
-    /// How often each was asked for.
+    /// The number of requests for each name.
     taken: HashMap<String, u32>,
 }
 

@@ -1,7 +1,7 @@
 //! The bytes of a file, wherever it lies: on a disk, in a ZIP archive, or behind gzip. No file stays open between two readings.
 //!
-//! Every read from a disk is followed by a look at the file's [`Stamp`], so no byte of a file that has changed is handed out.
-//! An `io::Error` of this module carries its [`Fault`], which [`fault_of`] takes out again.
+//! Every read from a disk is followed by a check of the file's [`Stamp`], so no byte of a changed file is returned.
+//! An `io::Error` of this module carries its [`Fault`], which [`fault_of`] extracts.
 
 use crate::fault::Fault;
 use crate::item::{Body, Moment};
@@ -17,7 +17,7 @@ use std::sync::Arc;
 use zip::read::OwnedZipFileEntry;
 use zip::{CompressionMethod, ZipReadOptions};
 
-/// What any write, replacement or renaming of a file changes.
+/// The metadata that changes whenever a file is written, replaced or renamed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Stamp {
     /// Device and inode.
@@ -56,7 +56,7 @@ pub(crate) enum Source {
         entry: Arc<OwnedZipFileEntry>,
         memory_bytes_max: u64,
     },
-    /// `bytes` is what `packed` was seen to expand to.
+    /// `bytes` is the measured size of `packed` after decompression.
     Gzip {
         packed: Arc<Source>,
         bytes: u64,
@@ -74,7 +74,7 @@ impl Source {
         }
     }
 
-    /// When the file was last written. A ZIP archive notes that on the clock of the computer that made it.
+    /// Returns the file's modification time. A ZIP archive stores it in the local time of the computer that made the archive.
     pub(crate) fn modified(&self) -> Option<Moment> {
         let of_stamp = |stamp: &Stamp| {
             let until_the_year_9999 = 0..253_370_000_000_000;
@@ -91,7 +91,7 @@ impl Source {
         }
     }
 
-    /// The file as it is stored, with its gzip if it has one.
+    /// Returns the file as it is stored, which is still compressed if it is gzip.
     pub(crate) fn as_stored(&self) -> &Self {
         match self {
             Self::Gzip { packed, .. } => packed,
@@ -99,14 +99,14 @@ impl Source {
         }
     }
 
-    /// Its first bytes.
+    /// Reads the file's first bytes.
     pub(crate) fn head(&self, bytes_max: u64) -> io::Result<Vec<u8>> {
         let mut head = Vec::with_capacity(self.bytes().min(bytes_max) as usize);
         self.stream()?.take(bytes_max).read_to_end(&mut head)?;
         Ok(head)
     }
 
-    /// Its bytes from the first to the last, in little memory.
+    /// Opens the file for sequential reading, which needs little memory.
     pub(crate) fn stream(&self) -> io::Result<Box<dyn Read>> {
         let (archive, entry) = match self {
             Self::Disk { .. } | Self::Held(_) => return Ok(Box::new(self.window()?)),
@@ -118,7 +118,7 @@ impl Source {
         let is_deflated = match entry.compression() {
             CompressionMethod::Stored => false,
             CompressionMethod::Deflated => true,
-            // The library's readers borrow their archive, so a member in a rarer method is unpacked first.
+            // The library's readers borrow their archive, so a member with a rarer compression method is unpacked first.
             _ => return Ok(Box::new(self.window()?)),
         };
         let mut archive = archive.window()?;
@@ -132,7 +132,7 @@ impl Source {
         })
     }
 
-    /// Its bytes at any offset. What is compressed is unpacked for that.
+    /// Opens the file for random access. A compressed file is unpacked first.
     pub(crate) fn window(&self) -> io::Result<Window> {
         match self {
             Self::Disk { path, stamp } => {
@@ -176,7 +176,7 @@ pub(crate) struct Window {
 
 #[derive(Clone, Debug)]
 enum Backing {
-    /// A nameless file of our own has no stamp.
+    /// Our own anonymous temporary files have no stamp.
     File(Arc<File>, Option<Stamp>),
     Memory(Bytes),
 }
@@ -199,12 +199,12 @@ impl Window {
         self.bytes
     }
 
-    /// Its beginning, to be read from the first byte.
+    /// Returns a window on the first `bytes_max` bytes, positioned at the start.
     pub(crate) fn first(&self, bytes_max: u64) -> Self {
         Self::new(self.backing.clone(), self.start, self.bytes.min(bytes_max))
     }
 
-    /// The same bytes for a caller outside this crate. The window must show a whole file.
+    /// Converts the window for a caller outside this crate. The window must cover a whole file.
     pub(crate) fn into_body(self) -> io::Result<Body> {
         match self.backing {
             Backing::Memory(memory) => Ok(Body::Memory(memory)),
@@ -248,7 +248,7 @@ impl Seek for Window {
     }
 }
 
-/// Room for unpacked copies: memory while it lasts, then one nameless file for all of them.
+/// Space for unpacked copies: memory up to a limit, then one anonymous temporary file for all of them.
 pub(crate) struct Scratch {
     memory_bytes_left: u64,
     file: Option<Arc<File>>,
@@ -276,13 +276,13 @@ impl Scratch {
     }
 }
 
-/// On a locked computer it is in memory, because the disk would keep its blocks for a thief.
+/// Creates an anonymous temporary file. On a locked server it is in memory, because a thief could read a disk's blocks.
 fn nameless_file() -> io::Result<File> {
     let is_locked = std::fs::exists("/run/plantao-keys/socket").unwrap_or(false);
     if is_locked { tempfile::tempfile_in("/dev/shm") } else { tempfile::tempfile_in(crate::scratch_directory()) }
 }
 
-/// A member that must have the size and the checksum of its entry. It never expands beyond that size.
+/// Reads an archive member, and checks its size and checksum against its entry. The member never expands beyond that size.
 struct Verified<R> {
     unpacked: R,
     bytes_left: u64,
@@ -321,7 +321,7 @@ pub(crate) fn from_zip(failure: zip::result::ZipError) -> io::Error {
     }
 }
 
-/// What to tell a person about an error of reading.
+/// Converts a read error to the fault that is reported to the user.
 pub(crate) fn fault_of(failure: io::Error) -> Fault {
     use io::ErrorKind::{InvalidData, InvalidInput, UnexpectedEof};
     match failure.get_ref().and_then(|inner| inner.downcast_ref::<Fault>()) {

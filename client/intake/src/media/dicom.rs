@@ -1,4 +1,4 @@
-//! The dates and the patient in the header of a DICOM file. It keeps a dozen short values, and skips all others.
+//! Reads the dates and the patient from the header of a DICOM file. The parser keeps a dozen short values, and skips all others.
 //!
 //! The crate `dicom-object` is not used, because it allocates whatever length a header claims.
 
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufReader, Cursor, Read};
 
 const ACQUISITION_DATE_TIME: u32 = 0x0008_002a;
-/// The dates of acquisition, content, series and study. The time of each stands [`TIME_AFTER_DATE`] tags later.
+/// The tags of the acquisition, content, series and study dates. Each date's time is [`TIME_AFTER_DATE`] tags later.
 const DATES: [u32; 4] = [0x0008_0022, 0x0008_0023, 0x0008_0021, 0x0008_0020];
 const TIME_AFTER_DATE: u32 = 0x10;
 const ZONE_OFFSET: u32 = 0x0008_0201;
@@ -22,17 +22,17 @@ const PATIENT_NAME: u32 = 0x0010_0010;
 const PATIENT_ID: u32 = 0x0010_0020;
 const BIRTH_DATE: u32 = 0x0010_0030;
 
-/// The patient stands within the first few KiB, unless the file lists thousands of other images.
+/// Limit on the bytes searched. The patient is within the first few KiB, unless the file lists thousands of other images.
 const HEADER_BYTES_MAX: u64 = 16 << 20;
 const VALUE_BYTES_MAX: u64 = 1 << 10;
-/// What devices and programs write in place of a name, as [`values::key`] gives it.
+/// Placeholders that devices and programs write instead of a name, normalised by [`values::key`].
 const NO_NAMES: [&str; 6] = ["unknown", "desconhecido", "none", "no name", "noname", "sem nome"];
 
 pub(crate) fn patient_of(source: &Source) -> Option<Who> {
     patient_in_header(source.stream().ok()?)
 }
 
-/// Whom a DICOM file names.
+/// Returns the patient that a DICOM file's header names.
 pub fn patient_in_header(file: impl Read) -> Option<Who> {
     Header::read(file).patient()
 }
@@ -42,7 +42,7 @@ pub fn patient_in_header(file: impl Read) -> Option<Who> {
 pub(super) struct Header(BTreeMap<u32, String>);
 
 impl Header {
-    /// A damaged file gives what stands before the damage.
+    /// For a damaged file, returns the values that precede the damage.
     pub(super) fn read(file: impl Read) -> Self {
         let mut header = Self::default();
         let _ = header.read_file(&mut BufReader::new(file.take(HEADER_BYTES_MAX)));
@@ -124,7 +124,7 @@ impl Header {
             .or_else(|| DATES.iter().find_map(|tag| moment(self.text(*tag), self.text(tag + TIME_AFTER_DATE), offset)))
     }
 
-    /// The device's own number for the patient means nothing in the clinic, so it counts only if it is a CPF.
+    /// The device's own patient number means nothing in the clinic, so it is used only if it is a CPF.
     pub(super) fn patient(&self) -> Option<Who> {
         let number = self.text(PATIENT_ID);
         let has_eleven_digits = number.bytes().filter(u8::is_ascii_digit).count() == 11;
@@ -136,12 +136,12 @@ impl Header {
     }
 }
 
-/// `SILVA^MARIA^JOSE` as `MARIA JOSE SILVA`; empty for an anonymous file.
+/// Converts `SILVA^MARIA^JOSE` to `MARIA JOSE SILVA`. Returns the empty string for an anonymised file.
 fn person_name(written: &str) -> String {
     let spelling =
         written.split(['=', '\\']).find(|spelling| spelling.contains(char::is_alphabetic)).unwrap_or_default();
     let fields: Vec<&str> = spelling.split('^').collect();
-    // Family name, given name, middle name, title and suffix.
+    // DICOM's field order is family name, given name, middle name, title and suffix.
     let in_order = [1, 2, 0, 4].into_iter().filter_map(|at| fields.get(at));
     let words: Vec<&str> = in_order.flat_map(|field| field.split_whitespace()).collect();
     let name = values::line(&words.join(" "), values::NAME_CHARS_MAX);
@@ -150,18 +150,18 @@ fn person_name(written: &str) -> String {
     if is_anonymous { String::new() } else { name }
 }
 
-/// `20240315`, or `2024.03.15` of old devices.
+/// Parses `20240315`, or `2024.03.15` as old devices write it.
 fn date(text: &str) -> Option<Date> {
     Date::strptime("%Y%m%d", text.replace(['.', '-'], "")).ok()
 }
 
-/// `10`, `1020`, `102030` or `102030.123`; old devices write colons.
+/// Parses `10`, `1020`, `102030` or `102030.123`. Old devices write colons.
 fn time_of_day(text: &str) -> Option<Time> {
     let digits = text.split('.').next()?.replace(':', "");
     Time::strptime("%H%M%S", format!("{digits:0<6}")).ok()
 }
 
-/// `-0300`.
+/// Converts an offset such as `-0300` to minutes.
 fn offset_minutes(text: &str) -> Option<i32> {
     let number: i32 = text.parse().ok().filter(|_| text.len() == 5)?;
     Some(number / 100 * 60 + number % 100)

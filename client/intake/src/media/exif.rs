@@ -7,9 +7,9 @@ use exif::{Exif, In, Tag, Value};
 use jiff::civil::DateTime;
 use std::io::BufReader;
 
-/// The library holds a whole TIFF file in memory, so it sees only this much of any file.
+/// Only this much of a file is searched, because the library holds a whole TIFF file in memory.
 const SEARCHED_BYTES_MAX: u64 = 32 << 20;
-/// Each with the field of its offset. Plain `DateTime` is when a program last changed the picture.
+/// The date tags, each with the tag of its UTC offset. Plain `DateTime` is omitted: it is the time of the last edit.
 const DATES: [(Tag, Tag); 2] =
     [(Tag::DateTimeOriginal, Tag::OffsetTimeOriginal), (Tag::DateTimeDigitized, Tag::OffsetTimeDigitized)];
 

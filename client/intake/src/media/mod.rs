@@ -1,4 +1,4 @@
-//! Opens an image or a document, and reads what it says about itself: when it was made, and of whom. It decodes no picture.
+//! Opens an image or a document, and reads its metadata: the date and the patient. It decodes no pixels.
 
 mod dicom;
 mod exif;
@@ -19,14 +19,14 @@ use sha2::{Digest, Sha256};
 use std::fs::File;
 use std::io::{self, Read};
 
-/// The largest file that a node takes.
+/// The largest file that a node accepts.
 const FILE_BYTES_MAX: u64 = 2 << 30;
 
 /// Reads one file that is meant to be an image. `name` is the last component of its path.
 ///
 /// # Errors
-/// [`Fault::NoClinicalData`] for the index of a CD or a file such as `Thumbs.db`, [`Fault::ImageFormat`] for an image that a node
-/// does not take, or why the file cannot be read.
+/// [`Fault::NoClinicalData`] for the index of a CD or a file such as `Thumbs.db`, [`Fault::ImageFormat`] for an image format that
+/// a node rejects, or the reason why the file cannot be read.
 pub fn examine(name: &str, file: File) -> Result<Content, Fault> {
     let stamp = Stamp::of(&file.metadata().map_err(fault_of)?);
     if names::is_clutter(name) || names::is_disc_index(name) {
@@ -60,7 +60,7 @@ fn read(source: &Source) -> io::Result<(Shape, Content)> {
         }
         _ => (None, None),
     };
-    // This comes last: it fails if the file has changed, which the readers above take for a file without a date.
+    // The digest comes last, because it fails if the file has changed. The readers above would treat that as a missing date.
     let sha256 = digest(window.clone())?;
     let is_image = matches!(shape, Shape::Image | Shape::Dicom | Shape::DicomDirectory);
     Ok((
@@ -79,7 +79,7 @@ fn digest(mut window: Window) -> io::Result<[u8; 32]> {
     }
 }
 
-/// What the clock of a device showed, unless nobody had set it.
+/// Converts a device's clock time to a moment. Returns `None` if the clock was evidently never set.
 fn plausible(clock: DateTime, offset_minutes: Option<i32>) -> Option<Moment> {
     let is_factory_setting = clock.day_of_year() == 1 && [1980, 2000].contains(&clock.year());
     let tomorrow = TimeZone::UTC.to_datetime(Timestamp::now()).date().tomorrow().ok()?;

@@ -1,4 +1,4 @@
-//! Dates and patients of images that the tests put together byte by byte.
+//! Dates and patients of images that the tests build byte by byte.
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
@@ -10,7 +10,7 @@ use proptest::prelude::*;
 use std::io::Write;
 
 const MORNING: Moment = Moment::Local(datetime(2024, 3, 15, 10, 20, 30, 0));
-/// The same in Manaus.
+/// The UTC instant of `MORNING` in Manaus.
 const MORNING_IN_UTC: Moment = Moment::Instant(1_710_512_430_000);
 
 fn examined(bytes: &[u8]) -> Result<Content, Fault> {
@@ -95,7 +95,7 @@ fn dicom_gives_its_date_and_patient_in_every_encoding() {
 }
 
 #[test]
-fn dicom_may_state_its_offset_and_may_name_nobody() {
+fn dicom_may_have_a_utc_offset_and_may_be_anonymous() {
     let element = |tag, value: &str| Encoding::Explicit.element(tag, "LO", value.as_bytes());
     let study = [element(0x0008_0020, "2024.03.15"), element(0x0008_0030, "10:20:30"), element(0x0008_0201, "-0400")];
     for elements in [study.concat(), element(0x0008_002a, "20240315102030.5-0400")] {
@@ -108,7 +108,7 @@ fn dicom_may_state_its_offset_and_may_name_nobody() {
 }
 
 #[test]
-fn a_header_that_claims_gigabytes_or_nests_without_end_is_only_read_as_far_as_it_goes() {
+fn a_header_with_huge_lengths_or_endless_nesting_is_read_only_to_its_end() {
     let claim = [Encoding::Explicit.header(0x0010_0010, "UT", u32::MAX - 1), vec![b'A'; 100_000]].concat();
     assert_eq!(examined(&with_preamble("1.2", &claim)).unwrap().patient.unwrap().name.len(), 300);
     let nested = Encoding::Explicit.header(0x0008_1120, "SQ", u32::MAX).repeat(100_000);
@@ -167,7 +167,7 @@ fn a_picture_has_the_date_of_its_camera_unless_the_clock_was_never_set() {
 }
 
 #[test]
-fn what_is_no_image_for_a_chart_is_said() {
+fn a_file_that_is_not_an_acceptable_image_is_reported() {
     let index = [[0; 128].as_slice(), b"DICM", &Encoding::Explicit.element(0x0002_0002, "UI", b"1.2.840.10008.1.3.10")];
     assert_eq!(examined(&index.concat()).err(), Some(Fault::NoClinicalData));
     assert_eq!(examined(b"GIF89a").err(), Some(Fault::ImageFormat));

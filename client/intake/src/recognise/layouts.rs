@@ -7,7 +7,7 @@ use crate::item::Phase;
 use crate::{text, values};
 use serde_json::Value;
 
-/// The first titles of the two tables that `extract` writes for people, as [`values::key`] gives them.
+/// The first column titles of the two human-readable tables that `extract` writes, normalised by [`values::key`].
 const TABLES_FOR_PEOPLE: [(&str, &str); 2] = [
     ("pacientes.csv", "nome cpf nascimento telefones e mail unidade id"),
     ("agenda.csv", "inicio termino unidade profissional sala paciente telefones situacao encaixe id"),
@@ -19,16 +19,16 @@ pub(crate) fn standard_phase(file_name: &str) -> Option<Phase> {
     Phase::ALL.into_iter().filter(|phase| *phase != Phase::Images).find(is_its_file)
 }
 
-/// Bookings that are meant to be refused, which only `submit_conflicting` sends.
+/// Whether the file holds bookings that are meant to be refused. Only `submit_conflicting` sends them.
 pub(crate) fn is_conflicting(file_name: &str) -> bool {
     file_name.ends_with("-conflicting.ndjson")
 }
 
-/// Whether a folder is the output of `extract`. `file` gives its file of a name.
+/// Whether a folder is the output of `extract`. `file` looks up a file in that folder by name.
 pub(crate) fn is_extract(file: &dyn Fn(&str) -> Option<Source>) -> bool {
     let Some(index) = file("index.ndjson").as_ref().and_then(first_line) else { return false };
     if index.is_empty() {
-        // The network had no patient yet.
+        // The cluster had no patients yet.
         return file("pacientes.csv").is_some_and(|table| is_view("pacientes.csv", &table));
     }
     let has_fields =
@@ -36,7 +36,7 @@ pub(crate) fn is_extract(file: &dyn Fn(&str) -> Option<Source>) -> bool {
     serde_json::from_str(&index).is_ok_and(has_fields) && file(Phase::Patients.file()).is_some()
 }
 
-/// Whether this file in the output of `extract` repeats others or must stay out. A table that a clinic put there is neither.
+/// Whether this file in the output of `extract` duplicates others or must not be imported. False for a clinic's own table.
 pub(crate) fn is_view(file_name: &str, source: &Source) -> bool {
     if let Some((_, titles)) = TABLES_FOR_PEOPLE.iter().find(|(name, _)| *name == file_name) {
         return first_line(source).is_some_and(|line| values::key(&line).starts_with(titles));
@@ -45,7 +45,7 @@ pub(crate) fn is_view(file_name: &str, source: &Source) -> bool {
     lists.into_iter().chain(["trail.ndjson", "people.ndjson", crate::CARRIED_FILE]).any(|list| list == file_name)
 }
 
-/// Whether a folder of this name in the output of `extract` holds only such files.
+/// Whether a folder of this name in the output of `extract` holds only files that are not imported.
 pub(crate) fn is_folder_of_views(name: &str) -> bool {
     ["patients", "records", "consents", "appointments", "withdrawn", "pending", "held"].contains(&name)
 }

@@ -1,8 +1,8 @@
-//! Says what a file is, from its first bytes. Only [`names`] and [`layouts`] look at what a file is called.
+//! Detects a file's format from its first bytes. Only [`names`] and [`layouts`] look at file names.
 
 pub(crate) mod layouts;
 pub(crate) mod names;
-// The node's own tests for TIFF, BMP and DICOM. Depending on their crate would bring a network stack into this one.
+// Reuses the node's signature checks for TIFF, BMP and DICOM. Depending on their crate would pull a network stack into this one.
 #[path = "../../../core/src/images/signatures.rs"]
 mod signatures;
 mod text;
@@ -12,15 +12,15 @@ pub(crate) use text::is_bookkeeping;
 use crate::fault::Fault;
 use crate::outline::Format;
 
-/// How much of a file is looked at.
+/// The number of leading bytes that are examined.
 pub(crate) const SAMPLE_BYTES: u64 = 16 << 10;
-/// How much of it a node looks at.
+/// The number of leading bytes that a node examines.
 const HEAD_BYTES: usize = 132;
 
-/// The SOP class of a CD's index, which shows it under any name.
+/// The SOP class of a CD's index, which identifies the index under any file name.
 const DICOMDIR_CLASS: &[u8] = b"1.2.840.10008.1.3.10";
 
-/// What a file is.
+/// The detected format of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Shape {
     /// FHIR, or other JSON.
@@ -29,7 +29,7 @@ pub(crate) enum Shape {
     /// Any other text. It may be a table.
     Text,
     Workbook,
-    /// In a format that a node takes.
+    /// An image in a format that a node accepts.
     Image,
     Dicom,
     /// The index of a CD.
@@ -38,18 +38,18 @@ pub(crate) enum Shape {
     /// A ZIP archive. Its members are files of their own.
     Archive,
     Program,
-    /// Something that only a chart can keep, as a document. Elsewhere it has this fault.
+    /// A file that can only be stored as a document in a chart. Outside a patient's folder, it is reported with this fault.
     Document(Fault),
     /// Bytes of no known format.
     Unknown,
-    /// It is not read, and may hold clinical data.
+    /// The file is not read, and may hold clinical data.
     Refused(Fault),
-    /// It is not read, and nothing is missed.
+    /// The file is skipped, and no data is lost.
     Ignored(Fault),
 }
 
 impl Shape {
-    /// Before a reader has seen the file.
+    /// Returns the format to report before a reader has seen the file.
     pub(crate) const fn format(self) -> Format {
         match self {
             Self::Calendar => Format::Calendar,
@@ -63,7 +63,7 @@ impl Shape {
     }
 }
 
-/// The shape of a file of `bytes` that begins with `head`.
+/// Returns the shape of a file that has the size `bytes` and begins with `head`.
 pub(crate) fn shape(head: &[u8], bytes: u64) -> Shape {
     if head.is_empty() {
         return Shape::Refused(Fault::Empty);
@@ -75,7 +75,7 @@ pub(crate) fn is_gzip(head: &[u8]) -> bool {
     head.starts_with(b"\x1f\x8b\x08") && !at(head, 128, b"DICM")
 }
 
-/// The shape of a ZIP archive that is one file of an office program. `has` says whether it has a member of this name.
+/// Returns the shape of a ZIP archive that is an office document. `has` says whether the archive has a member of a given name.
 pub(crate) fn office_shape(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<Shape> {
     let is_open_document = has("mimetype") && has("content.xml");
     if has("xl/workbook.xml") {
@@ -89,7 +89,7 @@ pub(crate) fn office_shape(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<Sh
     }
 }
 
-/// It agrees with `images::guess` of the client library on what a node takes as an image.
+/// Detects images. Agrees with the client library's `images::guess` on which formats a node accepts.
 fn picture(head: &[u8]) -> Option<Shape> {
     const HEIC_BRANDS: [&[u8]; 8] = [b"heic", b"heix", b"heim", b"heis", b"hevc", b"hevx", b"mif1", b"msf1"];
     const OTHER_IMAGES: [&[u8]; 5] = [b"GIF87a", b"GIF89a", b"8BPS\0", b"\0\0\0\x0cjP  ", b"\0\0\0\x0cJXL "];
@@ -140,7 +140,7 @@ fn is_tar(head: &[u8]) -> bool {
     at(head, 257, b"ustar\0") || at(head, 257, b"ustar  \0")
 }
 
-/// The container of the old office programs, in which Excel also keeps a workbook that has a password.
+/// Classifies a compound file: the container of old office programs, which Excel also uses for a password-protected workbook.
 fn compound_fault(head: &[u8]) -> Fault {
     let has_stream = |name: &str| contains(head, &name.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
     if has_stream("EncryptedPackage") || has_stream("DataSpaces") {
@@ -157,9 +157,9 @@ fn is_database(head: &[u8]) -> bool {
     // SQLite, PostgreSQL's dump, SQL Server's backup and Firebird's backup.
     let has_mark = begins(head, &[b"SQLite format 3\0", b"PGDMP", b"TAPE\0", b"\0\x02\x04"]);
     let is_access = at(head, 4, b"Standard Jet DB") || at(head, 4, b"Standard ACE DB");
-    // The header page, with the size of a page.
+    // Firebird begins with a header page, which states the page size.
     let is_firebird = at(head, 0, b"\x01\0") && short(16).is_some_and(|page| page.is_power_of_two() && page >= 1_024);
-    // A version, the date of the last change, and the type of the first field.
+    // dBase begins with a version and the date of the last change. Byte 43 is the type of the first field.
     let is_dbase = matches!(head, [0x03..=0x05 | 0x30..=0x32 | 0x83 | 0x8b | 0xf5, _, 1..=12, 1..=31, ..])
         && head.get(42) == Some(&0)
         && head.get(43).is_some_and(|kind| b"CDFILMNT".contains(kind));

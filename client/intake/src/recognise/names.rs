@@ -1,8 +1,8 @@
-//! What the name of a file or a folder says. A name never makes a file readable, but it shows what systems leave lying about.
+//! Classifies files and folders by name. A name never makes a file readable, but it identifies system clutter.
 
 use crate::values;
 
-/// What file managers and office programs write beside a user's files.
+/// Whether file managers or office programs write a file of this name beside a user's files.
 pub(crate) fn is_clutter(file_name: &str) -> bool {
     const NAMES: [&str; 10] = [
         ".ds_store",
@@ -21,12 +21,12 @@ pub(crate) fn is_clutter(file_name: &str) -> bool {
         || file_name.ends_with(":Zone.Identifier")
 }
 
-/// The index of a CD, which lists the patients of all its images.
+/// Whether the file is the index of a CD, which lists the patients of all its images.
 pub(crate) fn is_disc_index(file_name: &str) -> bool {
     file_name.eq_ignore_ascii_case("DICOMDIR")
 }
 
-/// Folders of operating systems and tools. What lies in a wastebasket was meant to stay out.
+/// Whether the folder belongs to an operating system or a tool. Files in the trash were deleted on purpose.
 pub(crate) fn is_clutter_folder(name: &str) -> bool {
     const NAMES: [&str; 7] = [
         "__MACOSX",
@@ -40,13 +40,13 @@ pub(crate) fn is_clutter_folder(name: &str) -> bool {
     NAMES.iter().any(|known| name.eq_ignore_ascii_case(known)) || name.starts_with(".Trash")
 }
 
-/// A text about the export itself. *Licença* is not among these, because it is also a sick note.
+/// Whether the file describes the export itself. *Licença* is not matched, because the word also means a sick note.
 pub(crate) fn is_readme(file_name: &str) -> bool {
     let stem = values::key(split_ending(file_name).0).replace(' ', "");
     ["readme", "leiame", "license", "licence", "copying"].contains(&stem.as_str())
 }
 
-/// Files that a program brings along.
+/// Whether the file's extension is typical of a program's own files.
 pub(crate) fn is_part_of_program(file_name: &str) -> bool {
     const ENDINGS: [&str; 14] =
         ["bat", "cfg", "chm", "cmd", "config", "css", "dll", "exe", "ico", "inf", "ini", "js", "manifest", "sh"];
@@ -62,7 +62,7 @@ pub(crate) fn has_ending(file_name: &str, ending: &str) -> bool {
     split_ending(without_gzip(file_name)).1.eq_ignore_ascii_case(ending)
 }
 
-/// A name's stem and its ending. The `.2024` of `15.03.2024` is no ending.
+/// Splits a file name into its stem and extension. The `.2024` of `15.03.2024` is not an extension.
 pub(crate) fn split_ending(file_name: &str) -> (&str, &str) {
     let is_ending = |ending: &str| {
         let has_letter = ending.bytes().any(|byte| byte.is_ascii_alphabetic());

@@ -1,11 +1,11 @@
-//! Tells texts apart: JSON, calendars, dumps of databases, web pages, and what only accompanies an export.
+//! Classifies text files: JSON, calendars, database dumps, HTML, and files that only accompany an export.
 
 use super::Shape;
 use crate::fault::Fault;
 use crate::{text, values};
 use serde_json::Value;
 
-/// What a line of an SQL dump begins with, in capitals.
+/// Line prefixes of an SQL dump, in upper case.
 const SQL_STARTS: [&str; 9] = [
     "CREATE TABLE ",
     "CREATE DATABASE ",
@@ -79,7 +79,7 @@ fn is_sql(capitals: &str) -> bool {
     begins_so && capitals.lines().any(is_statement)
 }
 
-/// What `sha256sum` and its relatives write.
+/// Whether the text is the output of `sha256sum` or a similar tool.
 fn is_list_of_checksums(text: &str, is_whole: bool) -> bool {
     let is_digest =
         |word: &str| [32, 40, 64, 128].contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_hexdigit());

@@ -12,11 +12,11 @@ use crate::outline::Meaning;
 use crate::values::{self, SERVICE_CHARS_MAX, key};
 use serde_json::{Value, json};
 
-/// What stands for the patient or the status in a slot that nobody has.
+/// Words in the patient or status column that mark a free slot.
 const FREE: [&str; 7] = ["livre", "vago", "disponivel", "horario livre", "horario vago", "free", "available"];
-/// How a cell in the column of blocks begins that denies one.
+/// First words in the block column that mean "not blocked".
 const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
-/// How the patient or the status of a block begins.
+/// Prefixes in the patient or status column that mark a block.
 const BLOCKS: &str =
     "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
 
@@ -106,7 +106,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     Ok(())
 }
 
-/// What the title and the description say, in a calendar that was exported as a table. Both stay for the document.
+/// Reads the subject from the title and description of a calendar that was exported as a table. Both cells stay for the document.
 fn take_event(fields: &mut Fields) -> Option<Subject> {
     let (title, description) = (fields.take(Meaning::Title)?, fields.take(Meaning::Remarks));
     let subject = Subject::of_texts(&title.text, description.as_ref().map_or("", |field| &field.text), "", None);
@@ -114,7 +114,7 @@ fn take_event(fields: &mut Fields) -> Option<Subject> {
     Some(subject)
 }
 
-/// The professional after whom a sheet or a file is named, for an agenda without such a column.
+/// Returns the professional after whom a sheet or a file is named, for an agenda without a column for the professional.
 pub(super) fn owner(part_name: &str, is_calendar: bool) -> Option<Mention> {
     let own = part_name.rsplit(['/', '#']).next()?;
     let is_sheet = part_name.contains('#');
@@ -124,7 +124,7 @@ pub(super) fn owner(part_name: &str, is_calendar: bool) -> Option<Mention> {
     (is_person && (is_sheet || is_calendar)).then(|| Mention::Named { code: String::new(), name })
 }
 
-/// Whether a word in the column of statuses is one, and not the mark of a block or of a free time.
+/// Whether a word in the status column is a status, and not the mark of a block or a free slot.
 pub(super) fn is_status_word(words: &str) -> bool {
     !words.is_empty() && !names_block(words) && !FREE.contains(&words)
 }
@@ -135,7 +135,7 @@ fn names_block(words: &str) -> bool {
     BLOCKS.split(' ').any(|word| Some(word) == first)
 }
 
-/// Whether the cell says yes, and the reason that it gives in place of a yes or a no.
+/// Returns whether the cell marks a block, and the reason if the cell has one instead of a yes or a no.
 fn take_flag(fields: &mut Fields, detail: Detail) -> (bool, String) {
     let Some(field) = fields.take_exactly(Meaning::Block, detail) else { return (false, String::new()) };
     if let Some(flag) = cells::flag(&field.text) {
@@ -149,7 +149,7 @@ fn take_flag(fields: &mut Fields, detail: Detail) -> (bool, String) {
     (names_block(&words), reason)
 }
 
-/// The cells stay in the document, with any further numbers.
+/// Returns the first telephone number. The cells stay in the document, with any further numbers.
 fn take_first_phone(fields: &mut Fields) -> String {
     let all = fields.take_all(Meaning::Phone);
     let first = all.iter().find_map(|field| fields.phones_of(field).0.into_iter().next());
@@ -157,7 +157,7 @@ fn take_first_phone(fields: &mut Fields) -> String {
     first.unwrap_or_default()
 }
 
-/// One line. A cell that says more is kept too.
+/// Returns the service as one line. A cell with more than that is also kept in the document.
 fn take_service(fields: &mut Fields) -> String {
     for detail in [Detail::Plain, Detail::Weak] {
         let Some(field) = fields.take_exactly(Meaning::Service, detail) else { continue };
@@ -174,7 +174,7 @@ fn take_service(fields: &mut Fields) -> String {
 
 pub(super) fn status_of(table: &Table, text: &str) -> Option<Status> {
     let words = values::key_or_symbol(text);
-    // Two letters could mean anything in another program.
+    // iClinic's two-letter codes could mean anything in another program.
     let is_iclinic = || ["event blocked scheduling", "physician id"].iter().any(|title| table.has_titles(&[title]));
     let of_program = || match words.replace(' ', "").as_str() {
         "sc" if is_iclinic() => Some(Status::Booked),
@@ -191,11 +191,11 @@ pub(super) fn status_of(table: &Table, text: &str) -> Option<Status> {
     table.corrections.status(&words).or_else(of_program).or_else(|| values::status(text))
 }
 
-/// Returns the text that did not fit.
+/// Writes the booking's document, and returns the text that did not fit into it.
 fn write_document(fields: &mut Fields, booking: &mut Booking) -> Result<Option<String>, Problem> {
     let mut kept = fields.take_rest(|_| true);
     let patient = booking.patient.as_ref();
-    // `start` and `end` of FHIR need an offset.
+    // The times are kept as text, because FHIR's `start` and `end` need a UTC offset.
     kept.add("Início", document::moment_text(booking.start));
     kept.add("Fim", document::moment_text(booking.end));
     let others = [&booking.practitioner, &booking.room, &booking.unit].map(|it| document::reference(it.as_ref()));

@@ -1,33 +1,33 @@
-//! The text of one cell, without what the program that saved it has added.
+//! Cleans the text of a cell of the artefacts that the saving program added.
 
 use crate::item::Moment;
 use crate::values::{self, DateOrder};
 use jiff::civil::{DateTime, Time};
 
-/// What a workbook's cell says if it has an error, or a formula without a result.
+/// The text that stands for a workbook cell with an error, or with a formula that has no result.
 pub(super) const ERROR: &str = "#VALUE!";
 const ERRORS: [&str; 12] =
     [ERROR, "#VALOR!", "#N/A", "#N/D", "#REF!", "#DIV/0!", "#NAME?", "#NOME?", "#NUM!", "#NÚM!", "#NULL!", "#NULO!"];
-/// "NA" is not among them: it is a status of iClinic.
+/// Placeholders for an empty cell. "NA" is not among them, because it is a status in iClinic.
 const NULLS: [&str; 11] = ["null", "(null)", "<null>", "\\N", "n/a", "n/d", "nan", "-", "--", "–", "—"];
 
 fn needs_guard(cell: &str) -> bool {
     cell.trim_start_matches('\'').trim_start().starts_with(['=', '+', '-', '@'])
 }
 
-/// The cell as it is written into a table. A spreadsheet would run a cell that begins like a formula, also between quotes, so
-/// such a cell gets an apostrophe in front. A cell that only looks guarded gets one too, so the guard can always be taken off.
+/// Escapes a cell for writing. A spreadsheet would run a cell that begins like a formula, even in quotes, so such a cell gets a
+/// leading apostrophe. A cell that only looks guarded gets one too, so that the guard is always reversible.
 #[must_use]
 pub fn guard_cell(cell: &str) -> String {
     if needs_guard(cell) { format!("'{cell}") } else { cell.to_owned() }
 }
 
-/// The cell as it was before [`guard_cell`].
+/// Reverses [`guard_cell`].
 pub(super) fn unguard(cell: &str) -> &str {
     cell.strip_prefix('\'').filter(|rest| needs_guard(rest)).unwrap_or(cell)
 }
 
-/// The value of a cell: trimmed, with `\n` between its lines, and empty if the cell stands for no value.
+/// Returns the cell's value: trimmed, with `\n` between its lines, and empty if the cell is a placeholder for no value.
 pub(super) fn clean(cell: &str) -> String {
     let cell = unguard(cell.trim()).trim();
     // Both forms keep a spreadsheet from dropping leading zeros.
@@ -59,12 +59,12 @@ pub(super) fn is_rounded(cell: &str) -> bool {
     is_digits(exponent) && mantissa.split([',', '.']).all(is_digits)
 }
 
-/// A plain number, with a decimal comma or point.
+/// Parses a plain number, with a decimal comma or point.
 pub(super) fn number(cell: &str) -> Option<f64> {
     cell.split([',', '.']).all(is_digits).then(|| cell.replace(',', ".").parse().ok())?
 }
 
-/// Yes or no, in the words of people and programs.
+/// Parses a yes or a no, as people and programs write them.
 pub(super) fn flag(cell: &str) -> Option<bool> {
     match values::key_or_symbol(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
         "✓" | "✔" | "✅" | "☑" | "√" => Some(true),
@@ -74,17 +74,17 @@ pub(super) fn flag(cell: &str) -> Option<bool> {
     }
 }
 
-/// Whether a cell has more than a no, or the zero date of a database.
+/// Whether a cell holds something other than a no or a database's zero date.
 pub(super) fn says_something(cell: &str) -> bool {
     values::is_symbol(cell) || (cell.contains(|c: char| c.is_alphanumeric() && c != '0') && flag(cell) != Some(false))
 }
 
-/// Whether only the title of its column says what a cell is about.
+/// Whether a cell is a symbol or a yes, which means nothing without its column's title.
 pub(super) fn is_mark(cell: &str) -> bool {
     values::is_symbol(cell) || flag(cell) == Some(true)
 }
 
-/// A cross, a dot or a question mark may be a yes or a no.
+/// Whether a cell is a symbol that may mean yes or no, such as a cross, a dot or a question mark.
 pub(super) fn is_unclear(cell: &str) -> bool {
     values::is_symbol(cell) && flag(cell).is_none()
 }
@@ -117,7 +117,7 @@ pub(super) fn composed(text: &str) -> String {
     result
 }
 
-/// One spelling for the dates, times, numbers and booleans that each program spells in its own way. Other texts stay as they are.
+/// Normalises dates, times, numbers and booleans, which each program spells differently. Other texts are unchanged.
 pub(super) fn canonical(value: &str, order: DateOrder) -> String {
     let is_one_of = |words: [&str; 2]| words.iter().any(|word| word.eq_ignore_ascii_case(value));
     match value {
@@ -168,7 +168,7 @@ fn canonical_time(value: &str) -> Option<String> {
     has_seconds.then(|| values::time(value))?.map(time_text)
 }
 
-/// "24/11/2026 14:45", or only the day at midnight.
+/// Formats a time as "24/11/2026 14:45", or as the day alone if it is midnight.
 pub(super) fn local_text(clock: DateTime) -> String {
     let day = clock.strftime("%d/%m/%Y");
     if clock.time() == Time::midnight() { day.to_string() } else { format!("{day} {}", time_text(clock.time())) }

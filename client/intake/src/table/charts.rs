@@ -1,4 +1,4 @@
-//! What rows say for a patient's chart: the text of a visit, and allergies.
+//! Reads chart content from rows: the text of a visit, and allergies.
 
 use super::document::{self, Kept};
 use super::fields::{Fields, tidy};
@@ -16,11 +16,11 @@ use serde_json::json;
 const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
 const TITLE_CHARS_MAX: usize = 300;
 
-/// How the words for the sorts of records begin, which programs keep in tables of their own.
+/// Word prefixes for the kinds of record that programs keep in separate tables.
 const SERIES: &str = "anamnes prescri receita atestado exame laudo diagnos procedimento tratamento odontograma avaliac";
 
-/// What keeps the numbers of a table of records apart from those of the progress notes, since each table counts from 1. It is one
-/// word of the table's name, else of its text's title, so a date in the name of each night's file changes no id.
+/// Returns the id prefix that separates a table's records from the progress notes, since each table counts from 1. It is one word
+/// of the table's name, else of its text column's title, so a date in the name of a nightly export changes no id.
 pub(super) fn series(part_name: &str, headings: &[Heading]) -> Option<&'static str> {
     let sort_in = |words: &str| SERIES.split(' ').find(|start| words.contains(start));
     let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
@@ -36,7 +36,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
         (_, id) => id,
     };
     let who = fields.take_who()?.ok_or_else(|| fields.missing_patient())?;
-    // Until a column is named, a row of a table of allergies is only a question. As a note, it would outlast the answer.
+    // Until a correction names the allergy column, a row of an allergy table is only a question. A note would outlast the answer.
     let is_open = |clue: &super::possible::Clue| {
         matches!(clue.doubt, Doubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
     };
@@ -45,7 +45,7 @@ pub(super) fn read(fields: &mut Fields) -> Result<(), Problem> {
     if is_of_allergies && !fields.table.defers_questions && fields.table.clues(fields.row).iter().any(is_open) {
         return Ok(());
     }
-    // A list of who came for what has no clinical text. Like an agenda, it may be all that a clinic has of its patients.
+    // A list of visits and services has no clinical text. Like an agenda, it may be the clinic's only list of its patients.
     let has = |meaning| fields.table.headings.iter().any(|heading| heading.meaning() == Some(meaning));
     let lists_visits = has(Meaning::Date) && has(Meaning::Service) && !has(Meaning::Allergies);
     fields.visit = (lists_visits && fields.table.is_without_patients).then(Default::default);
@@ -79,7 +79,7 @@ pub(super) struct Visit {
     pub(super) remarks: String,
     pub(super) is_deleted: bool,
     text: String,
-    /// The paths that a packed text names.
+    /// The image paths that a packed text names.
     images: Vec<String>,
 }
 
@@ -95,7 +95,7 @@ impl Visit {
         Ok(visit)
     }
 
-    /// Only the text. Of several columns, each that is no general text has its title.
+    /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
     pub(super) fn take_text(fields: &mut Fields) -> Self {
         let (mut paragraphs, mut images) = (Vec::new(), Vec::new());
         for field in fields.take_all(Meaning::Text) {
@@ -113,12 +113,12 @@ impl Visit {
         !self.text.is_empty() || !self.title.is_empty() || !self.images.is_empty()
     }
 
-    /// A date alone says that the patient was there.
+    /// Whether the visit has content or a date. A date alone shows that the patient was there.
     pub(super) fn is_something(&self) -> bool {
         self.has_content() || self.authored.is_some()
     }
 
-    /// Gives the record with all values that are left in the row, and the images that it names.
+    /// Emits the record with all remaining values of the row, and the images that it names.
     pub(super) fn give(self, fields: &mut Fields, who: Who, id: String) {
         let mut kept = fields.take_rest(|_| true);
         if let Some(Moment::Local(clock)) = self.authored
@@ -164,7 +164,7 @@ impl Visit {
         }
     }
 
-    /// It has no id, so a changed cell adds a record and never replaces one.
+    /// Builds an allergy record. It has no id, so a changed cell adds a record and never replaces one.
     pub(super) fn allergy(&self, who: &Who, text: &str, kept: &Kept) -> Item {
         let document = document::to_bytes(json!({
             "resourceType": "AllergyIntolerance",
@@ -188,7 +188,7 @@ impl Visit {
         })
     }
 
-    /// A note on a cell, as a record without a date.
+    /// Converts a note on a cell to a record without a date.
     pub(super) fn remark(who: &Who, text: &str) -> Item {
         let document = document::to_bytes(json!({
             "resourceType": "ClinicalImpression",
@@ -218,13 +218,13 @@ impl Visit {
     }
 }
 
-/// The record of an allergy that a calendar's event mentions.
+/// Builds the document for an allergy that a calendar event mentions.
 pub(crate) fn allergy_document(text: &str) -> Option<bytes::Bytes> {
     let Item::Record(record) = Visit::default().allergy(&Who::default(), text, &Kept::default()) else { return None };
     Some(record.document)
 }
 
-/// The cells that name an allergy. Denials and unclear marks are only kept.
+/// Takes the cells that name an allergy. Denials and unclear marks are only kept in the document.
 pub(super) fn take_allergies(fields: &mut Fields) -> Vec<String> {
     let (denials, allergies): (Vec<_>, Vec<_>) = fields
         .take_all(Meaning::Allergies)

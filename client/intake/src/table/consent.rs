@@ -1,4 +1,4 @@
-//! What a row says about photographs. Only a known title can grant a consent, but any title about photographs can refuse one.
+//! Reads a row's consent to photographs. Only a known title can grant it, but any title about photographs can refuse it.
 
 use super::cells;
 use super::document::{self, Kept};
@@ -11,17 +11,17 @@ use crate::outline::{Meaning, TableKind};
 use crate::values::{self, DateOrder, key};
 use serde_json::{Value, json};
 
-// How the words of a title begin. A full stop marks the end of a word.
+// These lists hold prefixes of the words in a title. A trailing full stop makes a prefix match a whole word.
 const PHOTOGRAPHS: &str = "foto. fotos. fotograf imagem. imagens. photo. photos. photograph image. images. picture";
 const PERMISSIONS: &str = "autoriz consent direito permi pode. podemos. aceit concord liber termo uso. divulg cessao. \
                            authori allow right. rights. release agree";
 const NEGATIONS: &str = "nao. sem. recus proib nega. negou. negad restri bloque revog veta veto. oposi opoe. desautoriz \
                          not. refus deny. denie opt. optout. prohib forbid revok withdr";
 const DATES: &str = "data. date. dt. validade.";
-/// With one of these, a column counts photographs, says where they are, or is about examinations.
+/// With one of these words, a column counts photographs, gives their location, or is about examinations.
 const OTHER_SUBJECTS: &str = "qtd quant numero. total. count. id. url. link. arquivo caminho. file path. exame laudo";
 
-/// How the answers in a column count, if its title is about photographs but not a known one. `values` are its first ones.
+/// Decides how to read a column whose title is unknown but about photographs. `values` are the column's first values.
 pub(super) fn detail_of(title: &str, values: &[String], kind: TableKind) -> Option<Detail> {
     let title = key(&titles::without_camel_case(title));
     let words: Vec<String> = title.split(' ').map(|word| format!("{word}.")).collect();
@@ -31,7 +31,7 @@ pub(super) fn detail_of(title: &str, values: &[String], kind: TableKind) -> Opti
     if !has(PHOTOGRAPHS) && !is_joined {
         return None;
     }
-    // Further on in a title, "no" is Portuguese.
+    // "no" negates only at the start of a title. Elsewhere it is the Portuguese word for "in the".
     let is_negated = has(NEGATIONS) || title.starts_with("no ") || (is_joined && title.starts_with("nao"));
     if has(PERMISSIONS) {
         return if is_negated { Some(Detail::Negated) } else { (!has(DATES)).then_some(Detail::Unknown) };
@@ -45,7 +45,7 @@ pub(super) fn detail_of(title: &str, values: &[String], kind: TableKind) -> Opti
     if is_negated { Some(Detail::Negated) } else { has_answers.then_some(Detail::Weak) }
 }
 
-/// What one cell says.
+/// One cell's answer about photographs.
 struct Statement {
     field: Field,
     answer: Answer,
@@ -74,7 +74,7 @@ impl Statement {
         Some(Self { field, answer, date })
     }
 
-    /// Of several in one row, the heaviest counts.
+    /// Ranks the answers. If a row has several, the one with the highest weight wins.
     fn weight(&self) -> u8 {
         match self.answer {
             Answer::Given => 0,
@@ -85,7 +85,7 @@ impl Statement {
     }
 }
 
-/// The row's consent or objection. Its cells stay for the row's own document.
+/// Returns the row's consent or objection. The cells stay in the row's own document too.
 pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
     let (table, order) = (fields.table, fields.date_order());
     let is_registration = table.kind == TableKind::Patients;
@@ -99,7 +99,7 @@ pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
     statements.extend(refusal_in_remarks(fields));
     let Statement { field, answer, date } = statements.into_iter().max_by_key(Statement::weight)?;
     let heading = &table.headings[field.column];
-    // The column of dates belongs to the known title.
+    // The consent date column applies only to the column with the known title.
     let is_known = heading.is(Meaning::ImageConsent, Detail::Plain);
     let date_field = is_known.then(|| fields.take_exactly(Meaning::Date, Detail::Consent)).flatten();
     let valid_from = date.or_else(|| values::moment(&date_field.as_ref()?.text, order));
@@ -130,7 +130,7 @@ pub(super) fn take(fields: &mut Fields, who: &Who) -> Option<Item> {
     }))
 }
 
-/// "Não autoriza fotos" in a column of free text. The first such sentence counts.
+/// Finds the first refusal, such as "Não autoriza fotos", in a column of remarks.
 fn refusal_in_remarks(fields: &Fields) -> Option<Statement> {
     let refuses = |sentence: &str| detail_of(sentence, &[], TableKind::Agenda) == Some(Detail::Negated);
     let remarks = fields.table.headings.iter().zip(&fields.row.cells).enumerate();

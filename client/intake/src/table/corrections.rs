@@ -1,4 +1,4 @@
-//! What a person says about tables whose titles are not understood. Every word may be Portuguese or English.
+//! The user's corrections for tables whose column titles are not understood. Every keyword may be Portuguese or English.
 //!
 //! ```toml
 //! datas = "mes"             # the month comes first
@@ -26,16 +26,16 @@ use toml::de::{DeTable, DeValue};
 const BOOKING_MINUTES: u16 = 30;
 const BOOKING_MINUTES_MAX: u16 = 24 * 60;
 
-/// Overrules what the titles of tables say.
+/// Corrections that override the automatic matching of tables and columns.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Corrections {
     general: Section,
-    /// By the name of a part, or by the end of that name.
+    /// The sections, keyed by the name of a part or by a suffix of that name.
     sections: BTreeMap<String, Section>,
-    /// What the source's earlier imports were told, by [`values::name_pattern`].
+    /// The corrections from the source's earlier imports, keyed by [`values::name_pattern`].
     #[serde(skip)]
     earlier: BTreeMap<String, Section>,
-    /// The source's stored notes predate the questions about values, so those questions must not stop its imports.
+    /// The source's stored answers predate the questions about values, so those questions must not stop its imports.
     #[serde(skip)]
     pub defers_questions: bool,
 }
@@ -48,35 +48,35 @@ pub(super) struct Section {
     pub(super) is_ignored: bool,
     date_order: Option<DateOrder>,
     minutes: Option<u16>,
-    /// By a title, or by `#N` for the Nth column.
+    /// Column meanings, keyed by title or by `#N` for the Nth column.
     columns: Vec<(String, Option<Meaning>)>,
-    /// By the key of the source's word.
+    /// Statuses, keyed by the source's normalised word.
     statuses: BTreeMap<String, Status>,
     pub(super) notes: Option<MarkAnswer>,
     pub(super) struck: Option<MarkAnswer>,
 }
 
-/// What happens to notes on cells, or to rows that are struck through.
+/// How to treat notes on cells, or rows that are struck through.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MarkAnswer {
-    /// A note goes into the chart. A row goes in like any other.
+    /// A note goes into the chart. A row is imported like any other.
     Import,
-    /// It stays out.
+    /// The note or the row is not imported.
     Ignore,
 }
 
-/// Why a file of corrections is not understood.
+/// A parse error in a corrections file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("line {line}: {fault}")]
 pub struct CorrectionsError {
-    /// From 1.
+    /// The line number, from 1.
     pub line: u32,
-    /// What is wrong there.
+    /// The fault on that line.
     pub fault: CorrectionsFault,
 }
 
-/// What can be wrong in a file of corrections.
+/// The possible faults of a corrections file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[expect(missing_docs, reason = "each message says it")]
 pub enum CorrectionsFault {
@@ -96,14 +96,14 @@ pub enum CorrectionsFault {
     BadDuration,
 }
 
-/// A fault, and the bytes of the file that have it.
+/// A fault, and its byte range in the file.
 type Located = (CorrectionsFault, Range<usize>);
 
 impl Corrections {
     /// Reads a file of corrections.
     ///
     /// # Errors
-    /// The first thing in it that is not understood.
+    /// The first fault in the file.
     pub fn parse(text: &str) -> Result<Self, CorrectionsError> {
         let text = text.trim_start_matches('\u{feff}');
         Self::read(text).map_err(|(fault, span)| {
@@ -128,51 +128,51 @@ impl Corrections {
         Ok(corrections)
     }
 
-    /// Says what the rows of a part are.
+    /// Sets the table kind of a part.
     pub fn set_kind(&mut self, part_name: &str, kind: TableKind) {
         let section = self.sections.entry(part_name.to_owned()).or_default();
         (section.kind, section.is_ignored) = (Some(kind), false);
     }
 
-    /// Says what a column of a part holds. The first column has the index 0.
+    /// Sets the meaning of a part's column. The first column has the index 0.
     pub fn set_meaning(&mut self, part_name: &str, column_index: usize, meaning: Option<Meaning>) {
         let section = self.sections.entry(part_name.to_owned()).or_default();
         section.columns.push((format!("#{}", column_index.saturating_add(1)), meaning));
     }
 
-    /// Leaves a part out.
+    /// Excludes a part from the import.
     pub fn set_ignored(&mut self, part_name: &str) {
         self.sections.entry(part_name.to_owned()).or_default().is_ignored = true;
     }
 
-    /// Says what a word for a status means in a part.
+    /// Sets the status that a word means in a part.
     pub fn set_status(&mut self, part_name: &str, word: &str, status: Status) {
         self.sections.entry(part_name.to_owned()).or_default().statuses.insert(values::key_or_symbol(word), status);
     }
 
-    /// Says what happens to the notes on the cells of a part.
+    /// Sets how the notes on a part's cells are treated.
     pub fn set_notes(&mut self, part_name: &str, answer: MarkAnswer) {
         self.sections.entry(part_name.to_owned()).or_default().notes = Some(answer);
     }
 
-    /// Says what happens to the struck-through rows of a part.
+    /// Sets how a part's struck-through rows are treated.
     pub fn set_struck(&mut self, part_name: &str, answer: MarkAnswer) {
         self.sections.entry(part_name.to_owned()).or_default().struck = Some(answer);
     }
 
-    /// These corrections, and `earlier` ones wherever these say nothing.
+    /// Layers these corrections over `earlier` ones, which apply wherever these are silent.
     #[must_use]
     pub fn over(mut self, earlier: Self) -> Self {
         (self.earlier, self.defers_questions) = (earlier.sections, earlier.defers_questions);
         self
     }
 
-    /// All that holds for these parts and held earlier, in a form that fits later exports too: a name stands for all that differ
-    /// only in their numbers, and a column is named by its title.
+    /// Returns the current and earlier corrections for these parts, in a form that also fits later exports: a name matches all
+    /// names that differ only in their numbers, and a column is identified by its title.
     #[must_use]
     pub fn for_later(&self, outlines: &[Outline]) -> Self {
         let mut sections = self.earlier.clone();
-        // A later export may be too small to show that this answer is reversed.
+        // A reversed answer is not saved, because a later export may be too small to show that it is reversed.
         let is_reversed = |outline: &Outline| matches!(&outline.verdict, Verdict::Unread(problem, _) if problem.fault == Fault::MostlyEnded);
         let outlines = outlines.iter().filter(|outline| !is_reversed(outline));
         for (name, layout) in outlines.filter_map(|outline| Some((&outline.name, outline.table.as_ref()?))) {
@@ -188,7 +188,7 @@ impl Corrections {
         Self { sections, ..Self::default() }
     }
 
-    /// These sections, and those of `earlier` that have other names. Both come from [`Self::for_later`].
+    /// Adds the sections of `earlier` whose names are not yet present. Both sets come from [`Self::for_later`].
     #[must_use]
     pub fn with_those_of(mut self, earlier: &Self) -> Self {
         for (name, section) in &earlier.sections {
@@ -197,7 +197,7 @@ impl Corrections {
         self
     }
 
-    /// The sections that name no table, and the titles that gave no column its meaning.
+    /// Returns the sections that match no table, and the titles that set no column's meaning.
     pub fn unused(&self, outlines: &[Outline]) -> Vec<String> {
         let named = self.sections.iter().map(|(name, section)| (Some(name), section));
         let mut unused = Vec::new();
@@ -218,7 +218,7 @@ impl Corrections {
         unused
     }
 
-    /// All that holds for one part. A longer name overrules a shorter one.
+    /// Merges all sections that apply to one part. A longer section name overrides a shorter one.
     pub(super) fn of(&self, part_name: &str) -> Section {
         let mut matching: Vec<_> = self.sections.iter().filter(|(name, _)| names_part(name, part_name)).collect();
         matching.sort_by_key(|(name, _)| name.len());
@@ -237,7 +237,7 @@ impl Corrections {
     }
 }
 
-/// A section names a part by its path, its file, its workbook or its sheet. In a name with `*`, that stands for any number.
+/// Whether a section name matches a part by its path, file, workbook or sheet. A `*` in the name matches any number.
 fn names_part(name: &str, part_name: &str) -> bool {
     let spelled = if name.contains('*') { values::name_pattern } else { str::to_lowercase };
     let (name, part) = (spelled(&name.replace('\\', "/")), spelled(part_name));
@@ -268,7 +268,7 @@ impl Section {
         self.columns.iter().rev().find(|(name, _)| names_column(name, at, title)).map(|(_, meaning)| *meaning)
     }
 
-    /// Whether a correction has this title.
+    /// Whether a correction names a column with this title.
     pub(super) fn knows(&self, title: &str) -> bool {
         self.columns.iter().any(|(name, _)| !name.starts_with('#') && key(name) == key(title))
     }
@@ -330,7 +330,7 @@ fn mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, Located> {
     }
 }
 
-/// The key of a text. Any other value has an empty one.
+/// Returns a string value in normalised form, and the empty string for any other value.
 fn word_of(value: &Spanned<DeValue<'_>>) -> String {
     key(value.get_ref().as_str().unwrap_or_default())
 }

@@ -1,5 +1,5 @@
 //! The rows of a CSV file. The crate `csv` splits a record into values. This module decides where a record ends, because that
-//! crate lets a stray quote take the rest of the file without a word, and does not count lines that end in CR.
+//! crate silently lets a stray quote swallow the rest of the file, and does not count lines that end in CR.
 
 use super::rows::{COLUMNS_MAX, Origin, Row, Rows};
 use super::titles;
@@ -9,15 +9,15 @@ use std::collections::VecDeque;
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
 
-/// The first of equally good ones is taken.
+/// The candidate separators. The first one wins a tie.
 const SEPARATORS: [u8; 4] = [b';', b'\t', b',', b'|'];
-/// The header is among so many lines.
+/// The header is searched for in this many leading lines.
 const SNIFFED_LINES: usize = 50;
-/// The lines behind an open quote are read again. After so many bytes of that, a quote no longer spans lines, so that a file
-/// full of open quotes takes linear time.
+/// The lines after an unclosed quote are read again. After this many re-read bytes, quotes no longer span lines, so that a file
+/// full of unclosed quotes takes linear time.
 const REREAD_BYTES_MAX: usize = 16 * LINE_BYTES_MAX;
 
-/// The rows of the text that `open` gives: UTF-8 without a byte order mark. Each pass opens it again.
+/// Returns the rows of the text that `open` gives, which must be UTF-8 without a byte order mark. Each pass calls `open` again.
 pub(crate) fn csv<'a>(open: &'a dyn Fn() -> io::Result<Box<dyn BufRead + 'a>>) -> impl Rows + 'a {
     Csv { open }
 }
@@ -42,15 +42,15 @@ impl Rows for Csv<'_> {
     }
 }
 
-/// A line without its end.
+/// A line without its line terminator.
 #[derive(Default)]
 struct Line {
     number: u32,
     bytes: Vec<u8>,
     is_terminated: bool,
-    /// Why it is no row, whatever it holds.
+    /// A fault that keeps the line from being a row, whatever its content.
     fault: Option<Fault>,
-    /// It follows an open quote, so it may be a piece of that value.
+    /// The line follows an unclosed quote, so it may be part of that quoted value.
     is_doubtful: bool,
 }
 
@@ -85,7 +85,7 @@ impl Lines<'_> {
                 self.text.consume(1);
             }
         }
-        // Files that were joined have a byte order mark in the middle.
+        // Concatenated files have a byte order mark in the middle.
         if line.bytes.starts_with("\u{feff}".as_bytes()) {
             line.bytes.drain(..3);
         }
@@ -97,18 +97,18 @@ impl Lines<'_> {
     }
 }
 
-/// How the header is written.
+/// The CSV dialect, as detected from the header.
 #[derive(Clone, Copy)]
 struct Dialect {
     separator: u8,
-    /// Up to its last title.
+    /// The number of header columns, up to the last title.
     width: usize,
-    /// A blank follows its separators, as in prose.
+    /// A blank follows each separator in the header, as in prose.
     is_spaced: bool,
 }
 
 impl Dialect {
-    /// Takes the separator that gives a line the most known titles, and failing that the most values.
+    /// Picks the separator that gives a line the most known titles, and failing that the most values.
     fn sniff(lines: &[Line], declared: Option<u8>) -> Self {
         let mut best = (0, Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false });
         for line in lines {
@@ -127,7 +127,7 @@ impl Dialect {
         best.1
     }
 
-    /// How many values a line has if its quotes mean nothing. Punctuation in prose does not count.
+    /// Counts the values of a line, ignoring quotes. Punctuation in prose does not count as a separator.
     fn count_values(self, line: &[u8]) -> usize {
         let is_separator =
             |at: usize| line[at] == self.separator && (self.is_spaced || line.get(at + 1) != Some(&b' '));
@@ -135,19 +135,19 @@ impl Dialect {
     }
 }
 
-/// Where a scan of a record stands.
+/// The state of the quote scanner within a record.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
     BeforeValue,
     Plain,
     Quoted,
-    /// Behind a quote that closes the value, unless another one follows.
+    /// After a quote that closes the value, unless another quote follows.
     Closing,
-    /// Behind a closing quote and blanks.
+    /// After a closing quote and blanks.
     Closed,
 }
 
-/// Follows the quotes of one record, and copies it without the blanks before its values.
+/// Tracks the quotes of one record, and copies the record without the blanks before its values.
 struct Scan {
     separator: u8,
     state: State,
@@ -155,7 +155,7 @@ struct Scan {
     values: usize,
     /// The quoted value has a separator or a line end in it.
     spans: bool,
-    /// Such a value ended in the middle of a text, so its closing quote was meant to open another.
+    /// A spanning value was closed in the middle of a text, so its closing quote was meant to open another value.
     is_broken: bool,
 }
 
@@ -200,7 +200,7 @@ impl Scan {
 struct Records<'a> {
     lines: Lines<'a>,
     dialect: Dialect,
-    /// It gets one whole record at a time.
+    /// The splitter is fed one whole record at a time.
     splitter: csv::Reader<VecDeque<u8>>,
     values: csv::ByteRecord,
     reread_bytes: usize,
@@ -224,7 +224,7 @@ impl<'a> Records<'a> {
         lines.put_back(first.into_iter());
         let mut builder = csv::ReaderBuilder::new();
         builder.has_headers(false).flexible(true).delimiter(dialect.separator).terminator(csv::Terminator::Any(b'\n'));
-        // The crate treats the start of its input specially, so a record of ours goes first.
+        // The `csv` crate treats the start of its input specially, so a dummy record goes first.
         let mut splitter = builder.from_reader(VecDeque::from(*b"start\n"));
         let mut values = csv::ByteRecord::new();
         splitter.read_byte_record(&mut values)?;
@@ -251,7 +251,7 @@ impl<'a> Records<'a> {
             let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
             return Ok(Some(Row { line: first.number, is_unterminated, ..self.split(scan)? }));
         }
-        // If a later quote closes this one, nothing tells rows from the lines of a text, so none of them is read.
+        // If a later quote closes this one, the lines between may be rows or one multi-line text, so none of them is read.
         let fault = scan.is_whole().then_some(Fault::OpenQuote);
         self.reread_bytes += scan.record.len() - scan.record.len().min(first.bytes.len());
         let doubtful = |line: Line| Line { is_doubtful: true, fault: line.fault.or(fault), ..line };
@@ -299,7 +299,7 @@ impl<'a> Records<'a> {
         Ok(Row { cells: texts(self.values.iter()), fault, ..Row::default() })
     }
 
-    /// The line with its quotes as plain characters, for the file of refused rows.
+    /// Splits the line with its quotes as plain characters, for the file of refused rows.
     fn refused(&self, line: &Line, fault: Fault) -> Row {
         let cells = texts(line.bytes.split(|byte| *byte == self.dialect.separator));
         Row { line: line.number, cells, fault: Some(fault), ..Row::default() }

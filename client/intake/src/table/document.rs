@@ -1,4 +1,4 @@
-//! The FHIR documents of rows. Their keys are in a fixed order, and they have nothing that is empty.
+//! Builds the FHIR documents of rows. Their keys are in a fixed order, and empty values are omitted.
 
 use super::cells;
 use super::fields::Fields;
@@ -38,7 +38,7 @@ impl Kept {
         [open, br#","extension":["#, extensions.as_bytes(), b"]}"].concat().into()
     }
 
-    /// For a record, whose notes the page shows.
+    /// Formats the values as a record's notes, which the web app shows.
     pub(super) fn notes(&self) -> Value {
         self.lines().map(|line| json!({ "text": line })).collect()
     }
@@ -50,7 +50,7 @@ pub(super) fn to_bytes(mut resource: Value) -> Bytes {
     serde_json::to_vec(&resource).unwrap_or_default().into()
 }
 
-/// Removes what is empty from a value, and says whether anything is left.
+/// Removes the empty parts of a value, and returns whether anything is left.
 fn drop_empty(value: &mut Value) -> bool {
     match value {
         Value::Null => false,
@@ -67,7 +67,7 @@ fn drop_empty(value: &mut Value) -> bool {
     }
 }
 
-/// A resource with the kept values. If they make it too large, they become the text of an attachment instead.
+/// Serialises a resource with the kept values. If they make it too large, they are returned as the text of an attachment instead.
 pub(super) fn with_kept(resource: Value, kept: &Kept, bytes_max: usize) -> Result<(Bytes, Option<String>), Problem> {
     let bare = to_bytes(resource);
     let whole = kept.append_to(&bare);
@@ -80,7 +80,7 @@ pub(super) fn with_kept(resource: Value, kept: &Kept, bytes_max: usize) -> Resul
     Ok((bare, Some(kept.lines().collect::<Vec<_>>().join("\n"))))
 }
 
-/// A file of a patient about which nothing else is known.
+/// Builds an attachment with only an owner and a location.
 pub(super) fn attachment(owner: Owner, location: Location) -> Attachment {
     Attachment {
         id: String::new(),
@@ -98,14 +98,14 @@ pub(super) fn attachment(owner: Owner, location: Location) -> Attachment {
     }
 }
 
-/// Gives a text that is too large for a document as a file of the patient.
+/// Emits a text that is too large for a document as an attachment of the patient.
 pub(super) fn attach_text(fields: &mut Fields, who: &Who, name: &str, date: Option<Moment>, text: String) {
     let plain = attachment(Owner::Patient(who.clone()), Location::Inline(text.into()));
     let attachment = Attachment { date, is_document: true, name: format!("{name}.txt"), ..plain };
     fields.give(Phase::Images, Ok(Item::Attachment(attachment)));
 }
 
-/// A reference to the patient. It has only the best thing that identifies them, so a corrected name leaves a record unchanged.
+/// Builds a reference to the patient from the best identifier only, so that a corrected name leaves a record unchanged.
 pub(super) fn subject(who: &Who) -> Value {
     if !who.id.is_empty() {
         json!({ "identifier": { "value": who.id } })
@@ -125,7 +125,7 @@ pub(super) fn reference(mention: Option<&Mention>) -> Value {
     }
 }
 
-/// A `dateTime` of FHIR. It can have a time only with an offset, which a table rarely gives.
+/// Formats a FHIR `dateTime`. FHIR allows a time only with a UTC offset, which a table rarely gives.
 pub(super) fn date_time(moment: Moment) -> String {
     match moment {
         Moment::Local(clock) => clock.date().to_string(),

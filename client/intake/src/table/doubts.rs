@@ -1,5 +1,5 @@
-//! What a row may mean besides what its known columns say. The reader guesses none of it: each doubt is a question about a
-//! column, and a correction of that column answers it.
+//! Finds doubts about a row beyond what its known columns say. The reader never guesses: each doubt is a question about a column,
+//! and a correction of that column answers it.
 //!
 //! | the row has | until the answer |
 //! |---|---|
@@ -21,25 +21,25 @@ use crate::outline::{Meaning, TableKind};
 use crate::values::{self, key};
 
 pub(super) const CANCELLATIONS: [&str; 4] = ["cancel", "desmarc", "exclu", "delet"];
-/// Words for a patient whom the source no longer counts.
+/// Words that mark a patient as deleted in the source.
 const DELETED: [&str; 3] = ["excluido", "excluida", "deleted"];
 pub(super) const DEAD: [&str; 4] = ["obito", "falecido", "falecida", "deceased"];
-/// How a title begins that asks for the details of the column before it.
+/// Prefixes of titles that ask for details about the previous column.
 const FOLLOW_UPS: [&str; 9] = ["qual", "quais", "se sim", "a que", "especifi", "descrev", "detalh", "which", "if yes"];
-/// Each costs the importer a search.
+/// Limit on the candidate names in one cell. Each name costs the importer a search.
 const NAMES_IN_CELL_MAX: usize = 2;
-/// Beside a column of allergies, these describe them.
+/// Beside an allergy column, columns with these titles describe the allergies.
 pub(super) const REACTIONS: [&str; 3] = ["reacao", "reacoes", "tipo de reacao"];
 
-/// Why the values of a column that has no meaning may matter.
+/// Why the values of an unmatched column may matter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Suspicion {
     Allergy,
-    /// It follows a column of allergies, which may only say yes.
+    /// The column follows an allergy column, which may hold only a yes.
     AfterAllergy,
     /// The table is named after allergies, and no title says which column has them.
     InAllergyTable,
-    /// The column with this index has got the meaning that both could have.
+    /// The column with this index was given the meaning that both columns could have.
     Rival(usize),
     Cancellation,
 }
@@ -66,7 +66,7 @@ pub(super) fn suspect(kind: TableKind, headings: &mut [Heading]) {
     }
 }
 
-/// In a table that is named after allergies and has no column of them, any free text may be one.
+/// Marks all free-text columns as possible allergies, if the table is named after allergies and has no allergy column.
 pub(super) fn suspect_by_name(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
     use Meaning::{Allergies, Remarks, Service, Text, Title};
     if values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default())
@@ -92,7 +92,7 @@ pub(super) fn problem(fault: Fault, column: usize) -> Problem {
 }
 
 impl Table {
-    /// Why the whole row must wait for a person.
+    /// Returns the problems that hold the whole row until the user answers.
     pub(super) fn doubts_about<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = Problem> + 'a {
         let is_struck = row.marks.is_struck && self.corrections.struck.is_none();
         let of_columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_ours);
@@ -121,7 +121,7 @@ impl Table {
         is_struck.then(|| Fault::StruckThrough.into()).into_iter().chain(of_columns)
     }
 
-    /// An agenda without statuses has them in its remarks.
+    /// Whether a free-text cell has a cancelling word. An agenda without a status column has its statuses in its remarks.
     fn calls_off(&self, heading: &Heading, row: &Row, at: usize) -> bool {
         let is_free = matches!(heading.meaning(), None | Some(Meaning::Remarks | Meaning::Service));
         let is_cancellation =
@@ -138,7 +138,7 @@ impl Table {
         self.kind == TableKind::Agenda && cells::says_something(cell) && cells::flag(cell).is_none() && !is_day()
     }
 
-    /// Whether a value in a kept column may say that its booking does not stand. Under "Ativo", a no does.
+    /// Whether a value in a kept column may cancel its booking. Under "Ativo", a no cancels it.
     fn may_cancel(&self, shape: Shape, cell: &str) -> bool {
         match (shape == Shape::Statuses).then(|| values::status(cell)).flatten() {
             _ if self.kind != TableKind::Agenda || shape == Shape::Times => false,
@@ -175,8 +175,8 @@ impl Table {
         }
     }
 
-    /// The texts that may name the row's patient under a title that nobody has explained, each with its column. A name may stand
-    /// beside a number or a remark: "2 - Bruno Dias (retorno)".
+    /// Returns the texts in unmatched columns that may be the patient's name, each with its column. A name may be next to a
+    /// number or a remark: "2 - Bruno Dias (retorno)".
     pub(super) fn possible_names(&self, row: &Row) -> Vec<(usize, String)> {
         let unknown = self
             .headings
@@ -208,7 +208,7 @@ fn is_gone(heading: &Heading, row: &Row, at: usize) -> bool {
         || ((5..12).contains(&value.len()) && is_word(&key(value)))
 }
 
-/// "Faleceu em março" is about the patient. "Mãe faleceu" and "óbito do pai" are not.
+/// Whether a cell states the patient's death. "Faleceu em março" does, but "Mãe faleceu" and "óbito do pai" do not.
 pub(super) fn states_death(cell: &str) -> bool {
     let text = key(cell);
     let mut words = text.split(' ').skip_while(|word| *word == "paciente");
@@ -216,7 +216,7 @@ pub(super) fn states_death(cell: &str) -> bool {
         && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))
 }
 
-/// Whether a cell in a column of deaths says so: by a mark, a word, or a part of a date.
+/// Whether a cell in a death column records a death: by a mark, a word, or part of a date.
 pub(super) fn says_dead(cell: &str) -> bool {
     (cells::is_mark(cell) && !cell.contains('?'))
         || states_death(cell)

@@ -1,5 +1,5 @@
-//! The values of one row, by meaning. A reader takes the values that it understands, and all others are kept in the document, so
-//! nothing is lost by being forgotten.
+//! The values of one row, by meaning. A reader takes the values that it understands. All others are kept in the document, so a
+//! value that a reader overlooks is not lost.
 
 use super::document::Kept;
 use super::header::is_code;
@@ -26,20 +26,20 @@ impl Field {
     }
 }
 
-/// A row while it is read, and the entries that it has given.
+/// A row that is being read, and the entries that it has produced.
 pub(super) struct Fields<'a> {
     pub(super) table: &'a Table,
     pub(super) row: &'a Row,
     pub(super) find_file: FindFile<'a>,
     place: Place,
-    /// One for each column. A value that was taken is empty.
+    /// One value per column. A value that has been taken is empty.
     values: Vec<String>,
-    /// They go with the next entry.
+    /// Problems that are attached to the next entry.
     set_aside: Vec<Problem>,
     entries: Vec<(Phase, Entry)>,
-    /// Whom the row is about, once a reader has taken that.
+    /// The row's patient, once a reader has taken those cells.
     pub(super) who: Option<Who>,
-    /// Why all entries of the row must wait.
+    /// A problem that holds all entries of the row.
     pub(super) doubt: Option<Problem>,
     /// Set if the row is a booking or a visit.
     pub(super) visit: Option<VisitAt>,
@@ -58,7 +58,7 @@ impl<'a> Fields<'a> {
                 let problem = Problem { fault: Fault::CellError, column: u16::try_from(column).ok() };
                 match heading.meaning() {
                     Some(meaning) if is_essential(meaning, table.kind) => return Err(problem),
-                    // An answer that cannot be read is not the same as none.
+                    // An unreadable consent answer is not the same as no answer, so the value stays.
                     Some(Meaning::ImageConsent) => {}
                     _ => value.clear(),
                 }
@@ -83,7 +83,7 @@ impl<'a> Fields<'a> {
         Some(Field { column, text: std::mem::take(&mut self.values[column]) })
     }
 
-    /// The best value of this meaning.
+    /// Takes the value of the best column with this meaning.
     pub(super) fn take(&mut self, meaning: Meaning) -> Option<Field> {
         self.take_exactly(meaning, Detail::Plain).or_else(|| self.take_exactly(meaning, Detail::Weak))
     }
@@ -96,7 +96,7 @@ impl<'a> Fields<'a> {
         std::iter::from_fn(|| self.take_if(meaning, |_| true)).collect()
     }
 
-    /// The best value as one line; empty if there is none.
+    /// Takes the best value as one line, or returns the empty string if there is none.
     pub(super) fn take_line(&mut self, meaning: Meaning, chars_max: usize) -> String {
         self.take(meaning).map(|field| tidy(&field.text, chars_max)).unwrap_or_default()
     }
@@ -111,7 +111,7 @@ impl<'a> Fields<'a> {
         self.keep(field);
     }
 
-    /// The fault, in the column that should have had a value.
+    /// Builds a `Missing` fault for the column that should have had a value.
     pub(super) fn missing(&self, meanings: &[Meaning], field: &'static str) -> Problem {
         let column_of = |meaning: &Meaning| self.table.headings.iter().position(|it| it.meaning() == Some(*meaning));
         let column = meanings.iter().find_map(column_of).and_then(|at| u16::try_from(at).ok());
@@ -122,7 +122,7 @@ impl<'a> Fields<'a> {
         self.missing(&[Meaning::Name, Meaning::PatientId, Meaning::Cpf], "patient")
     }
 
-    /// Takes all values that are left and whose meaning is wanted.
+    /// Takes all remaining values whose meaning `is_wanted` accepts.
     pub(super) fn take_rest(&mut self, is_wanted: impl Fn(Option<Meaning>) -> bool) -> Kept {
         let (mut kept, order) = (Kept::default(), self.date_order());
         for (heading, value) in self.table.headings.iter().zip(&mut self.values) {
@@ -145,14 +145,14 @@ impl<'a> Fields<'a> {
     }
 
     pub(super) fn id_of(&self, field: &Field) -> Result<String, Problem> {
-        // A program that took the id for a number writes "12.0" or "1.042". Beside a digest, those are ids of FHIR.
+        // A program that treated the id as a number writes "12.0" or "1.042". In a table with digests, these are FHIR ids.
         let number = cells::whole_number(field.text.strip_suffix(".0").unwrap_or(&field.text));
         let number = number.filter(|_| !self.table.has_titles(&["sha256"]));
         let id = values::line(number.as_deref().unwrap_or(&field.text), ID_BYTES_MAX + 1);
         if id.len() > ID_BYTES_MAX || cells::is_rounded(&id) { Err(field.problem(Fault::BadId)) } else { Ok(id) }
     }
 
-    /// The full name, also from several columns.
+    /// Takes the full name, which may be spread over several columns.
     pub(super) fn take_name(&mut self) -> String {
         let mut name = self.take_line(Meaning::Name, NAME_CHARS_MAX);
         let rest = [Detail::MiddleName, Detail::LastName].map(|detail| self.take_exactly(Meaning::Name, detail));
@@ -166,7 +166,7 @@ impl<'a> Fields<'a> {
         tidy(&name, NAME_CHARS_MAX)
     }
 
-    /// A value that `read` understands. Another one is set aside.
+    /// Takes a value and parses it with `read`. A value that does not parse is set aside.
     pub(super) fn take_checked(&mut self, meaning: Meaning, read: impl Fn(&str) -> Result<String, Fault>) -> String {
         let Some(field) = self.take(meaning) else { return String::new() };
         read(&field.text).unwrap_or_else(|fault| {
@@ -185,14 +185,14 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// A spreadsheet that shows only day and month has added the year in which they were typed. Gives that wrong date.
+    /// Returns the wrong birth date of a cell that shows only day and month. The spreadsheet added the year of typing.
     pub(super) fn yearless_birth_date(&self) -> Option<String> {
         let is_birth =
             |at: &&usize| self.table.headings.get(**at).is_some_and(|it| it.meaning() == Some(Meaning::BirthDate));
         values::birth_date(self.row.cells.get(*self.row.marks.yearless.iter().find(is_birth)?)?, self.date_order()).ok()
     }
 
-    /// The numbers of all columns. A cell that says more than its number is kept too.
+    /// Takes the telephone numbers of all columns. A cell with more than a number is also kept in the document.
     pub(super) fn take_phones(&mut self) -> Vec<String> {
         let mut phones = Vec::new();
         for field in self.take_all(Meaning::Phone) {
@@ -223,7 +223,7 @@ impl<'a> Fields<'a> {
         (numbers, fault)
     }
 
-    /// Of several columns of area codes, each belongs to the telephone on its right.
+    /// Returns the area code for a telephone column. Of several area code columns, each belongs to the column on its right.
     fn area_code_for(&self, phone: usize) -> Option<String> {
         let headings = &self.table.headings;
         let is_code = |at: &usize| headings[*at].sense.is_none() && headings[*at].names_area_code();
@@ -235,7 +235,7 @@ impl<'a> Fields<'a> {
         values::area_code(&cells::clean(self.row.cells.get(column)?)).map(str::to_owned)
     }
 
-    /// Whom a row of an agenda, a chart or a list of files is about. `None` if it names nobody.
+    /// Takes the patient of a row in an agenda, a table of records or a list of files. Returns `None` if the row names nobody.
     pub(super) fn take_who(&mut self) -> Result<Option<Who>, Problem> {
         let mut who = Who { id: self.take_id(Meaning::PatientId)?, name: self.take_name(), ..Who::default() };
         if let Some(chart) = self.take_exactly(Meaning::PatientId, Detail::Chart) {
@@ -293,7 +293,7 @@ impl<'a> Fields<'a> {
         self.entries.push((phase, Entry { set_aside, ..Entry::new(self.place, item) }));
     }
 
-    /// The entries of the reader, and then what the row may say besides.
+    /// Returns the reader's entries, followed by the row's possible allergies and notes.
     pub(super) fn into_entries(mut self) -> Vec<(Phase, Entry)> {
         for (who, possible) in
             self.who.iter().flat_map(|who| self.table.possible_facts(self.row).into_iter().map(move |it| (who, it)))
@@ -307,7 +307,7 @@ impl<'a> Fields<'a> {
             if let Ok(Item::Record(record)) = &mut entry.item {
                 record.visit = self.visit.clone().filter(|_| self.doubt.is_none());
             }
-            // A refusal of photographs counts whatever else the row means.
+            // A refusal of photographs is never held, whatever doubt the row has.
             if !matches!(&entry.item, Ok(Item::Consent(consent)) if consent.answer != Answer::Given) {
                 entry.doubt = entry.doubt.or(self.doubt.map(Doubt::Meaning));
             }
@@ -316,7 +316,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Whether a row would say something else without this value.
+/// Whether a row's meaning would change without this value.
 fn is_essential(meaning: Meaning, kind: TableKind) -> bool {
     use Meaning::*;
     match meaning {
@@ -327,17 +327,17 @@ fn is_essential(meaning: Meaning, kind: TableKind) -> bool {
     }
 }
 
-/// One line, with one blank between its words.
+/// Returns the text as one line, with single blanks between words.
 pub(super) fn tidy(text: &str, chars_max: usize) -> String {
     values::line(&text.split_whitespace().collect::<Vec<_>>().join(" "), chars_max)
 }
 
-/// How other tables refer to a patient by the number of the chart.
+/// Returns the alias by which other tables refer to a patient by chart number.
 pub fn chart_alias(number: &str) -> String {
     format!("chart|{number}")
 }
 
-/// A column "Paciente" may hold a CPF, an id, or "12 - Ana Souza".
+/// Splits a "Paciente" cell that holds a CPF, an id, or both id and name as in "12 - Ana Souza".
 fn split_name(who: &mut Who) {
     if is_code(&who.name) {
         match values::cpf(&who.name) {

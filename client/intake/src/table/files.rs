@@ -14,7 +14,7 @@ use std::collections::HashMap;
 const REMARKS_CHARS_MAX: usize = 2000;
 const KIND_BYTES_MAX: usize = 64;
 
-/// `attached` has the line of each part that an earlier row named.
+/// Reads a row that names a file. `attached` maps each part that an earlier row named to that row's line.
 pub(super) fn read(fields: &mut Fields, attached: &mut HashMap<u32, u32>) -> Result<(), Problem> {
     let path = fields.take(Meaning::File).ok_or_else(|| fields.missing(&[Meaning::File], "file"))?;
     let is_document = fields.table.has_titles(&["path", "patient id", "unit", "kind", "sha256", "date"]);
@@ -26,11 +26,11 @@ pub(super) fn read(fields: &mut Fields, attached: &mut HashMap<u32, u32>) -> Res
     let objection = if let Owner::Patient(who) = &owner { consent::take(fields, who) } else { None };
     let sha256 = fields.take(Meaning::Sha256).map(|field| digest(&field)).transpose()?;
     let date = times::take_optional(fields);
-    // A row with a digest comes from a program, and the image would get another id once its date is mended.
+    // A row with a digest comes from a program. A bad date refuses it, because fixing the date would change the image's id.
     if let Some(field) = fields.take(Meaning::Date).filter(|_| sha256.is_some()) {
         return Err(field.problem(Fault::BadTime { field: "date" }));
     }
-    // The content shows the format.
+    // The media type is dropped, because the format is detected from the content.
     fields.take(Meaning::MediaType);
     let mut attachment = Attachment {
         id: fields.take_id(Meaning::Id)?,
@@ -57,7 +57,7 @@ pub(super) fn read(fields: &mut Fields, attached: &mut HashMap<u32, u32>) -> Res
     Ok(())
 }
 
-/// Asks for the row's file before the row is checked, so that the file of a refused row is not taken for a loose one.
+/// Claims the row's file before the row is validated, so that the file of a refused row is not imported as an unlisted file.
 pub(super) fn claim(table: &Table, row: &Row, find_file: FindFile) {
     let column = table.headings.iter().position(|heading| heading.meaning() == Some(Meaning::File));
     if let Some(path) = column.map(|at| as_written(row, at)).filter(|path| !path.is_empty()) {
@@ -65,7 +65,7 @@ pub(super) fn claim(table: &Table, row: &Row, find_file: FindFile) {
     }
 }
 
-/// The part that a path means. iClinic leaves out the folder in which it keeps its files.
+/// Resolves a path to a part. iClinic's paths omit the folder in which it keeps its files.
 pub(super) fn find(find_file: FindFile, path: &str) -> Result<u32, Fault> {
     let path = path.replace('\\', "/");
     match find_file(&path) {
@@ -78,14 +78,14 @@ fn as_written(row: &Row, column: usize) -> &str {
     row.cells.get(column).map_or("", |cell| cells::unguard(cell.trim()))
 }
 
-/// The cells of a meaning as somebody typed them, even "-".
+/// Takes the cells with this meaning exactly as typed, even a "-".
 fn take_verbatim<'a>(fields: &mut Fields<'a>, meaning: Meaning) -> Vec<&'a str> {
     fields.take_all(meaning);
     let columns = fields.table.ranked.iter().filter(|at| fields.table.headings[**at].meaning() == Some(meaning));
     columns.map(|at| as_written(fields.row, *at)).filter(|cell| !cell.is_empty()).collect()
 }
 
-/// A file has no document, so its remarks keep the columns that are not known.
+/// An attachment has no document, so its remarks keep the values of unknown columns.
 fn take_remarks(fields: &mut Fields) -> String {
     let own: Vec<String> = take_verbatim(fields, Meaning::Remarks).into_iter().map(str::to_owned).collect();
     let all: Vec<String> = own.into_iter().chain(fields.take_rest(|_| true).lines()).collect();

@@ -17,17 +17,17 @@ pub(super) struct Heading {
     pub(super) title: String,
     /// The [`key`] of the title.
     pub(super) key: String,
-    /// The title in documents.
+    /// The title as it appears in documents.
     pub(super) label: String,
     pub(super) sense: Option<Sense>,
-    /// A file of refused rows has added it.
+    /// The importer added this column to a file of refused rows.
     pub(super) is_ours: bool,
-    /// A person has said what it means.
+    /// A correction sets this column's meaning.
     pub(super) is_corrected: bool,
     pub(super) suspicion: Option<Suspicion>,
-    /// Of a kept column whose values raise a question.
+    /// Set for a kept column whose values raise a question.
     pub(super) shape: Option<super::shapes::Shape>,
-    /// Released versions only kept it.
+    /// The meaning comes from the titles of address books. Released versions only kept such a column.
     pub(super) is_of_contacts: bool,
 }
 
@@ -57,14 +57,14 @@ impl Heading {
         self.key.split(' ').any(|word| matches!(word, "data" | "date" | "dt"))
     }
 
-    /// A cell of this column as the text of an allergy. Under "Alergia a dipirona", a tick alone would lose the substance.
+    /// Converts a cell of this column to an allergy's text. Under "Alergia a dipirona", a tick alone would lose the substance.
     pub(super) fn allergy_text(&self, cell: &str) -> String {
         let needs_title = cells::is_unclear(cell) || (cells::is_mark(cell) && !titles::is_known(&self.title));
         if needs_title { format!("{}: {cell}", self.label) } else { cell.to_owned() }
     }
 
-    /// The meaning, unless only a person has called it a column of allergies. The question about a row must stay the same after
-    /// that answer, so that the importer finds it again and clears it.
+    /// Returns the meaning, or `None` if only a correction made this an allergy column. A row's question must stay the same after
+    /// that answer, so that the importer finds the question again and clears it.
     pub(super) fn meaning_when_asked(&self, kind: TableKind) -> Option<Meaning> {
         let is_listed = || titles::sense(&self.title, kind).is_some_and(|it| it.meaning == Meaning::Allergies);
         self.meaning().filter(|meaning| *meaning != Meaning::Allergies || !self.is_corrected || is_listed())
@@ -95,13 +95,13 @@ impl Likeness {
         Self { known: if known == 1 && has_value { 0 } else { known }, filled }
     }
 
-    /// Whether most of its cells are titles.
+    /// Whether most of the row's cells are known titles.
     pub(super) fn is_certain(self) -> bool {
         self.known >= 2 && self.known * 2 > self.filled
     }
 }
 
-/// The index of the header. Without any known title it is the first of the widest rows.
+/// Returns the index of the header row. If no title is known, the header is the first of the widest rows.
 pub(super) fn find(rows: &[Row], corrections: &Section) -> Option<usize> {
     let mut best: Option<(usize, Likeness)> = None;
     for (at, row) in rows.iter().enumerate() {
@@ -119,7 +119,7 @@ pub(super) fn find(rows: &[Row], corrections: &Section) -> Option<usize> {
     (likeness.known > 0 || likeness.filled > 1 || corrections.kind.is_some()).then_some(at)
 }
 
-/// Whether the row has no title that is known, and has a date, a long number or an e-mail address. Then its table has no header.
+/// Whether the row has no known title, and has a date, a long number or an e-mail address. If so, the table has no header.
 pub(super) fn is_data(row: &Row) -> bool {
     let is_value = |cell: &str| {
         cell.contains('@') || !cell.contains(char::is_alphabetic) && cell.matches(char::is_numeric).count() >= 6
@@ -127,7 +127,7 @@ pub(super) fn is_data(row: &Row) -> bool {
     row.fault.is_none() && row.filled().any(is_value) && !row.filled().any(|cell| titles::is_known(cell.trim()))
 }
 
-/// Whether the row is the header once more, as reports print it on each page.
+/// Whether the row repeats the header, as printed reports do on each page.
 pub(super) fn is_repeated(headings: &[Heading], row: &Row) -> bool {
     let titled = || headings.iter().enumerate().filter(|(_, heading)| !heading.key.is_empty() && !heading.is_ours);
     titled().next().is_some()
@@ -183,13 +183,13 @@ impl Matching {
             || (self.has_exactly(Meaning::Date, Detail::Weak) && self.count(&[Meaning::Service, Meaning::Text]) > 0)
     }
 
-    /// The values that the samples have in the first column of this meaning.
+    /// Returns the samples' values in the first column with this meaning.
     pub(super) fn values(&self, meaning: Meaning, samples: &[Row]) -> Vec<String> {
         let at = self.headings.iter().position(|heading| heading.meaning() == Some(meaning));
         at.map(|at| values_at(at, samples)).unwrap_or_default()
     }
 
-    /// Beside a column that names the patient, a bare "name" is that of the file.
+    /// Beside a column that names the patient, a column titled just "name" holds the file name.
     fn tell_file_name_from_patient(&mut self) {
         let is_patients = |heading: &Heading| {
             matches!(heading.meaning(), Some(Meaning::PatientId | Meaning::Name))
@@ -249,7 +249,7 @@ impl Matching {
         }
     }
 
-    /// Leaves each meaning to its best column. Unless a person chose that one, the others become its rivals.
+    /// Gives each meaning to its best column. Unless a correction chose that column, the other candidates become its rivals.
     fn drop_rivals(&mut self) {
         let mut order: Vec<usize> = (0..self.headings.len()).collect();
         order.sort_by_key(|at| (!self.headings[*at].is_corrected, self.headings[*at].sense.map(|sense| sense.rank)));
@@ -272,7 +272,7 @@ pub(super) fn is_address_book(headings: &[Heading]) -> bool {
     headings.iter().any(|heading| matches!(heading.key.as_str(), "phone 1 value" | "e mail 1 value" | "pager"))
 }
 
-/// Whether these are the columns in which Outlook exports a calendar. A title stands there in place of a patient.
+/// Whether these are the columns in which Outlook exports a calendar. Such a table has an event title instead of a patient.
 pub(super) fn is_calendar(headings: &[Heading]) -> bool {
     let has = |keys: [&str; 2]| headings.iter().any(|heading| keys.contains(&heading.key.as_str()));
     let names_patient = |heading: &Heading| {
@@ -285,7 +285,7 @@ pub(super) fn is_calendar(headings: &[Heading]) -> bool {
         && !headings.iter().any(names_patient)
 }
 
-/// What the title means. Some titles mean several things, and only the first values tell which.
+/// Returns the meaning of a title. Some titles are ambiguous, and the column's first values decide.
 fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<Sense> {
     let most_are = |test: fn(&str) -> bool| values.iter().filter(|value| test(value)).count() * 2 > values.len();
     let is_cpf = |value: &str| values::cpf(value).is_ok_and(|cpf| !cpf.is_empty());

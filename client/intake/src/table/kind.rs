@@ -1,4 +1,4 @@
-//! Tells from its columns what the rows of a table are. The name of the file or sheet decides only between kinds that fit.
+//! Detects the kind of a table from its columns. The name of the file or sheet decides only between kinds that fit the columns.
 
 use super::corrections::Section;
 use super::doubts::{CANCELLATIONS, DEAD};
@@ -12,7 +12,7 @@ use crate::outline::TableKind;
 use crate::values::{self, key};
 use jiff::civil::Time;
 
-/// What the name of a file or a sheet suggests.
+/// The kind of table that the name of a file or a sheet suggests.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Hint {
     Kind(TableKind),
@@ -22,7 +22,7 @@ enum Hint {
     Other,
 }
 
-/// How the words of a name begin. The first line that fits counts.
+/// Word prefixes in the names of tables. The first matching line wins.
 #[rustfmt::skip]
 const HINTS: [(Hint, &str); 7] = [
     (Hint::Trade, "financ caixa contas pagamento recebimento despesa fatur orcamento estoque produto fornecedor venda comiss bill \
@@ -47,13 +47,13 @@ const EMPLOYEE_WORDS: &str = "salario cargo admissao salary";
 
 fn hint(part_name: &str) -> Option<Hint> {
     let file = part_name.rsplit('/').next().unwrap_or_default();
-    // The sheet comes before its workbook.
+    // The sheet's name takes precedence over the workbook's.
     file.rsplit('#')
         .map(key)
         .find_map(|name| HINTS.iter().find(|(_, starts)| has_word(&name, starts)).map(|(hint, _)| *hint))
 }
 
-/// Whether the name of a table suggests another kind, in which its rows would say more.
+/// Whether the table's name suggests another kind, as which its rows would yield more data.
 pub(super) fn is_named_otherwise(part_name: &str, kind: TableKind, matching: &Matching) -> bool {
     let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
     let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == Hint::Kind(kind) && has_word(&name, starts));
@@ -148,7 +148,7 @@ impl Evidence<'_> {
         self.headings.iter().any(|heading| titles::names_patient(&heading.title))
     }
 
-    /// How many columns there are that only a registration needs.
+    /// Counts the columns that only a patient registration needs.
     fn contact_count(&self) -> usize {
         self.patients.count(&[Phone, Email, Address, Sex, SocialName])
             + usize::from(self.patients.has_exactly(ImageConsent, Detail::Plain))
@@ -206,7 +206,7 @@ impl Evidence<'_> {
         }
     }
 
-    /// Whether a table of finances or stock can be left out without a question. One that may name patients cannot.
+    /// Whether a table of finances or stock can be skipped without a question. A table that may name patients cannot.
     fn is_surely_no_chart(&self) -> bool {
         let is_person = |cell: &str| {
             let has_name = || cell.trim().contains(' ') && cell.split(' ').take(4).any(crate::folders::is_common_name);

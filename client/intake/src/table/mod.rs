@@ -5,7 +5,7 @@
 //!            ├► rows ──┤
 //! workbook ──┘         └► Table::read: fields ─► people, agenda, charts, files ─► entries
 //! ```
-//! A document is the same, to the byte, whichever program saved the table: the importer takes equal bytes for "unchanged".
+//! A document has the same bytes whichever program saved the table, because the importer treats equal bytes as unchanged.
 
 mod agenda;
 mod cells;
@@ -59,10 +59,10 @@ use std::collections::HashMap;
 use std::io;
 use std::ops::ControlFlow;
 
-/// The days between the two starting points from which spreadsheets count dates.
+/// The number of days between the two epochs from which spreadsheets count dates.
 const DAYS_FROM_1900_TO_1904: f64 = 1462.0;
 
-/// Gives the part that a path in a row means. The path has `/` between its names.
+/// Resolves a row's path, which has `/` separators, to the index of a part.
 pub(crate) type FindFile<'a> = &'a dyn Fn(&str) -> Result<u32, Fault>;
 
 /// A table whose rows can be read.
@@ -71,26 +71,26 @@ pub(crate) struct Table {
     kind: TableKind,
     header_line: u32,
     headings: Vec<Heading>,
-    /// The columns that have a meaning, in an order that does not depend on where they stand.
+    /// The indices of the columns that have a meaning, in an order that does not depend on their positions.
     ranked: Vec<usize>,
     corrections: Section,
-    /// It is a table of patients with a row for each visit.
+    /// The table lists patients, with a row for each visit.
     has_visits: bool,
-    /// What stands before the ids of its records.
+    /// The prefix of the ids of the table's records.
     series: Option<&'static str>,
-    /// That of its own patients, or in another kind of table that of the export's.
+    /// How patient numbers are written: in this table if it lists patients, otherwise in the export's tables of patients.
     numbering: Numbering,
-    /// As in its [`Layout`](crate::Layout).
+    /// The same as `open_line` in the table's [`Layout`](crate::Layout).
     open_line: Option<u32>,
-    /// The professional of the rows that name none.
+    /// The default professional for rows that name none.
     owner: Option<Mention>,
-    /// Its column of ids numbers the patients, and not the bookings.
+    /// The id column numbers the patients, not the bookings.
     is_id_the_patients: bool,
-    /// Its sexes are H and M, for *homem* and *mulher*.
+    /// The sex column uses H and M, for *homem* and *mulher*.
     has_h_for_men: bool,
     /// The export has no table of patients.
     is_without_patients: bool,
-    /// As in its [`Corrections`].
+    /// The same as `defers_questions` in the table's [`Corrections`].
     defers_questions: bool,
 }
 
@@ -128,7 +128,7 @@ impl Table {
         keys.iter().all(|key| self.headings.iter().any(|heading| heading.key == *key))
     }
 
-    /// Hands the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
+    /// Passes the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
     pub(crate) fn read(&self, part: u32, rows: &mut dyn Rows, files: FindFile, sink: Sink) -> io::Result<()> {
         let phase = match self.kind {
             TableKind::Patients => Phase::Patients,
@@ -161,12 +161,12 @@ impl Table {
         })
     }
 
-    /// Whether it is a file of refused rows, and so only a part of an export.
+    /// Whether the table is a file of refused rows, and so only part of an export.
     pub(crate) fn is_of_refused_rows(&self) -> bool {
         self.headings.iter().any(|heading| heading.is_ours)
     }
 
-    /// Visits the patients whom the wanted lines name, also where the rest of such a row cannot be read.
+    /// Visits the patients that the wanted lines name, even if the rest of such a row cannot be read.
     pub(crate) fn each_patient(
         &self,
         rows: &mut dyn Rows,
@@ -199,7 +199,7 @@ impl Table {
             let has_extra = row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty());
             match origin {
                 Origin::Text if has_extra => row.fault = row.fault.or(Some(Fault::ExtraValues)),
-                // Some programs leave out empty values at the end of a row, but then not only in the last one.
+                // Some programs omit empty trailing values, but then in all rows. If only the last row is short, it is truncated.
                 Origin::Text if row.is_unterminated && !is_full && are_rows_full == Some(true) => {
                     row.fault = Some(Fault::Truncated);
                 }
@@ -216,7 +216,7 @@ impl Table {
         })
     }
 
-    /// A date in a cell without a date's format is a bare number of days.
+    /// Converts dates from the 1904 epoch to the 1900 epoch. A date in a cell without a date format is a bare number of days.
     fn count_days_from_1900(&self, row: &mut Row) {
         for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
             let days = cells::number(cell).filter(|days| (2400.0..100_000.0).contains(days));

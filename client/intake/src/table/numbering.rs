@@ -1,5 +1,5 @@
-//! A workbook may hold the number 1 and show it as `00001`, beside a sheet that holds the text `00001`. Its library does not give
-//! a cell's format, so the tables of patients decide how all other sheets spell a patient's number.
+//! Normalises patient numbers across sheets. One sheet may hold the number 1 and show it as `00001`, and another the text
+//! `00001`. The library gives no cell format, so the tables of patients decide the spelling for all other sheets.
 
 use super::fields::ID_BYTES_MAX;
 use super::rows::Row;
@@ -9,7 +9,7 @@ use crate::outline::{Meaning, TableKind};
 /// How patients' numbers are written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct Numbering {
-    /// The fewest digits of a number, and the most.
+    /// The minimum and maximum number of digits.
     widths: Option<(usize, usize)>,
     has_leading_zeros: bool,
 }
@@ -34,7 +34,7 @@ impl Numbering {
         Self { widths: both.or(self.widths).or(other.widths), has_leading_zeros }
     }
 
-    /// The one way in which the patients could have this number. `None` if "01" and "1" may be two patients.
+    /// Spells a number as the tables of patients would. Returns `None` if "01" and "1" may be two patients.
     fn spell(self, digits: &str) -> Option<String> {
         let (shortest, longest) = self.widths?;
         let width = if self.has_leading_zeros { (shortest == longest).then_some(longest)? } else { 1 };
@@ -42,18 +42,18 @@ impl Numbering {
     }
 }
 
-/// Tells the tables of an export how its tables of patients write their numbers.
+/// Copies the numbering of an export's tables of patients to its other tables.
 pub(crate) fn share_numbering<'a>(tables: impl Iterator<Item = &'a mut Table>) {
     let (patients, others): (Vec<_>, Vec<_>) = tables.partition(|table| table.kind == TableKind::Patients);
     let numbering = patients.iter().fold(Numbering::default(), |all, table| all.with(table.numbering));
-    // Beside a digest, the numbers are ids of FHIR.
+    // In a table with digests, the numbers are FHIR ids.
     for table in others.into_iter().filter(|table| !table.has_titles(&["sha256"])) {
         (table.numbering, table.is_without_patients) = (numbering, patients.is_empty());
     }
 }
 
 impl Table {
-    /// Spells the patient's number in a row of a sheet as the patients do.
+    /// Rewrites the patient's number in a sheet's row to the spelling of the tables of patients.
     pub(super) fn respell(&self, row: &mut Row) {
         for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
             if self.kind != TableKind::Patients

@@ -2,10 +2,10 @@
 
 use serde_json::{Map, Value};
 
-/// The bookkeeping of a packed block.
+/// The keys of a packed block that hold only bookkeeping.
 const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
-/// Other tags stay: striking a word out changes what a text says, and "<limite>" may be no tag at all.
+/// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.
 const SILENT_TAGS: &str = "b i u em strong span font tbody thead html body";
 #[rustfmt::skip]
 const ENTITIES: [(&str, char); 12] = [
@@ -44,7 +44,7 @@ pub(super) fn text(cell: &str, images: &mut Vec<String>) -> String {
     unpack(cell).map_or_else(plain, |value| describe(&value, images))
 }
 
-/// The parser has bounded the depth.
+/// The recursion is bounded, because the JSON parser limits the depth.
 fn describe(value: &Value, images: &mut Vec<String>) -> String {
     match value {
         Value::Null => String::new(),

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::collections::{HashMap, HashSet};
 
-/// What a table with a row for each visit has given so far, as digests.
+/// Digests of the items that a table with one row per visit has produced so far.
 #[derive(Default)]
 pub(super) struct Visitors {
     /// For each patient, the details in their first row.
@@ -26,7 +26,7 @@ fn digest(bytes: &[u8]) -> [u8; 16] {
     std::array::from_fn(|at| digest[at])
 }
 
-/// Gives the patient, and what the row says for the chart.
+/// Emits the row's patient, and the row's entries for the chart.
 pub(super) fn read_patient(fields: &mut Fields, visitors: &mut Visitors) -> Result<(), Problem> {
     let mut patient = take_patient(fields)?;
     let who = Who {
@@ -72,7 +72,7 @@ pub(super) fn read_patient(fields: &mut Fields, visitors: &mut Visitors) -> Resu
 }
 
 impl Visitors {
-    /// The details of an earlier row of this patient. Without one, these become the first.
+    /// Returns the details from this patient's first row. If this is the first row, stores `details` and returns `None`.
     fn first_details(&mut self, who: &Who, details: [u8; 16]) -> Option<[u8; 16]> {
         let name = key(&who.name);
         let identity = match (who.id.as_str(), who.cpf.as_str(), who.birth_date.as_str()) {
@@ -92,7 +92,7 @@ fn is_personal(meaning: Meaning) -> bool {
     matches!(meaning, PatientId | Cpf | BirthDate | Sex | Phone | Email | Insurance | Allergies | ImageConsent)
 }
 
-/// What a later visit says about the patient, for the record of that visit.
+/// Formats the patient's details from a later visit, for the record of that visit.
 fn changed_details(patient: &Patient, kept: &Kept) -> String {
     let own = patient.phones.iter().chain([&patient.email]).filter(|value| !value.is_empty()).cloned();
     own.chain(kept.lines()).collect::<Vec<_>>().join("; ")
@@ -109,7 +109,7 @@ fn take_patient(fields: &mut Fields) -> Result<Patient, Problem> {
     let (mut id, mut aliases) = (fields.take_id(Meaning::Id)?, Vec::new());
     if let Some(chart) = fields.take(Meaning::PatientId) {
         let number = fields.id_of(&chart)?;
-        // Beside a column of ids, a chart's number in that place could be the id of somebody else.
+        // If the table has an id column, the chart number is only an alias, because as an id it could be another patient's.
         if fields.table.headings.iter().any(|heading| heading.meaning() == Some(Meaning::Id)) {
             aliases.push(chart_alias(&number));
             fields.keep(chart);
@@ -135,7 +135,7 @@ fn take_patient(fields: &mut Fields) -> Result<Patient, Problem> {
     })
 }
 
-/// The first address. Further ones are kept.
+/// Returns the first e-mail address. Further addresses are kept in the document.
 fn take_email(fields: &mut Fields) -> String {
     let mut email = String::new();
     for field in fields.take_all(Meaning::Email) {
@@ -159,7 +159,7 @@ fn patient_resource(fields: &mut Fields, patient: &Patient) -> Value {
     let contact = |system, value: &str| filled(value, json!({ "system": system, "value": value }));
     let phones = patient.phones.iter().map(|phone| contact("phone", phone));
     let death = fields.take(Meaning::Death).filter(|field| cells::says_something(&field.text));
-    // A column of states has other words for the living.
+    // A column of states also has words for living patients, so only a date or a clear statement records a death.
     let day = death
         .as_ref()
         .filter(|field| !cells::is_mark(&field.text))

@@ -12,16 +12,16 @@ use crate::item::{Doubt, Item, Who};
 use crate::outline::{Meaning, TableKind};
 use crate::values::{self, key};
 
-/// "Alergia medicamentosa" is a label. A longer text is none.
+/// The longest text that counts as a row's label, such as "Alergia medicamentosa".
 const LABEL_BYTES_MAX: usize = 24;
-/// "B12" is a substance. A longer word with digits is a code, a date or an id.
+/// The longest word with digits that may be a substance, such as "B12". A longer one is a code, a date or an id.
 const NAME_WITH_DIGITS_BYTES_MAX: usize = 4;
 
 /// A text for the chart that only a person can confirm.
 pub(super) struct Possible {
     text: String,
     is_allergy: bool,
-    /// `None` if it is certain.
+    /// `None` if the text needs no confirmation.
     pub(super) doubt: Option<Doubt>,
 }
 
@@ -42,10 +42,10 @@ pub(super) struct Clue {
 }
 
 impl Table {
-    /// All doubtful cells of a row are one possible allergy.
+    /// Returns the row's possible allergy and its notes. All doubtful cells of a row are combined into one possible allergy.
     pub(super) fn possible_facts(&self, row: &Row) -> Vec<Possible> {
         let mut all = Vec::new();
-        // The readers of patients and of records take these themselves.
+        // The readers of patients and of records handle allergy columns themselves.
         if matches!(self.kind, TableKind::Agenda | TableKind::Files) {
             let columns = self.headings.iter().enumerate().filter(|(_, it)| it.meaning() == Some(Meaning::Allergies));
             let values = columns.map(|(at, heading)| (heading, cell(row, at)));
@@ -100,7 +100,7 @@ impl Table {
             Some(Meaning::Text) => {
                 row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row(other, it))
             }
-            // A chart shows these, and every column of a record. The reader of a calendar's titles looks for itself.
+            // A chart already shows these columns, and every column of a record. The calendar reader checks titles itself.
             Some(Meaning::Allergies | Meaning::Title | Meaning::File | Meaning::FileName) => false,
             _ => self.kind != TableKind::Records && values::may_name_allergy("", row.cells.get(at)?),
         };

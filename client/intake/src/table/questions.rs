@@ -1,4 +1,4 @@
-//! What only all rows of a table together show: the questions for a person, and the habits of its program.
+//! Findings that need all rows of a table: the questions for the user, and the conventions of the exporting program.
 
 use super::doubts::{self, Suspicion};
 use super::rows::Row;
@@ -12,7 +12,7 @@ use crate::values::{self, key, key_or_symbol};
 use std::collections::HashMap;
 
 const WORD_CHARS_MAX: usize = 60;
-/// Rows whose ids are compared. A patient comes back within far fewer.
+/// Limit on the ids that are compared. A patient recurs within far fewer rows.
 const IDS_MAX: usize = 10_000;
 
 pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
@@ -22,7 +22,7 @@ pub(super) fn add(questions: &mut Questions, table: &Table, row: &Row) {
     for clue in &clues {
         let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
         questions.columns.insert(clue.column);
-        // Stored answers may be about single cells, without the title of a mark, and never about adverse reactions.
+        // Older stored answers may cover single cells, but lack the title of a mark, and never cover adverse reactions.
         let (title, cell) = (&table.headings[clue.column].key, doubts::cell(row, clue.column));
         let is_reaction = values::is_reaction_title(title) || values::mentions_reaction(&cell);
         let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_mark(&cell) || is_reaction;
@@ -57,7 +57,7 @@ pub(super) fn add_shapes(questions: &mut Questions, table: &mut Table, columns: 
     for (at, (heading, census)) in table.headings.iter_mut().zip(columns).enumerate() {
         let is_open = heading.sense.is_none() && !heading.is_corrected && !heading.is_ours;
         let is_unsuspected = matches!(heading.suspicion, None | Some(Suspicion::AfterAllergy));
-        // In an agenda, that row's question would leave the other statuses unseen.
+        // An agenda is asked anyway, because one row's question would leave the other statuses unseen.
         let is_asked = questions.columns.contains(&at) && table.kind != TableKind::Agenda;
         if is_about_patients && is_open && is_unsuspected && !is_asked {
             // "Estado" is a part of an address, or a status.
@@ -74,7 +74,7 @@ pub(super) fn add_shapes(questions: &mut Questions, table: &mut Table, columns: 
     questions.is_kind_in_doubt |= match table.kind {
         _ if table.corrections.kind.is_some() => false,
         TableKind::Patients => has_shape(Shape::Times) && has_shape(Shape::Statuses),
-        // An illness has a start too.
+        // A start column with only days does not prove an agenda: an illness has a start date too.
         TableKind::Agenda => {
             table
                 .headings
@@ -92,7 +92,7 @@ fn value(table: &Table, row: &Row, meaning: Meaning) -> Option<String> {
     Some(cells::clean(row.cells.get(column)?)).filter(|value| !value.is_empty())
 }
 
-/// How a program uses two columns whose titles do not say it.
+/// Detects two conventions that titles do not show: whether ids number the patients, and which letters stand for the sexes.
 #[derive(Default)]
 pub(super) struct Habits {
     /// The patient and the time of the first row with each id, and the id of each patient's first row.
@@ -117,7 +117,7 @@ impl Habits {
             return;
         };
         let time: String = [Meaning::Date, Meaning::Start].into_iter().filter_map(|it| value(table, row, it)).collect();
-        // "Código do agendamento" says whose number it is, and so does a column of patients' numbers beside it.
+        // Only a bare id title is ambiguous. "Código do agendamento", or a separate column of patient numbers, settles it.
         let is_bare = table
             .headings
             .iter()
@@ -128,7 +128,7 @@ impl Habits {
         self.is_mixed |= *self.ids.entry(name).or_insert_with(|| id.clone()) != id && !self.returns;
     }
 
-    /// Whether an id comes back at other times, and always with the same name.
+    /// Whether the ids number the patients: an id recurs at other times, and always with the same name.
     pub(super) const fn is_id_the_patients(&self) -> bool {
         self.returns && !self.is_mixed
     }

@@ -1,4 +1,4 @@
-//! Refused rows as a table that a Brazilian spreadsheet opens, to correct and to import again.
+//! Writes refused rows as a CSV file that a Brazilian spreadsheet opens, so that the user can correct and re-import them.
 
 use super::rows::Rows;
 use super::{Table, cells};
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::ops::ControlFlow;
 
-/// The columns that are added. When the file comes back, they are ignored.
+/// The titles of the added columns. They are ignored when the file is imported again.
 pub(super) const TITLES: [&str; 2] = ["Linha original", "Motivo da recusa"];
 
 impl Table {
@@ -39,7 +39,7 @@ impl Table {
         writer.flush()
     }
 
-    /// Values beyond the header stand behind the added columns, so the row is refused again until somebody mends it.
+    /// Values beyond the header go after the added columns, so the row is refused again until somebody fixes it.
     fn with_reason(&self, row: &[String], added: [&str; 2]) -> Vec<String> {
         let own = (0..self.headings.len()).filter(|at| !self.headings[*at].is_ours);
         let own = own.map(|at| row.get(at).map_or("", String::as_str));

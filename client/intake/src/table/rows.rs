@@ -1,4 +1,4 @@
-//! What a CSV file and a sheet have in common: rows of texts.
+//! The common interface of CSV files and sheets: rows of text cells.
 
 use super::cells;
 use crate::fault::Fault;
@@ -6,22 +6,22 @@ use crate::values::key;
 use std::io;
 use std::ops::ControlFlow;
 
-/// Far more than any export has. It bounds the memory of a row.
+/// Bounds the memory of a row. No export has nearly as many columns.
 pub(super) const COLUMNS_MAX: usize = 1024;
 
-/// So that a note always fits into a record.
+/// Limits a note, so that it always fits into a record.
 const NOTE_CHARS_MAX: usize = 8_000;
 
 /// The rows of a CSV file or of a sheet.
 pub(crate) trait Rows {
     fn origin(&self) -> Origin;
 
-    /// Whether it has notes or struck-through text that its rows do not show.
+    /// Whether the sheet has notes or struck-through text that its rows do not report.
     fn has_unread_marks(&self) -> bool {
         false
     }
 
-    /// Visits the rows from the first one on. It may leave out empty ones.
+    /// Visits the rows from the first one on. Empty rows may be skipped.
     fn each(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()>;
 }
 
@@ -35,7 +35,7 @@ pub(crate) enum Origin {
 /// A row as it is written.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Row {
-    /// The line on which it begins, from 1.
+    /// The line on which the row begins, from 1.
     pub(super) line: u32,
     pub(super) cells: Vec<String>,
     /// Why the cells cannot be trusted.
@@ -45,7 +45,7 @@ pub(crate) struct Row {
     pub(super) marks: Marks,
 }
 
-/// What a row of a sheet says besides its values.
+/// The notes and formatting of a sheet's row.
 #[derive(Clone, Default, Debug)]
 pub(super) struct Marks {
     pub(super) notes: Vec<String>,
@@ -69,15 +69,15 @@ impl Marks {
     }
 }
 
-/// One of these words makes a row a sum or the foot of a page.
+/// Words that mark a row as a total or a page footer.
 const FOOTER_WORDS: &str = "total totais totals subtotal soma sum registros records linhas rows row pagina page \
                             gerado emitido impresso exportado generated printed exported relatorio report";
-/// The other words that such a row may have.
+/// The other words that a total or a footer may have.
 const FOOTER_FILLERS: &str = "geral grand de do da of em on at as r dia pacientes paciente patients clientes agendamentos \
                               consultas atendimentos appointments itens items arquivos encontrados affected afetadas";
 
 impl Row {
-    /// The cells that say something.
+    /// Returns the cells that have a letter or a digit.
     pub(super) fn filled(&self) -> impl Iterator<Item = &str> {
         self.cells.iter().map(String::as_str).filter(|cell| cell.contains(char::is_alphanumeric))
     }
@@ -86,7 +86,7 @@ impl Row {
         self.filled().all(|cell| cells::is_null(cell.trim())) && self.fault != Some(Fault::TooLong)
     }
 
-    /// Whether it is a sum, a comment or the foot of a report.
+    /// Whether the row is a total, a comment or a report's footer.
     pub(super) fn is_footer(&self) -> bool {
         let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
         let Some(first) = self.filled().next() else { return false };

@@ -2,10 +2,10 @@
 
 use encoding_rs::WINDOWS_1252;
 
-/// Groups that describe the document, and have no text of it.
+/// RTF groups that hold metadata and no document text.
 const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 
-/// `None` if the cell is no RTF.
+/// Returns the plain text, or `None` if the cell is not RTF.
 pub(super) fn text(cell: &str) -> Option<String> {
     let (mut rest, mut plain) =
         (cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit()), String::new());

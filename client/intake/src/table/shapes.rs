@@ -1,4 +1,4 @@
-//! What the values of a column look like, whatever its title. A list of titles never knows the next program's.
+//! Classifies a column by its values, whatever its title. No list of titles can cover every program.
 //!
 //! Yes-or-no marks, statuses, times on a five-minute grid, and dates that some rows lack each raise a question. A timestamp in
 //! every row raises none. Free text raises one only if it mentions an allergy or a drug reaction, or if every text states a
@@ -10,28 +10,28 @@ use crate::outline::TableKind;
 use crate::values::{self, DateOrder};
 use jiff::civil::Time;
 
-/// So many values of a column are read closely. The others are only counted.
+/// This many values of a column are classified. The others are only counted.
 const JUDGED_MAX: u32 = 1_000;
 const SAMPLES_MAX: usize = 3;
 const SAMPLE_CHARS_MAX: usize = 30;
-/// No mark, status or time is longer.
+/// Marks, statuses and times are never longer than this.
 const VALUE_BYTES_MAX: usize = 60;
-/// A word that so many patients have, and none lacks, says that they are active. No allergy is that common.
+/// A word that is the same in all rows, and in at least this many, means that the patients are active. No allergy is that common.
 const CONSTANT_ROWS_MIN: u32 = 5;
 /// In a smaller table, most rows may be cancelled by chance.
 const MOSTLY_ROWS_MIN: u32 = 10;
-/// How the words of a title begin that say what its yes means.
+/// Prefixes of title words under which a yes means alive or active.
 const ALIVE_STEMS: [&str; 8] = ["vivo", "viva", "ativo", "ativa", "alive", "isalive", "active", "isactive"];
 const ENDED_STEMS: [&str; 4] = ["obito", "falec", "mort", "cancel"];
 
-/// Values that may change what their rows mean.
+/// A pattern of values that may change the meaning of their rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Shape {
     Marks,
     Statuses,
-    /// Those that somebody has planned. A program's time stamp is rarely a multiple of five minutes.
+    /// Planned times. A program's timestamp is rarely a multiple of five minutes.
     Times,
-    /// Only some rows have one.
+    /// Dates that only some rows have.
     Dates,
 }
 
@@ -40,7 +40,7 @@ pub(super) enum Shape {
 pub(super) struct Census {
     pub(super) samples: Vec<String>,
     rows: u32,
-    /// Those that say more than no.
+    /// The number of values that are neither empty nor a no.
     filled: u32,
     marks: u32,
     letters: u32,
@@ -53,7 +53,7 @@ pub(super) struct Census {
 }
 
 impl Census {
-    /// `is_kept`: the column has no meaning, so all its rows count.
+    /// Counts one cell. `is_kept` says that the column has no meaning, in which case all its rows are counted.
     pub(super) fn add(&mut self, cell: &str, is_kept: bool) {
         if !is_kept && self.filled >= JUDGED_MAX {
             return;
@@ -103,7 +103,7 @@ impl Census {
             () if are_most(self.marks) && !is_constant && !has_numbers => Some(Shape::Marks),
             () if are_most(self.times) => Some(Shape::Times),
             () if are_most(self.days + self.times + self.stamps) && self.filled < self.rows => Some(Shape::Dates),
-            // Among other remarks, the answer `obito` would take every date for a death.
+            // Only deaths and dates may occur. Among other remarks, the answer `obito` would turn every date into a death.
             () if kind == TableKind::Patients && self.deaths > 0 && self.deaths + self.days == judged => {
                 Some(Shape::Dates)
             }
@@ -111,8 +111,8 @@ impl Census {
         }
     }
 
-    /// Whether some yes means alive or active. A column with yes in every row may be that of a list of the dead, so only its title
-    /// can tell.
+    /// Whether a yes in this column means alive or active. A column with yes in every row may belong to a list of the dead, so
+    /// only its title can tell.
     pub(super) fn says_alive(&self, title_key: &str) -> bool {
         let has = |stems: &[&str]| title_key.split(' ').any(|word| stems.iter().any(|stem| word.starts_with(stem)));
         let is_negated = title_key.split(' ').any(|word| word == "nao" || word == "sem");
@@ -126,7 +126,7 @@ impl Census {
     }
 }
 
-/// Midnight for a day. A bare number is neither, although a column of dates may hold one.
+/// Returns a value's time of day, or midnight for a date. A bare number gives `None`, although a date column may hold one.
 fn time_in(value: &str) -> Option<Time> {
     if !value.contains(['/', '-', ':', 'h', ' ']) && value.matches('.').count() != 2 {
         return None;

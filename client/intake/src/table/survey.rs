@@ -1,4 +1,4 @@
-//! The first look at a table: its header, its kind, and whether its dates can be read without a guess.
+//! The first pass over a table: its header, its kind, and whether its dates can be read without a guess.
 
 use super::corrections::{Corrections, MarkAnswer, Section};
 use super::header::{self, Heading, Likeness, Matching};
@@ -13,15 +13,15 @@ use crate::values::{self, DateOrder};
 use std::io;
 use std::ops::ControlFlow;
 
-/// The header is among so many rows that are not empty. The rest of them show what the columns hold.
+/// The header is searched for in this many non-empty rows. The rest of them are samples of the columns' values.
 const FIRST_ROWS: usize = 50;
 
-/// What a table is.
+/// The result of the first pass over a table.
 pub(crate) struct Survey {
     /// `None` if no header was found, so that a text is probably no table at all.
     pub(crate) layout: Option<Layout>,
     pub(crate) table: Result<Table, Verdict>,
-    /// A table that needs attention, read as one of records, if it has a column for the patient.
+    /// A table that needs attention, parsed as a table of records. Set only if it has a column for the patient.
     pub(crate) unread: Option<Table>,
 }
 
@@ -31,7 +31,7 @@ impl Survey {
     }
 }
 
-/// Reads the first rows, and then all of them. `name` is that of the part's outline.
+/// Reads the first rows, and then all rows. `name` is the name in the part's outline.
 pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections) -> io::Result<Survey> {
     let (defers_questions, corrections, origin) = (corrections.defers_questions, corrections.of(name), rows.origin());
     let mut first = first_rows(rows)?;
@@ -60,7 +60,7 @@ pub(crate) fn survey(name: &str, rows: &mut dyn Rows, corrections: &Corrections)
     let kind = match header.fault {
         Some(fault) => Err(fault),
         _ if corrections.is_ignored => Err(Fault::NoClinicalData),
-        // `extract` lists the files that were withdrawn, and they must stay out.
+        // `extract` lists the files that were withdrawn, and they must not be imported.
         _ if headings.iter().any(|heading| heading.key == "withdrawn at") => Err(Fault::SecondView),
         _ => corrections.kind.map_or_else(|| kind::of(name, &headings, samples, &corrections), Ok),
     };
@@ -156,7 +156,7 @@ fn count(columns: &mut [Census], headings: &[Heading], row: &Row) {
     }
 }
 
-/// What a table of this kind cannot do without.
+/// Returns the name of a column that this kind of table requires and that is missing.
 fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> {
     match kind {
         TableKind::Patients | TableKind::Practitioners => (!matching.has(Meaning::Name)).then_some("name"),
@@ -179,8 +179,8 @@ fn missing_column(kind: TableKind, matching: &Matching) -> Option<&'static str> 
     }
 }
 
-/// Reads all rows for what makes the whole table unreadable. It also notes its questions and habits, and widens the table to the
-/// values of a sheet that have no title.
+/// Checks all rows for a problem that makes the whole table unreadable. Also records the table's questions and conventions, and
+/// widens the table to include a sheet's untitled columns.
 fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions) -> io::Result<Option<(Problem, u32)>> {
     let (mut habits, mut columns) = (Habits::default(), vec![Census::default(); table.headings.len()]);
     let mut proofs = vec![Proofs::default(); table.headings.len()];
@@ -223,24 +223,24 @@ fn check_rows(table: &mut Table, rows: &mut dyn Rows, questions: &mut Questions)
 
 fn is_header(row: &Row, corrections: &Section) -> bool {
     let has_digit = row.cells.iter().any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
-    // "Eva; Médico; Dentista" has two titles too.
+    // A data row such as "Eva; Médico; Dentista" also has two known titles.
     let begins_with_title = || row.filled().next().is_some_and(titles::is_known);
     !has_digit && row.filled().nth(1).is_some() && begins_with_title() && Likeness::of(row, corrections).is_certain()
 }
 
-/// The first lines on which a column shows the order of its dates.
+/// The first lines on which a column proves the order of day and month.
 #[derive(Clone, Copy, Default)]
 struct Proofs {
     day_first: Option<u32>,
     month_first: Option<u32>,
-    /// One of its dates is another day in the other order.
+    /// One of the column's dates would be a different day in the other order.
     is_ambiguous: bool,
 }
 
 impl Proofs {
     fn add(&mut self, cell: &str, line: u32) {
         let cell = cell.trim().trim_start_matches("=\"").trim_end_matches('"');
-        // This look at the first two numbers spares most cells the parser.
+        // Checking the first two numbers avoids running the date parser on most cells.
         let mut numbers = cell.split(['/', '-', '.']).map(|number| number.parse::<u8>().ok());
         let (Some(Some(first)), Some(Some(second))) = (numbers.next(), numbers.next()) else { return };
         let (proof, order) = match (first > 12, second > 12) {
@@ -271,7 +271,7 @@ fn doubt_about_dates(table: &Table, proofs: &[Proofs]) -> Option<(Problem, u32)>
             _ => {}
         }
     }
-    // If the dates that matter prove nothing, a column such as "Data de cadastro" shows how the program writes them.
+    // If the matched date columns prove no order, a column such as "Data de cadastro" shows how the program writes dates.
     let is_open = dated.iter().any(|at| proofs[*at].is_ambiguous) && proofs.iter().all(|it| it.day_first.is_none());
     let witness = others.into_iter().find_map(|at| Some((at, proofs[at].month_first?)));
     let (at, line) = witness.filter(|_| is_open && order == DateOrder::DayFirst)?;

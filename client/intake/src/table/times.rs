@@ -11,10 +11,10 @@ use jiff::SignedDuration;
 use jiff::civil::{DateTime, Time};
 
 const DAY: SignedDuration = SignedDuration::from_hours(24);
-/// An end before its start is on the next day if that makes the booking no longer than this. Otherwise it is a mistake.
+/// An end before its start means the next day, if the booking then lasts at most this long. Otherwise it is a mistake.
 const OVERNIGHT_MAX: SignedDuration = SignedDuration::from_hours(6);
 
-/// A time of day, also as `14.30`, `1430`, `14` or the fraction of a day.
+/// Parses a time of day, also in the forms `14.30`, `1430`, `14` or as a fraction of a day.
 fn clock(text: &str) -> Option<Time> {
     // Access and Excel put their day zero before a time.
     let text = ["30/12/1899", "1899-12-30", "31/12/1899", "1899-12-31"]
@@ -43,18 +43,18 @@ fn fraction_of_day(text: &str) -> Option<SignedDuration> {
     Some(SignedDuration::from_mins((fraction * 1440.0).round() as i64))
 }
 
-/// "14:00 - 14:30" or "24/11/2026 14h às 14h30" as the start and the time of the end.
+/// Splits "14:00 - 14:30" or "24/11/2026 14h às 14h30" into the start's text and the end's time.
 fn split_range(text: &str) -> Option<(&str, Time)> {
     ["-", "–", "—", " às ", " ÀS ", " as ", " a ", " até ", " to ", "/"].iter().find_map(|between| {
         let (start, end) = text.rsplit_once(between)?;
-        // In "2026-11-24T14:00:00-03:00" and "2026-11-24 14:00:00-03:00", the end is an offset.
+        // In "2026-11-24T14:00:00-03:00" and "2026-11-24 14:00:00-03:00", the last part is a UTC offset and not an end.
         let is_offset = *between == "-" && !start.ends_with(' ') && start.contains('-');
         let has_clock = start.contains([':', 'h', 'H']);
         Some((start.trim(), values::time(end).filter(|_| has_clock && !is_offset)?))
     })
 }
 
-/// The moment of a cell with a day and a cell with a time. Either may have both.
+/// Combines a date cell and a time cell into a moment. Either cell may hold both.
 fn combine(day: Option<&str>, time: Option<&str>, order: DateOrder) -> Option<Moment> {
     match (day, time.map(|text| (text, clock(text)))) {
         (Some(day), Some((_, Some(clock)))) => Some(Moment::Local(values::date(day, order)?.to_datetime(clock))),
@@ -69,7 +69,7 @@ fn instant(at: jiff::Timestamp) -> Option<Moment> {
     values::moment(&at.to_string(), DateOrder::DayFirst)
 }
 
-/// When a record was written or a file was made. What cannot be read is set aside.
+/// Takes the time at which a record was written or a file was made. Unreadable values are set aside.
 pub(super) fn take_optional(fields: &mut Fields) -> Option<Moment> {
     let (day, time) = (fields.take(Meaning::Date), fields.take(Meaning::Start));
     let day_text = day.as_ref().map(|field| field.text.as_str());
@@ -111,7 +111,7 @@ pub(super) fn take_interval(fields: &mut Fields, is_all_day: bool) -> Result<(Mo
     if matches!(start, Moment::Local(at) if at.time() == Time::midnight()) && clock(start_text).is_none() {
         return Err(fields.missing(&[Meaning::Start, Meaning::Date], "start"));
     }
-    // An end without a day is on the clock of the start, whatever its offset.
+    // An end without a day uses the same clock as the start, whatever the start's offset.
     let start_clock = match start {
         Moment::Local(at) => Some(at),
         Moment::Instant(_) => start_text.parse::<DateTime>().ok(),
@@ -161,7 +161,7 @@ fn after(start: Moment, length: SignedDuration) -> Option<Moment> {
     }
 }
 
-/// "30", "30 min", "00:30" or "1h30". Without one, the length that the corrections give.
+/// Takes a duration such as "30", "30 min", "00:30" or "1h30". The default comes from the corrections.
 fn take_length(fields: &mut Fields) -> Result<SignedDuration, Problem> {
     let usual = SignedDuration::from_mins(fields.table.corrections.minutes().into());
     let Some(field) = fields.take(Meaning::Duration) else { return Ok(usual) };

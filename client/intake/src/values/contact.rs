@@ -4,7 +4,7 @@ use super::{key, line};
 use crate::fault::Fault;
 use std::ops::RangeInclusive;
 
-/// The most telephone numbers that a node takes for one patient.
+/// The most telephone numbers that a node accepts for one patient.
 pub const PHONES_MAX: usize = 8;
 const PHONE_DIGITS: RangeInclusive<usize> = 8..=15;
 const PHONE_BYTES_MAX: usize = 32;
@@ -12,7 +12,7 @@ const EMAIL_CHARS_MAX: usize = 254;
 /// Enough for all the numbers of a patient, with a remark on each.
 const FIELD_CHARS_MAX: usize = 1000;
 
-/// The 11 digits of a CPF. An empty text, or the empty mask of a form, gives an empty one.
+/// Returns the 11 digits of a CPF. An empty text, or the empty mask of a form, gives the empty string.
 ///
 /// # Errors
 /// [`Fault::BadCpf`] if the check digits do not fit, even with the leading zeros that a spreadsheet drops.
@@ -29,7 +29,7 @@ pub fn cpf(text: &str) -> Result<String, Fault> {
     if has_check_digits(cpf.as_bytes()) { Ok(cpf) } else { Err(Fault::BadCpf) }
 }
 
-/// The rule of the Receita Federal. Eleven equal digits pass it, but they are what people type to get past a form.
+/// Applies the Receita Federal's rule, but rejects eleven equal digits, which people type to get past a form.
 fn has_check_digits(cpf: &[u8]) -> bool {
     let digit = |at: usize| usize::from(cpf[at] - b'0');
     let fits = |count: usize| {
@@ -39,14 +39,14 @@ fn has_check_digits(cpf: &[u8]) -> bool {
     fits(9) && fits(10) && cpf.iter().any(|byte| *byte != cpf[0])
 }
 
-/// A program that took the digits for a number writes `46258753906.0`.
+/// Strips a zero fraction. A program that treated the digits as a number writes `46258753906.0`.
 fn without_zero_fraction(text: &str) -> &str {
     let whole = [".0", ",0", ".00", ",00"].iter().find_map(|fraction| text.strip_suffix(fraction));
     whole.filter(|whole| whole.len() > 9 && whole.bytes().all(|byte| byte.is_ascii_digit())).unwrap_or(text)
 }
 
-/// The telephone numbers in one field, each as it is written, without remarks and extensions. The fault says that something in
-/// the field was no number.
+/// Returns the telephone numbers in one field, each as written, without remarks and extensions. The fault is set if part of the
+/// field was not a valid number.
 pub fn phones(text: &str) -> (Vec<String>, Option<Fault>) {
     let text = line(&text.replace('\n', ";"), FIELD_CHARS_MAX);
     let text = without_zero_fraction(&text);
@@ -73,7 +73,7 @@ pub(crate) fn area_code(text: &str) -> Option<&str> {
     (code.len() == 2 && count_digits(code) == 2).then_some(code)
 }
 
-/// Puts the area code before a number that has none.
+/// Prepends the area code to a number that has none.
 pub(crate) fn add_area_code(number: &mut String, code: &str) {
     let whole = format!("({code}) {number}");
     if count_digits(number) <= 9 && !number.starts_with(['+', '(', '0']) && is_phone(&whole) {
@@ -103,7 +103,7 @@ fn without_carrier_mark(text: &str) -> String {
     MARKS.iter().fold(text.to_owned(), |text, mark| text.replacen(mark, "0", 1))
 }
 
-/// The stretches of digits and punctuation between words and separators, except those that are an extension.
+/// Returns the runs of digits and punctuation between words and separators, except telephone extensions.
 fn runs_of_digits(text: &str) -> Vec<String> {
     let text = text.replace(['\u{2010}', '\u{2011}', '\u{2013}', '\u{2014}'], "-").replace('\u{a0}', " ");
     let mut runs = Vec::new();
@@ -120,7 +120,7 @@ fn runs_of_digits(text: &str) -> Vec<String> {
     runs
 }
 
-/// Takes apart numbers that have only blanks between them.
+/// Splits numbers that are separated only by blanks.
 fn split_at_blanks(run: &str) -> Vec<String> {
     if count_digits(run) <= *PHONE_DIGITS.end() {
         return vec![run.to_owned()];
@@ -140,7 +140,7 @@ fn split_at_blanks(run: &str) -> Vec<String> {
     numbers
 }
 
-/// The first e-mail address in a field. An empty text gives an empty one.
+/// Returns the first e-mail address in a field. An empty text gives the empty string.
 ///
 /// # Errors
 /// [`Fault::BadEmail`] if the field has a text, but no address.
@@ -149,7 +149,7 @@ pub fn email(text: &str) -> Result<String, Fault> {
     if !text.contains(char::is_alphanumeric) {
         return Ok(String::new());
     }
-    // A blank separates nothing: "ana paula@example.com" is mistyped, and "paula@example.com" is somebody else.
+    // A blank is not a separator: "ana paula@example.com" is mistyped, and "paula@example.com" is somebody else.
     let pieces = text.split([',', ';', '/', '<', '>', '(', ')', ':']);
     let mut first_words = pieces.filter_map(|piece| piece.split_whitespace().next());
     first_words.find(|word| is_email(word)).map(str::to_owned).ok_or(Fault::BadEmail)

@@ -9,11 +9,11 @@ use jiff::{SignedDuration, Span, Timestamp};
 
 /// The last millisecond of the year 9999.
 pub(crate) const INSTANT_MS_MAX: i64 = 253_402_300_799_999;
-/// The instants that a node takes, from 1900 on.
+/// The instants that a node accepts, from 1900 on.
 const INSTANTS_MS: std::ops::RangeInclusive<i64> = -2_208_988_800_000..=INSTANT_MS_MAX;
 /// Longer than "segunda-feira, 24 de novembro de 2026 14:45:00.000000000 -03:00".
 const TEXT_BYTES_MAX: usize = 80;
-/// A year of two digits below this one is of the 21st century, as in POSIX.
+/// A two-digit year below this value is in the 21st century, as in POSIX.
 const SHORT_YEAR_PIVOT: i16 = 69;
 
 #[rustfmt::skip]
@@ -22,14 +22,14 @@ const MONTHS: [[&str; 2]; 12] = [
     ["julho", "july"], ["agosto", "august"], ["setembro", "september"], ["outubro", "october"], ["novembro", "november"],
     ["dezembro", "december"],
 ];
-/// Words around a date that say nothing about it. Their first letters count too.
+/// Filler words around a date, which are ignored. Their abbreviations are ignored too.
 #[rustfmt::skip]
 const FILLERS: [&str; 19] = [
     "de", "as", "at", "of", "feira", "domingo", "segunda", "terca", "quarta", "quinta", "sexta", "sabado",
     "sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday",
 ];
 
-/// What 04/03/1980 means.
+/// The order of day and month in a date such as 04/03/1980.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub enum DateOrder {
     /// The fourth of March, as in Brazil.
@@ -39,7 +39,7 @@ pub enum DateOrder {
     MonthFirst,
 }
 
-/// The order that this value proves, because it is a date only in that order.
+/// Returns the order that this value proves, if it is a valid date in only one order.
 pub fn date_order(text: &str) -> Option<DateOrder> {
     match (date(text, DateOrder::DayFirst), date(text, DateOrder::MonthFirst)) {
         (Some(_), None) => Some(DateOrder::DayFirst),
@@ -48,7 +48,7 @@ pub fn date_order(text: &str) -> Option<DateOrder> {
     }
 }
 
-/// The day that a text names, from 1900 on. A time may follow it. A number of five digits is a day as Excel counts them.
+/// Parses a date from 1900 on, which may be followed by a time. A five-digit number is an Excel day number.
 pub fn date(text: &str, order: DateOrder) -> Option<Date> {
     Written::read(text, order).map(|written| written.clock.date())
 }
@@ -64,7 +64,7 @@ pub fn time(text: &str) -> Option<Time> {
     let (hour, minute, second) = match fields[..] {
         [hour] if !unit.is_empty() && !unit.starts_with('m') && fraction.is_empty() => (hour, 0, 0),
         [hour, minute] if fraction.is_empty() => (hour, minute, 0),
-        // A leap second counts as the one before it.
+        // A leap second is read as second 59.
         [hour, minute, second] => (hour, minute, if second == 60 { 59 } else { second }),
         _ => return None,
     };
@@ -78,7 +78,7 @@ pub fn time(text: &str) -> Option<Time> {
     Time::new(hour, minute, second, nanoseconds).ok()
 }
 
-/// A date with or without a time. Only one with an offset from UTC is an instant.
+/// Parses a date with or without a time. The result is an instant only if the text has a UTC offset.
 pub fn moment(text: &str, order: DateOrder) -> Option<Moment> {
     let written = Written::read(text, order)?;
     let Some(offset) = written.offset else { return Some(Moment::Local(written.clock)) };
@@ -87,11 +87,11 @@ pub fn moment(text: &str, order: DateOrder) -> Option<Moment> {
     INSTANTS_MS.contains(&ms).then_some(Moment::Instant(ms))
 }
 
-/// A birth date as `YYYY-MM-DD`. An empty text, or the empty mask of a form, gives an empty one. A year of two digits is the
-/// last such year that is not in the future.
+/// Returns a birth date as `YYYY-MM-DD`. An empty text, or the empty mask of a form, gives the empty string. A two-digit year
+/// means the latest such year that is not in the future.
 ///
 /// # Errors
-/// [`Fault::BadBirthDate`] for a text that is no complete date, for a day in the future, and for 01/01/1900, which programs
+/// [`Fault::BadBirthDate`] for a text that is not a complete date, for a day in the future, and for 01/01/1900, which programs
 /// write when they do not know the day.
 pub fn birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
     if !text.contains(char::is_alphanumeric) {
@@ -106,12 +106,12 @@ pub fn birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
     if day > today || day == civil::date(1900, 1, 1) { Err(Fault::BadBirthDate) } else { Ok(day.to_string()) }
 }
 
-/// In UTC: a reader does not know the unit's zone.
+/// Returns today's date in UTC, because a reader does not know the unit's zone.
 pub(crate) fn today() -> Date {
     TimeZone::UTC.to_datetime(Timestamp::now()).date()
 }
 
-/// `None` past the year 9999.
+/// Adds `length` to a moment. Returns `None` past the year 9999.
 pub(crate) fn later(moment: Moment, length: SignedDuration) -> Option<Moment> {
     match moment {
         Moment::Local(clock) => clock.checked_add(length).ok().map(Moment::Local),
@@ -122,7 +122,7 @@ pub(crate) fn later(moment: Moment, length: SignedDuration) -> Option<Moment> {
     }
 }
 
-/// All that a text says about a point in time.
+/// A parsed date, with its time and offset if the text has them.
 struct Written {
     clock: DateTime,
     offset: Option<SignedDuration>,
@@ -153,7 +153,7 @@ fn number<T: std::str::FromStr>(text: &str, digits_max: usize) -> Option<T> {
     text.parse().ok().filter(|_| is_plain)
 }
 
-/// Days since 30 December 1899, with the time as their fraction. Four digits would look like a year, and end in 1927.
+/// Parses days since 30 December 1899, with the time as the fraction. Needs five digits: four look like a year, and end in 1927.
 fn spreadsheet_number(text: &str) -> Option<DateTime> {
     let (days, fraction) = text.split_once(['.', ',']).unwrap_or((text, "0"));
     let days: i64 = number(days, 5).filter(|days| (10_000..73_051).contains(days))?;
@@ -162,7 +162,7 @@ fn spreadsheet_number(text: &str) -> Option<DateTime> {
     civil::date(1899, 12, 30).at(0, 0, 0, 0).checked_add(SignedDuration::from_secs(seconds)).ok()
 }
 
-/// Where the hour begins: behind a `T` between digits, or at the digits before the first `:` or `h`.
+/// Returns the offset at which the hour begins: after a `T` between digits, or at the digits before the first `:` or `h`.
 fn start_of_time(text: &str) -> Option<usize> {
     let bytes = text.as_bytes();
     let follows_digit = |at: usize| at > 0 && bytes[at - 1].is_ascii_digit();
@@ -219,7 +219,7 @@ fn month_named(word: &str) -> Option<i8> {
     (1..).zip(&MONTHS).find(|(_, names)| is_named(names)).map(|(month, _)| month)
 }
 
-/// Takes `Z`, `UTC`, `-03`, `-0300` or `-03:00` from the end of a time. `None` if the offset is malformed.
+/// Splits `Z`, `UTC`, `-03`, `-0300` or `-03:00` off the end of a time. Returns `None` if the offset is malformed.
 fn split_offset(text: &str) -> Option<(&str, Option<SignedDuration>)> {
     let without_utc = |text| ["Z", "z", "UTC", "GMT"].iter().find_map(|name| str::strip_suffix(text, name));
     let Some(sign_at) = text.find(['+', '-']) else {
@@ -238,7 +238,7 @@ fn split_offset(text: &str) -> Option<(&str, Option<SignedDuration>)> {
     (hours <= 23 && minutes <= 59 && !is_range).then(|| (without_utc(clock).unwrap_or(clock), Some(offset)))
 }
 
-/// `143000`, as calendars write it.
+/// Parses a time such as `143000`, as calendars write it.
 fn compact_time(text: &str) -> Option<Time> {
     let digits: i32 = number(text, 6).filter(|_| text.len() == 6)?;
     time(&format!("{}:{}:{}", digits / 10_000, digits / 100 % 100, digits % 100))

@@ -1,5 +1,5 @@
-//! Single values as people and programs write them, mended so that a node accepts them. Every reader uses these functions, so a
-//! telephone number or a date means the same in a table, a calendar and a FHIR resource.
+//! Parses single values as people and programs write them, and repairs them so that a node accepts them. Every reader uses these
+//! functions, so a telephone number or a date means the same in a table, a calendar and a FHIR resource.
 
 mod contact;
 mod dates;
@@ -23,25 +23,25 @@ pub(crate) use dates::{INSTANT_MS_MAX, later, today};
 use jiff::SignedDuration;
 use sha2::{Digest, Sha256};
 
-/// The longest name that a node takes.
+/// The longest name that a node accepts.
 pub const NAME_CHARS_MAX: usize = 300;
-/// The longest service of a booking that a node shows.
+/// The longest service text of a booking that a node shows.
 pub const SERVICE_CHARS_MAX: usize = 80;
-/// The longest id of a source.
+/// The longest id that a source may give an item.
 pub(crate) const ID_BYTES_MAX: usize = 64;
 /// How long a booking lasts if its source does not say.
 pub const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
 
-/// The text itself if it can be an id, else its hash.
+/// Returns the text itself if it is a valid id, else its hash.
 pub(crate) fn short_id(text: &str) -> String {
     if text.len() <= ID_BYTES_MAX && line(text, ID_BYTES_MAX) == text {
         return text.to_owned();
     }
-    // 40 digits, so that it is not taken for a UUID.
+    // The hash has 40 digits, so that it is not mistaken for a UUID.
     data_encoding::HEXLOWER.encode(&Sha256::digest(text)[..20])
 }
 
-/// "Sala 2" and "Consultório 1" are rooms. An address with a room in it is none.
+/// Whether the text names a room, as "Sala 2" and "Consultório 1" do. An address that includes a room does not.
 pub(crate) fn is_room_name(text: &str) -> bool {
     const ROOMS: [&str; 7] = ["sala", "consultorio", "box", "cabine", "cadeira", "gabinete", "room"];
     let key = key(text);
@@ -53,7 +53,7 @@ pub(crate) fn has_doctor_title(name: &str) -> bool {
     matches!(key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
 }
 
-/// A file's or a sheet's name with `*` for each number, so that it is the same in each night's export.
+/// Replaces each number in a file's or a sheet's name with `*`, so that the name is the same in each nightly export.
 pub fn name_pattern(name: &str) -> String {
     let pieces: Vec<&str> = name.split(|c: char| c.is_ascii_digit() || c == '*').collect();
     let last = pieces.len() - 1;

@@ -1,9 +1,9 @@
-//! The status of a booking. It is matched as a whole: "Falta confirmar" is no "Falta".
+//! Parses the status of a booking. The whole text must match: "Falta confirmar" is not "Falta".
 
 use super::key;
 use crate::item::{Moment, Status};
 
-/// As [`key`] writes them. A word that ends in `*` may end in "o" or "a".
+/// The phrases for each status, normalised by [`key`]. A trailing `*` matches "o" or "a".
 #[rustfmt::skip]
 const PHRASES: [(Status, &str); 6] = [
     (Status::NoShow, "falta, faltou, faltos*, faltante, falta justificada, falta nao justificada, falta injustificada, nao compareceu, \
@@ -20,10 +20,10 @@ const PHRASES: [(Status, &str); 6] = [
                       attended, closed, done"),
 ];
 const NOUNS: [&str; 5] = ["paciente", "cliente", "consulta", "atendimento", "agendamento"];
-/// These begin a remark on who did it, or how.
+/// Words that begin a remark on who changed the status, or how.
 const REMARKS: [&str; 7] = ["pelo", "pela", "por", "via", "by", "com", "sem"];
 
-/// The status of a booking, in Portuguese or English, or as FHIR writes it.
+/// Parses the status of a booking, in Portuguese or English, or as FHIR writes it.
 pub fn status(text: &str) -> Option<Status> {
     let key = key(text);
     let words: Vec<&str> = key.split(' ').skip_while(|word| NOUNS.contains(word)).collect();
@@ -39,7 +39,7 @@ pub fn status(text: &str) -> Option<Status> {
     }
 }
 
-/// Whether a status says what happened on a day that is still to come. One day is allowed for the unit's zone.
+/// Whether a status reports an outcome for a future day. One day of slack allows for the unit's zone.
 pub fn is_premature(status: Status, start: Moment) -> bool {
     let day = match start {
         Moment::Local(clock) => Some(clock.date()),
@@ -50,7 +50,7 @@ pub fn is_premature(status: Status, start: Moment) -> bool {
     matches!(status, Status::Arrived | Status::Closed | Status::NoShow) && day > super::today().tomorrow().ok()
 }
 
-/// The longest phrase that the words begin with, and the words behind it.
+/// Returns the status of the longest phrase that the words begin with, and the remaining words.
 fn leading<'a, 'b>(words: &'a [&'b str]) -> Option<(Status, &'a [&'b str])> {
     let fits = |pattern: &str, word: &str| match pattern.strip_suffix('*') {
         Some(stem) => matches!(word.strip_prefix(stem), Some("o" | "a")),

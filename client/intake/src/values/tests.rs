@@ -6,7 +6,7 @@ use jiff::civil;
 use proptest::prelude::*;
 
 #[test]
-fn a_line_loses_what_a_node_refuses_and_nothing_else() {
+fn line_removes_only_the_characters_that_a_node_rejects() {
     assert_eq!(line(" Ana\t \r\nSouza\u{202e} ", 300), "Ana Souza");
     assert_eq!(line("Bia 👩\u{200d}⚕  d'Ávila", 300), "Bia 👩⚕  d'Ávila");
     assert_eq!(line("João da Silva", 5), "João");
@@ -51,7 +51,7 @@ fn telephone_numbers_are_found_between_remarks() {
 }
 
 #[test]
-fn a_mistyped_address_does_not_become_that_of_somebody_else() {
+fn a_mistyped_email_address_does_not_become_another_persons() {
     assert_eq!(email("Ana <ana@example.com>; bia@example.com").as_deref(), Ok("ana@example.com"));
     for bad in ["ana paula@example.com", "ana@example", "não tem"] {
         assert_eq!(email(bad), Err(Fault::BadEmail), "{bad}");
@@ -93,7 +93,7 @@ fn only_a_time_with_an_offset_is_an_instant() {
 }
 
 #[test]
-fn nobody_is_born_in_the_future() {
+fn a_birth_date_is_never_in_the_future() {
     assert_eq!(birth_date("04/03/65", DayFirst).as_deref(), Ok("1965-03-04"));
     assert_eq!(birth_date("  /  /", DayFirst).as_deref(), Ok(""));
     for bad in ["04/03/2165", "1980", "01/01/1900"] {
@@ -102,7 +102,7 @@ fn nobody_is_born_in_the_future() {
 }
 
 #[test]
-fn a_negated_status_is_not_taken_for_its_word() {
+fn a_negated_status_is_not_read_as_that_status() {
     let found = ["Não compareceu", "Compareceu", "Não confirmado", "CONFIRMADA", "Não atendido"].map(status);
     assert_eq!(
         found,
@@ -114,7 +114,7 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
     #[test]
-    fn any_text_gives_values_that_a_node_takes(text in "([0-9]{1,5}|[-+:/.,() hTZx\t]|é|\u{200d}|mar|ramal){0,14}") {
+    fn any_text_gives_values_that_a_node_accepts(text in "([0-9]{1,5}|[-+:/.,() hTZx\t]|é|\u{200d}|mar|ramal){0,14}") {
         let _ = (moment(&text, DayFirst), time(&text), birth_date(&text, MonthFirst), email(&text), status(&text));
         prop_assert!(cpf(&text).map_or(true, |cpf| cpf.is_empty() || cpf.len() == 11));
         for phone in phones(&text).0 {

@@ -1,5 +1,5 @@
-//! The ZIP file and its list of checksums. It never seeks, and it uses ZIP64 from 4 GiB or 65,535 entries on. No single entry
-//! needs ZIP64, because an image has at most 2 GiB.
+//! Writes the ZIP file and its list of checksums. The writer never seeks, and uses ZIP64 from 4 GiB or 65,535 entries on. No
+//! single entry needs ZIP64, because an image has at most 2 GiB.
 
 use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
@@ -10,14 +10,14 @@ use std::sync::mpsc::SyncSender;
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-/// In the format of `sha256sum`.
+/// The entry that lists the checksums, in the format of `sha256sum`.
 pub(super) const CHECKSUMS: &str = "SHA256SUMS.txt";
 const PIECE_BYTES: usize = 256 << 10;
-/// Programs look for the directory of a ZIP in its last 64 KiB.
+/// Padding after an aborted ZIP. It must exceed the last 64 KiB, in which programs look for a ZIP's directory.
 const PADDING_BYTES: usize = 128 << 10;
 
 pub(super) struct Archive {
-    /// It comes before `zip`, so it is dropped first. A dropped `ZipWriter` writes a directory of what it has so far.
+    /// Declared before `zip`, so that it is dropped first. A dropped `ZipWriter` writes a directory of the entries so far.
     guard: Guard,
     zip: ZipWriter<StreamWriter<Pipe>>,
     options: SimpleFileOptions,
@@ -27,7 +27,7 @@ pub(super) struct Archive {
 #[derive(Default)]
 struct Flow {
     bytes: AtomicU64,
-    /// The pipe discards everything from then on.
+    /// Once this is set, the pipe discards all writes.
     is_abandoned: AtomicBool,
 }
 
@@ -64,7 +64,7 @@ impl Archive {
         Ok(())
     }
 
-    /// Begins an entry that is not compressed. The caller verifies that what it appends has this SHA-256.
+    /// Begins an uncompressed entry. The caller verifies that the appended bytes have this SHA-256.
     pub(super) fn begin_original(&mut self, path: &str, sha256: &[u8]) -> io::Result<()> {
         self.list(path, sha256);
         Ok(self.zip.start_file(path, self.options.compression_method(CompressionMethod::Stored))?)
@@ -78,7 +78,7 @@ impl Archive {
         self.checksums += &format!("{}  {path}\n", HEXLOWER.encode(sha256));
     }
 
-    /// Gives the size of the ZIP.
+    /// Completes the ZIP, and returns its size.
     pub(super) fn finish(mut self) -> io::Result<u64> {
         let checksums = std::mem::take(&mut self.checksums);
         self.add(CHECKSUMS, [checksums.as_bytes()])?;
@@ -89,7 +89,7 @@ impl Archive {
     }
 }
 
-/// A ZIP has no time zones, so this is the clock of the default zone.
+/// Returns the current time in the default zone, because a ZIP has no time zones.
 fn now() -> Option<DateTime> {
     let now = crate::time::find_zone(crate::time::ZONE_DEFAULT).ok()?.to_datetime(jiff::Timestamp::now());
     let [month, day, hour, minute] = [now.month(), now.day(), now.hour(), now.minute()].map(i8::unsigned_abs);
@@ -101,7 +101,7 @@ struct Pipe {
     sender: SyncSender<Vec<u8>>,
     flow: Arc<Flow>,
     waiting: Vec<u8>,
-    /// The channel has got the beginning of the ZIP, and not its end.
+    /// The channel has received the beginning of the ZIP, but not its end.
     is_midway: bool,
 }
 
@@ -133,7 +133,7 @@ impl Write for Pipe {
 }
 
 impl Drop for Pipe {
-    /// An output that breaks off after a document such as a DOCX, which is a ZIP itself, would open as that ZIP.
+    /// Pads an aborted output. If it broke off after a document that is a ZIP itself, such as a DOCX, it would open as that ZIP.
     fn drop(&mut self) {
         if self.is_midway {
             let _ = self.sender.send(vec![0; PADDING_BYTES]);

@@ -54,15 +54,15 @@ pub(super) struct Contents {
     consents: Section,
     files: Section,
     accesses: Section,
-    /// The versions of the record that is being read, and the document of the last one.
+    /// The versions of the record that is being read, and the last version's document.
     versions: Vec<Version>,
     document: Bytes,
     originals: Vec<Original>,
     summary: Summary,
-    /// What the network could not reach while any page was read.
+    /// The gaps that the cluster reported for any page of the response.
     gaps: Vec<v1::Gap>,
     pub(super) denial: Option<v1::AllergyDenial>,
-    /// The titles of those that apply, by record.
+    /// The titles of the allergies that apply, by record id.
     allergies: BTreeMap<Bytes, String>,
     /// The current version of each record that names a medicine.
     medicines: BTreeMap<Bytes, (v1::RecordHead, readable::Summary)>,
@@ -104,7 +104,7 @@ impl Contents {
         }
     }
 
-    /// Takes one page of the node's answer.
+    /// Adds one page of the node's response.
     pub(super) fn add(
         &mut self,
         names: Vec<v1::NamedEntry>,
@@ -274,7 +274,7 @@ impl Contents {
         self.lists.add("records", fhir::consent(&own.to_string(), &row), archive)?;
         let place = self.directory.place(unit);
         let mut summary = readable::Summary::of("Consent", &consent.document, consent.valid_from_ms, place.zone);
-        // The document is that of the first day, and knows nothing of a revocation.
+        // The document dates from the grant, so its state does not reflect a revocation.
         summary.states.clear();
         let html = pages::consent(consent, &place, &body(&summary, &format!("{own}-consentimento"), archive)?);
         self.summary.consents += 1;
@@ -342,7 +342,7 @@ fn id(wire: &[u8]) -> Result<Id, Error> {
     Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("client-id-malformed").local()))
 }
 
-/// Writes the files of a document under names that begin with `name`, and gives its text with links to them.
+/// Writes a document's files under names that begin with `name`, and returns its text with links to them.
 fn body(summary: &readable::Summary, name: &str, archive: &mut Archive) -> io::Result<Html> {
     let mut paths = Vec::new();
     for (file, number) in summary.files.iter().zip(1..) {
@@ -353,7 +353,7 @@ fn body(summary: &readable::Summary, name: &str, archive: &mut Archive) -> io::R
     Ok(pages::body(summary, &paths))
 }
 
-/// The service, unless the document names it already. The document may have codes for it, which a correction removes.
+/// Returns the service if it differs from the document's. A correction removes the document's codes for the service.
 fn corrected_service(booking: &v1::Appointment) -> Option<&[u8]> {
     let document: Value = serde_json::from_slice(&booking.document).unwrap_or_default();
     let service = &document["serviceType"][0];
@@ -366,7 +366,7 @@ fn corrected_service(booking: &v1::Appointment) -> Option<&[u8]> {
 struct Directory {
     names: BTreeMap<Id, (String, TimeZone)>,
     used: BTreeMap<Id, Use>,
-    /// Of the main registration's unit.
+    /// The time zone of the main registration's unit.
     home_zone: TimeZone,
 }
 
@@ -402,7 +402,7 @@ impl Directory {
         Place { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
     }
 
-    /// Each with the name of its list.
+    /// Returns the FHIR resources of the used entries, each with the name of its list.
     fn resources(&self) -> impl Iterator<Item = (&'static str, Value)> {
         self.used.iter().map(|(id, used)| {
             let (name, id) = (self.name(*id), id.to_string());
@@ -419,7 +419,7 @@ fn zone(name: &str) -> TimeZone {
     find_zone(name).or_else(|_| find_zone(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC)
 }
 
-/// The files of the folder `fhir`. By name: the lines that wait, and how many parts are written.
+/// The files of the folder `fhir`. Maps each name to its buffered lines and the number of parts written.
 #[derive(Default)]
 struct Lists(BTreeMap<&'static str, (String, u32)>);
 

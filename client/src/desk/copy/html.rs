@@ -1,4 +1,4 @@
-//! HTML in which only a constant can be markup, and pages that sort what arrives in any order.
+//! An HTML builder that accepts only constants as markup, and pages that sort items which arrive in any order.
 
 use super::archive::Archive;
 use std::io;
@@ -34,7 +34,7 @@ tr { break-inside: avoid }
 pub(super) struct Html(String);
 
 impl Html {
-    /// The beginning of a page. `about` says whose copy it is, because printed sheets get separated.
+    /// Begins a page. `about` names the patient, because printed sheets get separated.
     pub(super) fn page(title: &str, about: &str) -> Self {
         let mut html = Self::default();
         html.markup(HEAD).element("title", title).markup("<header>").element("h1", title);
@@ -47,7 +47,7 @@ impl Html {
         self
     }
 
-    /// Also safe in an attribute between double quotes.
+    /// Appends escaped text, which is also safe in a double-quoted attribute.
     pub(super) fn text(&mut self, text: &str) -> &mut Self {
         self.0 += &text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;");
         self
@@ -57,7 +57,7 @@ impl Html {
         self.markup("<").markup(name).markup(">").text(text).markup("</").markup(name).markup(">")
     }
 
-    /// A paragraph, unless the value is empty. `lead` ends with a space, or is empty.
+    /// Appends a paragraph, unless the value is empty. `lead` ends with a space, or is empty.
     pub(super) fn fact(&mut self, lead: &str, value: &str) -> &mut Self {
         match (lead, value) {
             (_, "") => self,
@@ -89,20 +89,20 @@ impl Html {
     }
 }
 
-/// What a subject of the copy is called, and how much of it waits in memory.
+/// One topic of the copy: its names, and the limit on its buffered bytes.
 pub(super) struct Subject {
-    /// Of its file, without the ending.
+    /// The file name, without the extension.
     pub(super) name: &'static str,
     pub(super) title: &'static str,
     /// One sentence for the patient.
     pub(super) explanation: &'static str,
-    /// Empty unless its items are rows of a table.
+    /// The column titles. Empty unless the items are rows of a table.
     pub(super) columns: &'static [&'static str],
     pub(super) bytes_max: usize,
 }
 
-/// The pages of one subject. Items wait until the end, to be sorted. When they exceed the limit they become a page of their
-/// own, because the alternative is a temporary file with a chart in clear.
+/// The pages of one subject. Items are buffered until the end, to be sorted. When they exceed the limit, they become a page of
+/// their own, because the alternative is a temporary file with an unencrypted chart.
 pub(super) struct Section {
     pub(super) subject: &'static Subject,
     pub(super) paths: Vec<String>,
@@ -125,7 +125,7 @@ impl Section {
         Ok(())
     }
 
-    /// Writes what waits as the next page.
+    /// Writes the buffered items as the next page.
     pub(super) fn write(&mut self, about: &str, archive: &mut Archive) -> io::Result<()> {
         let Subject { name, title, explanation, columns, .. } = self.subject;
         let (path, title) = match self.paths.len() + 1 {

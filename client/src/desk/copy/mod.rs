@@ -31,40 +31,40 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::task::spawn_blocking;
 
-/// Pieces of about a MiB that wait for `out`.
+/// The number of pieces, of about 1 MiB each, that may be queued for `out`.
 const PIECES_WAITING_MAX: usize = 2;
 
-/// How far an export is.
+/// The progress of an export.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Progress {
     /// Registrations, accesses, bookings, consents, versions of records and descriptions of files that were read.
     pub items: u64,
     /// Images and documents that are written and verified.
     pub files: u64,
-    /// 0 until all items are read.
+    /// The total number of images and documents, or 0 until all items are read.
     pub files_total: u64,
     /// The size of the ZIP so far.
     pub bytes: u64,
 }
 
-/// What a whole copy holds.
+/// The counts of a finished copy.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Summary {
-    /// More than one after a merge.
+    /// The patient's registrations. There are several after a merge.
     pub registrations: u64,
-    /// In any state.
+    /// Bookings, in any state.
     pub bookings: u64,
     /// A record counts once, however many versions it has.
     pub records: u64,
-    /// Revoked ones too.
+    /// Consents, including revoked ones.
     pub consents: u64,
-    /// Also those whose consent was revoked.
+    /// Images, including those whose consent was revoked.
     pub images: u64,
-    /// Without the attachments of records.
+    /// Documents, not counting the attachments of records.
     pub documents: u64,
-    /// Entries of the trail.
+    /// Entries of the audit trail.
     pub accesses: u64,
-    /// Reasons why it may be incomplete. Its first page names them.
+    /// Reasons why the copy may be incomplete. Its first page lists them.
     pub gaps: u64,
     /// The size of the ZIP.
     pub bytes: u64,
@@ -73,7 +73,7 @@ pub struct Summary {
 /// Why an export failed. The caller discards what was written.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
-    /// A node's answer, or none.
+    /// A call to a node failed.
     #[error(transparent)]
     Call(#[from] Error),
     /// `out` failed.
@@ -89,12 +89,12 @@ pub enum ExportError {
     },
 }
 
-/// Writes the copy of request `number` to `out`, and then tells the network that it was exported. `cluster` acts for the
-/// clinician whom the request names.
+/// Writes the copy for request `number` to `out`, and then records the export in the cluster. `cluster` acts for the clinician
+/// whom the request names.
 ///
-/// `out` may block. It gets nothing before the node has accepted the first call, and it is dropped after the last one.
-/// If the export fails or this future is dropped, `out` never gets the end of a ZIP, so no program opens it as a whole one.
-/// Only the last call can fail after the ZIP is whole.
+/// `out` may block. It gets no bytes before the node has accepted the first call, and is dropped after the last call.
+/// If the export fails or this future is dropped, `out` never gets the end of the ZIP, so no program opens it as complete.
+/// Only the last call can fail after the ZIP is complete.
 pub fn export(
     cluster: Cluster,
     number: u32,
@@ -111,7 +111,7 @@ pub fn export(
             out.flush().map(|()| out)
         });
         let (read, written) = (reading.await, writing.await);
-        // The reader only sees that the channel closed. The writer knows why.
+        // The writer's error comes first, because the reader only sees that the channel closed.
         let _out = written.map_err(io::Error::other)??;
         let summary = read.map_err(io::Error::other)??;
         cluster.note_copy_exported(v1::NoteCopyExportedRequest { header: None, number }).await?;
@@ -192,7 +192,7 @@ impl Export<'_> {
             self.report();
             Ok(())
         });
-        // The download compares the bytes with the SHA-256 of its header. The list of checksums has that of the item.
+        // The download checks the bytes against its own header. That digest must equal the item's in the checksum list.
         match read.await {
             Ok(header) if header.image.as_ref().is_some_and(|image| image.sha256 == original.sha256[..]) => Ok(()),
             Ok(_) | Err(ReadError::OtherDigest) => Err(ExportError::File {

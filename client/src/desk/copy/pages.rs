@@ -1,4 +1,4 @@
-//! What the patient reads: the subjects of the copy, and each item in Portuguese. Pure.
+//! Renders the pages that the patient reads: the subjects of the copy, and each item in Portuguese. The functions are pure.
 
 use super::Summary;
 use super::archive::CHECKSUMS;
@@ -10,9 +10,9 @@ use jiff::tz::TimeZone;
 use plantao_proto::public::v1::{self, MediaType};
 use plantao_text::{Lang, say};
 
-/// About 25,000 accesses.
+/// The size limit of a page, enough for about 25,000 accesses.
 const PAGE_BYTES_MAX: usize = 4 << 20;
-/// 5,000 records of two printed pages each. With the other subjects, an export stays below 100 MiB.
+/// Enough for 5,000 records of two printed pages each. With the other subjects, an export stays below 100 MiB.
 const CHART_BYTES_MAX: usize = 32 << 20;
 
 pub(super) const REGISTRATIONS: Subject = Subject {
@@ -68,7 +68,7 @@ pub(super) struct Place<'a> {
 }
 
 impl Place<'_> {
-    /// An import gives the first possible time to items without a date, and midnight to those that have only a day.
+    /// Formats an item's time. An import gives undated items the earliest possible time, and items with only a day midnight.
     fn when(&self, ms: i64) -> String {
         match civil(ms, self.zone) {
             _ if ms == TIME_MS_MIN => "sem data".to_owned(),
@@ -186,7 +186,7 @@ pub(super) fn booking(booking: &v1::Appointment, place: &Place<'_>, practitioner
     html
 }
 
-/// `paths` are those of the summary's files.
+/// `paths` are the ZIP paths of the summary's files.
 pub(super) fn body(summary: &readable::Summary, paths: &[String]) -> Html {
     let mut html = Html::default();
     if !summary.title.is_empty() {
@@ -214,7 +214,7 @@ pub(super) struct Version {
 impl Version {
     fn add_to(&self, html: &mut Html, zone: &TimeZone) {
         let v1::RecordHead { version, made_ms, written_ms, withdrawn, .. } = self.head;
-        // A version from a unit that was cut off reached the network later than it was written.
+        // A version from a cut-off unit reached the cluster later than it was written.
         let (at, by) = (moment(if made_ms == 0 { written_ms } else { made_ms }, zone), author(&self.author_name));
         let note = match (withdrawn, version) {
             (true, _) => format!("Retirado do prontuário em {at} por {by}"),
@@ -270,7 +270,7 @@ pub(super) fn file(file: &v1::Image, path: &str, place: &Place<'_>) -> Html {
         .link(path, path)
         .text(&format!(" · {}", plantao_text::size(Lang::PtBr, file.bytes)))
         .markup("</p>");
-    // Every browser shows these.
+    // Every browser can display these formats.
     if matches!(file.media_type(), MediaType::Jpeg | MediaType::Png | MediaType::Webp | MediaType::Bmp) {
         html.markup("<img loading=\"lazy\" src=\"").text(path).markup("\" alt=\"").text(&title).markup("\">");
     }

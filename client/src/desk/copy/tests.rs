@@ -1,4 +1,4 @@
-//! The ZIP of invented items. `tests/it/privacy/copy.rs` exports from real nodes.
+//! Tests of the ZIP with invented items. `tests/it/privacy/copy.rs` exports from real nodes.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
@@ -112,7 +112,7 @@ fn the_pages_are_in_order_of_time_escape_all_text_and_link_only_what_exists() {
 }
 
 #[test]
-fn a_chart_that_exceeds_the_memory_continues_in_parts_and_loses_nothing() {
+fn a_chart_above_the_memory_limit_is_split_into_parts_without_loss() {
     let records = (100..900).map(|id| record(id, 1, AT_MS, &format!("«{id}» {}", "x".repeat(48_000))));
     let entries = copy_of(std::iter::once(patient()).chain(records).collect()).unwrap();
     let count = |name: &str, mark: &str| -> usize {
@@ -131,10 +131,10 @@ fn another_patient_or_a_missing_version_stops_the_export() {
 }
 
 #[test]
-fn an_abandoned_archive_never_ends_like_a_zip() {
+fn an_abandoned_archive_cannot_be_opened_as_a_zip() {
     let (small, ()) = written(|mut archive| archive.add("a", [&b"a"[..]]).unwrap());
     assert!(small.is_empty());
-    // Its last entry is a ZIP itself.
+    // The archive's last entry is itself a ZIP.
     let inner = [vec![1; 1 << 20], written(|archive| archive.finish().unwrap()).0].concat();
     let (bytes, ()) = written(|mut archive| {
         archive.begin_original("a.docx", &[0; 32]).unwrap();

@@ -1,7 +1,6 @@
-//! The one rule for identity, for rows, folders, calendars, images and updates. The functions are pure.
+//! The patient identity rules, shared by rows, folders, calendars, images and updates. The functions are pure.
 //!
-//! Evidence that disagrees holds an item: a patient who waits for a decision costs a minute, and a record in a stranger's chart
-//! can cost a life.
+//! Conflicting evidence holds an item: a decision costs a minute, and a record in a stranger's chart can cost a life.
 //!
 //! | the question | its function |
 //! |---|---|
@@ -15,10 +14,10 @@ use super::names::{self, Likeness};
 use plantao_proto::public::v1;
 use std::borrow::Cow;
 
-/// The last digits of a telephone number, which a new area code or a ninth digit leave as they are.
+/// Only this many final digits of a number are compared, because a new area code or a ninth digit leaves them unchanged.
 const PHONE_DIGITS: usize = 8;
 
-/// The first telephone numbers of a person. 0 is none.
+/// A person's first telephone numbers. 0 marks an empty slot.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct Phones([u32; 3]);
 
@@ -45,13 +44,13 @@ impl Phones {
         self.all().count()
     }
 
-    /// `None` if one side has none.
+    /// Whether the two sets share a number, or `None` if one of them is empty.
     fn meet(self, other: Self) -> Option<bool> {
         (self.count() > 0 && other.count() > 0).then(|| self.all().any(|number| other.0.contains(&number)))
     }
 }
 
-/// What is known of a person besides the names. 0 means unknown.
+/// A person's numeric identifiers. 0 means unknown.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct Numbers {
     pub(super) cpf: u64,
@@ -60,7 +59,7 @@ pub(super) struct Numbers {
     pub(super) phones: Phones,
 }
 
-/// A person, as a row, a reference or the network describes them.
+/// A person, as a row, a reference or the cluster describes them.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Persona<'a> {
     /// The civil name in its normal form, and after a line break the social name.
@@ -68,7 +67,7 @@ pub(super) struct Persona<'a> {
     pub(super) numbers: Numbers,
 }
 
-/// What agrees between two descriptions. `None`: one of them does not say.
+/// The fields in which two descriptions agree. `None` means that one of them lacks the field.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Evidence {
     pub(super) name: Option<Likeness>,
@@ -125,12 +124,12 @@ impl Persona<'_> {
         self.names.split('\n').next().unwrap_or_default()
     }
 
-    /// Whether this name has two words or more, and all of them are the other's.
+    /// Whether this name has at least two words, and all of them occur in the other's name.
     pub(super) fn may_name(&self, other: &Persona<'_>) -> bool {
         self.name().contains(' ') && self.against(other).name >= Some(Likeness::Shorter)
     }
 
-    /// For a person who decides. The name has lost its accents.
+    /// Converts the persona for display to the user who decides. The name has lost its accents.
     pub(super) fn shown(&self) -> Person {
         let Numbers { cpf, birth, .. } = self.numbers;
         let birth_date =
@@ -161,7 +160,7 @@ impl Persona<'_> {
         (ours == theirs || ours == 0 || theirs == 0) && self.shares_first_name(other)
     }
 
-    /// Whether the header of a file may be about this person. No number vouches for it, so a lone first name is too little.
+    /// Whether a file's header may be about this person. No patient number backs the header, so a lone first name is not enough.
     pub(super) fn fits_header(&self, header: &Persona<'_>) -> bool {
         let evidence = header.against(self);
         let is_enough = evidence.name.is_none() || header.name().contains(' ') || evidence.is_confirmed();
@@ -169,11 +168,11 @@ impl Persona<'_> {
     }
 }
 
-/// What a reference says about the patient to whom its number or its CPF leads.
+/// Whether a reference supports or contradicts the patient to whom its number or its CPF leads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Weight {
     For,
-    /// For them, unless another patient [`is_rival`].
+    /// The reference supports the patient, unless another patient [`is_rival`].
     ForIfAlone,
     Against,
 }
@@ -183,7 +182,7 @@ pub(super) fn weigh(reference: &Persona<'_>, holder: &Persona<'_>) -> Weight {
     let says_more = (says.birth != 0 && evidence.birth.is_none()) || (says.cpf != 0 && evidence.cpf.is_none());
     match evidence.name {
         _ if evidence.contradicts() => Weight::Against,
-        // A son is often his father's name and one word more.
+        // A son often has his father's name plus one word.
         Some(Likeness::Longer) if !evidence.is_confirmed() => Weight::Against,
         Some(Likeness::Equal) if !says_more && evidence.phone != Some(false) => Weight::For,
         None => Weight::For,
@@ -205,21 +204,21 @@ pub(super) fn is_rival(reference: &Persona<'_>, holder: &Persona<'_>, other: &Pe
         || (rival.phone == Some(true) && held.phone == Some(false))
 }
 
-/// Whom a name means among some patients, who are given by their index.
+/// The result of matching a name against some patients, who are given by their indices.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Choice {
     One(usize),
-    /// The name fits, and something else differs; or it fits several.
+    /// The name fits but another field differs, or the name fits several patients.
     Doubt(Vec<usize>),
     /// Only a part of the name fits, and nothing else.
     Faint(Vec<usize>),
     Nobody,
 }
 
-/// `seen` are the telephones that the files give with this name.
+/// Matches a reference against `patients`. `seen` are the telephone numbers that the files give with this name.
 pub(super) fn choose(reference: &Persona<'_>, seen: Phones, patients: &[Persona<'_>]) -> Choice {
     let weighed = || patients.iter().map(|patient| reference.against(patient)).enumerate();
-    // Two valid CPFs are two people, and so are two telephones where only a part of the name agrees.
+    // Different valid CPFs mean two people. So do different telephones, if only a part of the name agrees.
     let may_be = |it: &Evidence| match it.cpf {
         Some(false) => it.has_whole_name() && it.birth == Some(true),
         _ => it.has_whole_name() || it.is_confirmed() || (!it.contradicts() && it.phone != Some(false)),
@@ -238,7 +237,7 @@ pub(super) fn choose(reference: &Persona<'_>, seen: Phones, patients: &[Persona<
     if best.iter().all(|(_, it)| it.phone.is_some()) && best.iter().any(|(_, it)| it.phone == Some(true)) {
         best.retain(|(_, it)| it.phone == Some(true));
     }
-    // The CPF may be mistyped, so it cannot choose a patient without one over a twin who has another.
+    // The CPF may be mistyped, so it must not select a patient without a CPF over a twin with a different one.
     if let [(_, chosen)] = best[..] {
         let is_twin = |it: &Evidence| it.cpf == Some(false) && it.has_whole_name() && it.birth == chosen.birth;
         best.extend(weighed().filter(|(_, it)| chosen.cpf.is_none() && is_twin(it)));
@@ -260,17 +259,17 @@ pub(super) fn choose(reference: &Persona<'_>, seen: Phones, patients: &[Persona<
     }
 }
 
-/// How much of two persons agrees.
+/// Whether two descriptions are of the same person.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Agreement {
     Same,
-    /// A person has to decide.
+    /// The user has to decide.
     Perhaps,
-    /// Nothing speaks for one person.
+    /// Nothing suggests that they are the same person.
     Other,
 }
 
-/// Of two patients with the same id. They are one if nothing disagrees, and the birth date or the CPF confirms the name.
+/// Compares two patients with the same id. They match if nothing disagrees, and the birth date or the CPF confirms the name.
 pub(super) fn under_one_id(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreement {
     let (evidence, has_first_name) = (ours.against(theirs), ours.shares_first_name(theirs));
     let [birth, cpf] = [evidence.birth, evidence.cpf].map(|it| it == Some(true));
@@ -294,8 +293,8 @@ pub(super) fn under_one_id(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreemen
     }
 }
 
-/// As [`under_one_id`]. No second program counts in UUIDs, so the id itself speaks for one person, and the same whole name is
-/// enough if nothing else disagrees.
+/// Like [`under_one_id`], but for a UUID. Two programs never share a UUID, so the id itself is evidence, and the same full name
+/// is enough if nothing else disagrees.
 pub(super) fn under_one_uuid(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreement {
     let evidence = ours.against(theirs);
     let is_namesake = evidence.name == Some(Likeness::Equal) && ours.name().contains(' ');
@@ -303,7 +302,7 @@ pub(super) fn under_one_uuid(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreem
     if is_uncontested || under_one_id(ours, theirs) == Agreement::Same { Agreement::Same } else { Agreement::Perhaps }
 }
 
-/// Of two patients with the same CPF and different ids. Twins share a birth date, and a son may have his father's name.
+/// Compares two patients with the same CPF and different ids. Twins share a birth date, and a son may have his father's name.
 pub(super) fn under_one_cpf(ours: &Persona<'_>, theirs: &Persona<'_>) -> Agreement {
     let evidence = ours.against(theirs);
     match evidence.birth {
@@ -330,10 +329,10 @@ pub(super) fn is_correction(ours: &Persona<'_>, theirs: &Persona<'_>) -> bool {
         && (evidence.birth.is_none() || is_mistyped)
 }
 
-/// What has led from a description to a stored patient.
+/// The key that led from a description to a stored patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SharedKey {
-    /// A family may share it.
+    /// The CPF, which a family may share.
     Cpf,
     /// The source's own number.
     Number,
@@ -349,7 +348,7 @@ pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: Shared
     }
 }
 
-/// Whether `sent` is no correction of `stored`, but somebody else: the name differs, and so does the birth date or the CPF.
+/// Whether `sent` is another person, not a correction of `stored`: the name differs, and so does the birth date or the CPF.
 pub fn is_other_person(sent: &v1::Demographics, stored: &v1::Patient) -> bool {
     let (ours, theirs) = (Persona::of(sent), Persona::of_stored(stored));
     let evidence = ours.against(&theirs);
@@ -362,7 +361,7 @@ pub(super) fn contradict(one: &str, other: &str) -> bool {
     !one.is_empty() && !other.is_empty() && one != other
 }
 
-/// What differs, as FHIR calls it. A document that the network does not have says nothing.
+/// Returns the FHIR names of the fields that differ. If the cluster has no document, documents are not compared.
 pub(super) fn differences(ours: &v1::Demographics, theirs: &v1::Demographics) -> Vec<&'static str> {
     let digits = |phone: &String| phone.chars().filter(char::is_ascii_digit).collect::<String>();
     let phones = |who: &v1::Demographics| who.phones.iter().map(digits).collect::<Vec<_>>();

@@ -60,7 +60,7 @@ fn a_mistyped_birth_date_is_a_correction_and_a_namesake_is_not() {
 }
 
 #[test]
-fn a_number_counts_only_if_nothing_speaks_against_it() {
+fn a_patient_number_matches_only_if_nothing_contradicts_it() {
     let holder = who("Maria Aparecida Souza; 1950-01-01;; 98888-0101");
     let fits = |reference: &str, other: &str| match weigh(&who(reference), &holder) {
         Weight::ForIfAlone => !is_rival(&who(reference), &holder, &who(other)),
@@ -75,7 +75,7 @@ fn a_number_counts_only_if_nothing_speaks_against_it() {
 }
 
 #[test]
-fn if_only_the_name_agrees_any_difference_holds() {
+fn a_match_by_name_alone_is_held_on_any_difference() {
     let patients = ["José da Silva;;; 98888-0101", "Ana Clara Reis; 2015-03-03", "Ana Luísa Reis; 2015-03-03"].map(who);
     let chosen = |reference: &str| choose(&who(reference), Phones::default(), &patients);
     assert_eq!(["JOSE SILVA", "José da Silva;;; (11) 9 8888-0101"].map(chosen), [Choice::One(0), Choice::One(0)]);
@@ -100,7 +100,7 @@ fn if_only_the_name_agrees_any_difference_holds() {
 }
 
 #[test]
-fn an_exam_of_another_maria_is_not_hers() {
+fn a_dicom_header_with_a_lone_first_name_or_other_details_does_not_match() {
     let fits = |header| who("Maria José da Silva; 1980-02-29").fits_header(&who(header));
     assert!(fits("MARIA SILVA") && fits("SILVA MARIA") && fits("Maria; 1980-02-29"));
     assert!(!fits("MARIA") && !fits("MARIA SOUZA") && !fits("MARIA SILVA; 1955-01-01"));

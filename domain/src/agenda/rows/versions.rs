@@ -1,11 +1,11 @@
-//! Versions of bookings, and the restores that brought some of them back. They are written from format level 3 on:
-//! below it old and new programs write the same rows.
+//! Versions of bookings, and the restores that brought some of them back. These rows are written only from format level 3 on,
+//! because below that level old and new releases must write identical rows.
 //!
 //! ```text
 //! 43 appointment[16] | version u32    AppointmentVersionRow
 //! 44 restore[16]                      RestoreRow
 //! ```
-//! The first document is in the booking alone.
+//! The original document is stored only in the booking's row.
 
 use super::{AppointmentRow, Correction};
 use crate::agenda::Slot;
@@ -18,44 +18,41 @@ use crate::time::ClusterTime;
 use crate::view::{Changes, View, ViewFault};
 use minicbor::{Decode, Encode};
 
-/// One version of a booking; never written again.
+/// One version of a booking. The row is immutable.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AppointmentVersionRow {
-    /// When it was written.
+    /// When the version was written.
     #[n(0)]
     pub at: ClusterTime,
-    /// By whom.
     #[n(1)]
     pub by: ActorId,
-    /// Where and when the booking takes place.
     #[n(2)]
     pub slot: Slot,
-    /// Where it is in its life.
     #[n(3)]
     pub state: AppointmentState,
-    /// The reason, if it is an *encaixe*; sealed under the unit's key.
+    /// The overbooking reason, if the booking is an *encaixe*. Encrypted under the unit's key.
     #[n(4)]
     pub encaixe: Option<Sealed>,
-    /// Reason of the last change of state up to this version, sealed under the patient's key.
+    /// The reason for the last state change up to this version, encrypted under the patient's key.
     #[n(5)]
     pub reason: Option<Sealed>,
-    /// The version that wrote `reason`: its frame is bound to that version. 0 if there is no reason, or if it was written
-    /// below format level 3 and may be of any version up to this one.
+    /// The version that wrote `reason`, to which its ciphertext is bound. 0 if there is no reason, or if the reason was written
+    /// below format level 3 and may belong to any version up to this one.
     #[n(6)]
     pub reason_version: u32,
     /// The restore that wrote this version.
     #[n(7)]
     pub restore: Option<RestoreId>,
-    /// The version that it brought back.
+    /// The earlier version that the restore brought back.
     #[n(8)]
     pub from_version: Option<u32>,
     /// The service, if it was corrected up to this version.
     #[n(9)]
     pub service: Option<Correction>,
-    /// When the patient promised to come.
+    /// When the patient confirmed the booking.
     #[n(10)]
     pub confirmed_at: Option<ClusterTime>,
-    /// When a unit that was cut off took the change; `at` is the time of its delivery.
+    /// When a cut-off unit accepted the change. `at` is then the time at which the change reached the cluster.
     #[n(11)]
     pub made_at: Option<ClusterTime>,
     /// The document, if it was corrected up to this version.
@@ -64,10 +61,10 @@ pub struct AppointmentVersionRow {
 }
 
 impl AppointmentVersionRow {
-    /// The current version of a booking that has no row of it, because an earlier format wrote it.
+    /// Derives the current version from a booking's row, for example when an earlier format stored no version row.
     pub fn of(row: &AppointmentRow) -> Self {
         use AppointmentState::{Cancelled, Closed, NoShow};
-        // A booking that is over is not moved any more, so its last change gave the reason.
+        // A finished booking is not moved any more, so its last change is the one that gave the reason.
         let is_last = row.state_reason.is_some() && matches!(row.state, Closed | Cancelled | NoShow);
         Self {
             at: row.changed_at,
@@ -87,33 +84,30 @@ impl AppointmentVersionRow {
     }
 }
 
-/// Why and to which time bookings were restored: one row for all of them.
+/// The reason and target time of a restore. All bookings of the restore share this row.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RestoreRow {
-    /// When it began.
+    /// When the restore began.
     #[n(0)]
     pub at: ClusterTime,
-    /// Who restored.
     #[n(1)]
     pub by: ActorId,
-    /// The time that was restored.
+    /// The point in time that the bookings were restored to.
     #[n(2)]
     pub to: ClusterTime,
-    /// The unit whose key seals the reason.
+    /// The unit whose key encrypts the reason.
     #[n(3)]
     pub unit: UnitId,
-    /// Why.
     #[n(4)]
     pub reason: Sealed,
 }
 
-/// Key of one version of a booking.
 pub fn appointment_version_key(id: AppointmentId, version: u32) -> Vec<u8> {
     key(prefix::APPOINTMENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
 }
 
-/// One version of a booking, from 1. `None` for one that was replaced below format level 3; the current version is
-/// always there.
+/// Returns one version of a booking, counted from 1. `None` for a version that was replaced below format level 3. The current
+/// version is always available.
 pub fn appointment_version(
     view: &dyn View,
     id: AppointmentId,
@@ -126,17 +120,15 @@ pub fn appointment_version(
     Ok(current.as_ref().map(AppointmentVersionRow::of))
 }
 
-/// Key of a restore.
 pub fn restore_key(id: RestoreId) -> Vec<u8> {
     key(prefix::RESTORE, &[id.as_bytes()])
 }
 
-/// A restore of bookings.
 pub fn restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, ViewFault> {
     read(view, &restore_key(id))
 }
 
-/// Adds the version that a booking comes to, if the network keeps versions.
+/// Adds the row of a booking's new version, if the cluster's format level stores versions.
 pub(super) fn add(
     case: &Case<'_>,
     changes: &mut Changes,
@@ -162,8 +154,8 @@ pub(super) fn add(
     Ok(())
 }
 
-/// The version that a booking is about to leave. Adds its row if there is none yet: otherwise the first mistake after the
-/// level rose could not be undone.
+/// Returns the booking's current version, and stores its row if that is missing. Otherwise the first mistake after the format
+/// level was raised could not be undone.
 pub(in crate::agenda) fn keep(
     view: &dyn View,
     changes: &mut Changes,

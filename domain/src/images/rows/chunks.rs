@@ -1,4 +1,4 @@
-//! Rows of chunks that parts name, of tombstones, and of what each node should hold.
+//! Rows of chunk references, of tombstones, and of the parts that each node should hold.
 //!
 //! ```text
 //! 8d chunk[32] | upload[16] | part u32                           ChunkRow
@@ -19,35 +19,33 @@ use std::sync::Arc;
 /// A chunk that may be deleted.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TombstoneRow {
-    /// The deletion that made it.
+    /// The deletion epoch in which the tombstone was created.
     #[n(0)]
     pub epoch: u64,
-    /// When; a node unlinks only days after.
+    /// When the tombstone was created. A node unlinks the chunk only days later.
     #[n(1)]
     pub at: ClusterTime,
-    /// Whose chunk it was, where that is known.
+    /// The patient whose chunk it was, if known.
     #[n(2)]
     pub patient: Option<PatientId>,
-    /// Stores that have not said yet that they are without it.
+    /// The stores that have not yet reported the chunk as deleted.
     #[n(3)]
     pub waiting: Vec<StoreOf>,
 }
 
-/// One directory of one node.
+/// One chunk directory of one node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct StoreOf {
-    /// The node.
     #[n(0)]
     pub node: NodeId,
-    /// Its directory.
     #[n(1)]
     pub incarnation: StoreIncarnation,
 }
 
-/// What a part that names a chunk says of it.
+/// The value of a reference from a part to a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ChunkRow {
-    /// Bytes of its file.
+    /// The size of the encrypted chunk file.
     #[n(0)]
     pub stored_bytes: u32,
 }
@@ -55,30 +53,30 @@ pub struct ChunkRow {
 /// A part that a node should hold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ExpectedRow {
-    /// Chunks of the part.
+    /// The number of chunks in the part.
     #[n(0)]
     pub chunks: u32,
-    /// Bytes of their files.
+    /// The total size of the part's encrypted chunks.
     #[n(1)]
     pub bytes: u64,
-    /// The directory whose receipt there is; it counts while it is the registered one.
+    /// The directory that issued a receipt for the part. The receipt counts only while that is the node's registered directory.
     #[n(2)]
     pub received: Option<StoreIncarnation>,
 }
 
 impl ExpectedRow {
-    /// As an amount of one part.
+    /// Returns this part's contribution to a store's totals.
     pub fn amount(&self) -> Amount {
         Amount { parts: 1, chunks: u64::from(self.chunks), bytes: self.bytes }
     }
 }
 
-/// Key of the row by which a chunk leads to a part that names it.
+/// Key of the index row from a chunk to a part that references it.
 pub fn chunk_key(chunk: ChunkId, of: PartOf) -> Vec<u8> {
     key(prefix::CHUNK, &[chunk.as_bytes(), of.upload.as_bytes(), &of.part.to_be_bytes()])
 }
 
-/// Parts that name a chunk, of uploads of any state, in order, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Lists the parts that reference a chunk, whatever their upload's state, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn parts_of_chunk(
     view: &dyn View,
     chunk: ChunkId,
@@ -93,12 +91,11 @@ pub fn parts_of_chunk(
     found.iter().map(|(key, value)| Ok((PartOf::at_end(key)?, decode(key, value)?))).collect()
 }
 
-/// Key of a chunk's tombstone.
 pub fn tombstone_key(chunk: ChunkId) -> Vec<u8> {
     key(prefix::TOMBSTONE, &[chunk.as_bytes()])
 }
 
-/// The tombstone of a chunk, while one waits for nodes.
+/// Returns a chunk's tombstone, which exists only while it waits for nodes.
 pub fn tombstone(view: &dyn View, chunk: ChunkId) -> Result<Option<TombstoneRow>, ViewFault> {
     read(view, &tombstone_key(chunk))
 }
@@ -123,14 +120,14 @@ pub fn tombstones(
         .collect()
 }
 
-/// Key of a part in what a node should hold.
+/// Key of the row that says that a node should hold a part.
 pub fn expected_key(node: NodeId, committed_at: ClusterTime, of: PartOf) -> Vec<u8> {
     let parts: [&[u8]; 4] =
         [&node.0.to_be_bytes(), &committed_at.to_key(), of.upload.as_bytes(), &of.part.to_be_bytes()];
     key(prefix::EXPECTED, &parts)
 }
 
-/// What is known of a part that a node should hold; `None` if the node need not hold it.
+/// Returns the row of a part that a node should hold, or `None` if the node need not hold the part.
 pub fn expected_row(
     view: &dyn View,
     node: NodeId,
@@ -140,18 +137,16 @@ pub fn expected_row(
     read(view, &expected_key(node, committed_at, of))
 }
 
-/// A place in what a node should hold: the last part of a page.
+/// A pagination cursor for the parts that a node should hold: the last part of the previous page.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ExpectedCursor {
     /// When the image was committed.
     pub committed_at: ClusterTime,
-    /// Its part.
     pub of: PartOf,
 }
 
-/// Parts of committed images that are placed on a node, by the time of the commit, oldest or newest first, beyond
-/// `after` in that order, at most `limit` (and [`PAGE_ROWS_MAX`]). A row whose `received` is not the node's registered
-/// directory is missing there.
+/// Lists the committed parts placed on a node, by commit time in `order`, beyond `after`, at most `limit` (and
+/// [`PAGE_ROWS_MAX`]). The node lacks a part whose `received` is not the node's registered directory.
 pub fn expected(
     view: &dyn View,
     node: NodeId,
@@ -177,39 +172,38 @@ pub fn expected(
         .collect()
 }
 
-/// Uploads whose placement a scan remembers at most: about 4 MiB.
+/// The most upload placements that a scan caches, which takes about 4 MiB.
 const PLACEMENTS_MAX: usize = 65_536;
 
-/// A chunk that committed images name, and where it should be.
+/// A chunk that committed images reference, and the nodes that should hold it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PlacedChunk {
-    /// The chunk.
     pub id: ChunkId,
-    /// Bytes of its file.
+    /// The size of the encrypted chunk file.
     pub stored_bytes: u32,
-    /// The nodes that some image places it on, in ascending order.
+    /// The union of the placements of all images that reference the chunk, in ascending order.
     pub nodes: Arc<[NodeId]>,
 }
 
-/// The chunks of committed images, each once, in order of their ids, with the nodes that should hold them, in pages.
-/// Computed from the rows of chunks, one row per chunk and part, and kept nowhere (docs/decisions/storage.md). State
-/// that changes between two pages shows in later pages only.
+/// A paged scan of the chunks of committed images in id order, each once, with the nodes that should hold it. The list is
+/// computed from the chunk references and is not stored (docs/decisions/storage.md). A change between two pages shows only in
+/// later pages.
 #[derive(Clone, Debug)]
 pub struct PlacedChunks {
     range: KeyRange,
     done: bool,
-    /// The last chunk of a page, which the next page may have more rows of.
+    /// The previous page's last chunk. It is held back, because the next page may have more references to it.
     last: Option<PlacedChunk>,
     placed: BTreeMap<UploadId, Arc<[NodeId]>>,
 }
 
 impl PlacedChunks {
-    /// All of them.
+    /// Scans all chunks.
     pub fn all() -> Self {
         Self::within(KeyRange::with_start(key(prefix::CHUNK, &[])))
     }
 
-    /// Those whose id begins with this byte.
+    /// Scans the chunks whose id begins with this byte.
     pub fn of_partition(first_byte: u8) -> Self {
         Self::within(KeyRange::with_start(key(prefix::CHUNK, &[&[first_byte]])))
     }
@@ -218,8 +212,8 @@ impl PlacedChunks {
         Self { range, done: false, last: None, placed: BTreeMap::new() }
     }
 
-    /// The next chunks, from at most `rows_max` rows (and [`PAGE_ROWS_MAX`]); a page may be empty before the end.
-    /// `None` at the end.
+    /// Returns the next chunks, read from at most `rows_max` rows (and [`PAGE_ROWS_MAX`]), or `None` at the end. A page may be
+    /// empty before the end.
     pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<PlacedChunk>>, ViewFault> {
         if self.done {
             return Ok(self.last.take().map(|last| vec![last]));
@@ -255,7 +249,7 @@ impl PlacedChunks {
         Ok(Some(page))
     }
 
-    /// Where an upload is to be; nowhere while it is no image.
+    /// Returns an upload's placement, or no nodes if the upload is not committed.
     fn placement(&mut self, view: &dyn View, id: UploadId) -> Result<Arc<[NodeId]>, ViewFault> {
         if let Some(known) = self.placed.get(&id) {
             return Ok(Arc::clone(known));
@@ -271,7 +265,7 @@ impl PlacedChunks {
     }
 }
 
-/// The chunks that one node should hold: what the node's own list is compared with.
+/// A paged scan of the chunks that one node should hold, to compare with the chunks that the node has.
 #[derive(Clone, Debug)]
 pub struct ExpectedChunks {
     node: NodeId,
@@ -279,17 +273,17 @@ pub struct ExpectedChunks {
 }
 
 impl ExpectedChunks {
-    /// All of them.
+    /// Scans all of the node's chunks.
     pub fn of_node(node: NodeId) -> Self {
         Self { node, placed: PlacedChunks::all() }
     }
 
-    /// Those whose id begins with this byte.
+    /// Scans the node's chunks whose id begins with this byte.
     pub fn of_partition(node: NodeId, first_byte: u8) -> Self {
         Self { node, placed: PlacedChunks::of_partition(first_byte) }
     }
 
-    /// The next chunks and the bytes of their files; see [`PlacedChunks::next_page`].
+    /// Returns the next chunks with their stored sizes. See [`PlacedChunks::next_page`].
     pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<(ChunkId, u32)>>, ViewFault> {
         let page = self.placed.next_page(view, rows_max)?;
         let mine = |chunk: &PlacedChunk| chunk.nodes.contains(&self.node);
@@ -297,7 +291,7 @@ impl ExpectedChunks {
     }
 }
 
-/// Whether any part names a chunk.
+/// Whether any part references the chunk.
 pub fn is_named(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
     Ok(!parts_of_chunk(view, chunk, None, 1)?.is_empty())
 }

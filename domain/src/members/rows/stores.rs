@@ -1,4 +1,4 @@
-//! Rows of chunk stores: which directory of a node counts, and what images place on it.
+//! Rows of chunk stores: which directory of a node counts, and how much image data is placed on it.
 //!
 //! ```text
 //! 81 node u64                         StoreRow
@@ -17,7 +17,7 @@ pub struct Amount {
     /// Parts of manifests.
     #[n(0)]
     pub parts: u64,
-    /// Their chunks.
+    /// The chunks of those parts.
     #[n(1)]
     pub chunks: u64,
     /// Bytes of these chunks' files.
@@ -28,31 +28,29 @@ pub struct Amount {
 /// The chunk store of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StoreRow {
-    /// The directory.
+    /// Identifies the chunk directory.
     #[n(0)]
     pub incarnation: StoreIncarnation,
-    /// The disk below it.
+    /// The disk that holds the directory.
     #[n(1)]
     pub disk: DiskId,
-    /// What that disk is.
+    /// The disk's storage medium.
     #[n(2)]
     pub medium: String,
-    /// When this directory was registered.
     #[n(3)]
     pub registered_at: ClusterTime,
-    /// When it was given up; it never comes back.
+    /// When the directory was retired. A retired directory never counts again.
     #[n(4)]
     pub retired_at: Option<ClusterTime>,
-    /// What committed images place on the node.
+    /// The data that committed images place on the node.
     #[n(5)]
     pub expected: Amount,
-    /// What of that has a receipt of this directory; `expected` less this is the node's backlog.
+    /// The part of `expected` that has a receipt from this directory. The difference is the node's backlog.
     #[n(6)]
     pub received: Amount,
 }
 
 impl Amount {
-    /// The sum.
     pub fn plus(self, other: Self) -> Self {
         Self {
             parts: self.parts.saturating_add(other.parts),
@@ -61,7 +59,7 @@ impl Amount {
         }
     }
 
-    /// The rest, never below zero.
+    /// Subtracts `other`, saturating at zero.
     pub fn minus(self, other: Self) -> Self {
         Self {
             parts: self.parts.saturating_sub(other.parts),
@@ -71,7 +69,6 @@ impl Amount {
     }
 }
 
-/// Key of a store's row.
 pub fn store_key(node: NodeId) -> Vec<u8> {
     key(prefix::STORE, &[&node.0.to_be_bytes()])
 }
@@ -86,7 +83,7 @@ pub fn live_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, Vie
     Ok(store(view, node)?.filter(|store| store.retired_at.is_none()))
 }
 
-/// Stores in order of their nodes' numbers, retired ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
+/// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) stores, retired ones included, of nodes above `after`, in node id order.
 pub fn stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
     let mut range = KeyRange::with_start(key(prefix::STORE, &[]));
     if let Some(after) = after {
@@ -96,7 +93,7 @@ pub fn stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Ve
     found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
 }
 
-/// Key of the row that says whose directory an incarnation was, for ever.
+/// The key of the permanent row that maps a directory's incarnation to its node.
 pub fn store_incarnation_key(incarnation: StoreIncarnation) -> Vec<u8> {
     key(prefix::STORE_INCARNATION, &[incarnation.as_bytes()])
 }

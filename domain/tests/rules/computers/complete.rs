@@ -1,4 +1,4 @@
-//! What format level 6 adds to backups: complete snapshots, packs that were deleted, and copies that are named, short or stolen.
+//! The backup features of format level 6: complete snapshots, deleted packs, and copies that are named, short or stolen.
 
 use super::*;
 use crate::erasure::clinic_at;
@@ -135,7 +135,7 @@ fn below_level_6_a_failure_spoils_only_the_snapshot_of_its_own_run() {
 }
 
 #[test]
-fn a_pack_that_goes_while_its_index_stays_leaves_nothing_protected() {
+fn deleting_a_pack_that_an_index_still_names_leaves_nothing_protected() {
     let mut world = office_at(6);
     store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3), (Pack, 4)]);
     done(&mut world, [allow_pruning(PRUNING_MS_MAX), delete(Pack, 4)]);
@@ -149,7 +149,7 @@ fn a_pack_that_goes_while_its_index_stays_leaves_nothing_protected() {
 }
 
 #[test]
-fn the_key_of_an_init_that_was_cut_off_stays_hidden() {
+fn key_of_an_interrupted_init_stays_hidden() {
     let mut world = office_at(6);
     done(&mut world, [store(Key, 1)]);
     assert_eq!(first_key_number(&world.rows, &row(&world)).unwrap(), u64::MAX);
@@ -158,7 +158,7 @@ fn the_key_of_an_init_that_was_cut_off_stays_hidden() {
 }
 
 #[test]
-fn a_disk_keeps_its_name_under_a_released_tool_and_is_stolen_only_once_it_is_out_of_use() {
+fn disk_keeps_its_name_with_an_older_cli_and_cannot_be_declared_stolen_while_in_use() {
     let mut world = clinic_at(6);
     done(&mut world, [attach(Some("Azul")), attach(None)]);
     assert!(rows::archive_copies(&world.rows).unwrap()[0].1.label(disk()).starts_with("Azul (1c"));

@@ -1,8 +1,8 @@
-//! One repository against a naive model. The model also knows what no rule can see: which disks have each file, and which
+//! Checks one repository against a naive model. The model also knows what no rule can see: which disks have each file, and which
 //! packs each index file names and each snapshot needs.
 //!
-//! It plays restic. A backup reads the index, stores a pack, and later an index file and a snapshot. restic's exclusive lock
-//! keeps a backup from spanning a repair, so allowing pruning and deleting an index file end a backup that is running.
+//! The model acts as restic. A backup reads the index, stores a pack, and later an index file and a snapshot. restic's exclusive
+//! lock keeps a backup from spanning a repair, so allowing pruning and deleting an index file end a running backup.
 
 use super::*;
 use crate::rotation::{rewrap_all, switch_to};
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 const SITES: [&str; 4] = ["sp", "rj", "cofre", "sp"];
 
-/// A number that chooses among the files is reduced to their count.
+/// One step of the model. A number that selects a file is taken modulo the number of files.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     BeginBackup {
@@ -23,7 +23,7 @@ enum Step {
     StoreSmall(FileKind),
     Repeat(usize),
     Delete(usize),
-    /// Stores an index of the packs that restic sees, and deletes at most so many of the other index files.
+    /// Stores an index of the packs that restic sees, and deletes at most this many of the other index files.
     RebuildIndex(usize),
     AllowPruning(u32),
     Undo {
@@ -38,7 +38,7 @@ enum Step {
     FetchAll {
         node: u8,
     },
-    /// A receipt of a directory that is gone, or never was there.
+    /// A receipt from a chunk directory that is gone or never existed.
     StaleReceipt {
         file: usize,
         node: u8,
@@ -80,7 +80,8 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// Single steps, and some that usually follow each other. Without these, few runs get from a loss to a protected snapshot.
+/// Generates single steps, and sequences that usually occur together. Without the sequences, few runs get from a loss to a
+/// protected snapshot.
 fn steps() -> impl Strategy<Value = Vec<Step>> {
     let begin = Step::BeginBackup { node: 1, bytes: 100 };
     let usual = prop::sample::select(vec![
@@ -98,9 +99,9 @@ struct File {
     bytes: u32,
     stored_at: i64,
     deleted_at: Option<i64>,
-    /// The nodes whose disks have it.
+    /// The nodes whose disks have the file.
     nodes: BTreeSet<u8>,
-    /// The packs that it names or needs.
+    /// The packs that the file names or needs.
     packs: BTreeSet<u16>,
 }
 
@@ -122,7 +123,7 @@ impl File {
 #[derive(Default)]
 struct Model {
     world: World,
-    /// By serial, which counts the files that the repository took.
+    /// Keyed by serial, which counts the files that the repository has accepted.
     files: BTreeMap<u16, File>,
     next_serial: u16,
     /// Packs and index files that the leader has declared lost.
@@ -169,7 +170,7 @@ impl Model {
         self.files.iter().nth(choice % self.files.len().max(1)).map(|(serial, file)| (*serial, file.clone()))
     }
 
-    /// Sends a command, which must meet exactly this refusal. Says whether it was done.
+    /// Sends a command, asserts that it gets exactly this rejection or none, and returns whether it succeeded.
     fn send(&mut self, command: Command, refusal: Option<Rejection>) -> bool {
         let found = match self.world.send(command.clone()) {
             Outcome::Rejected(rejection) => Some(rejection),
@@ -234,7 +235,7 @@ impl Model {
         }
     }
 
-    /// As the leader does it. The last command finds nothing, or takes the computer away.
+    /// Expires files as the leader does. The last command finds nothing, or deletes the computer.
     fn expire(&mut self) {
         while self.world.send(expire()) == confirmed(0, true) && self.exists() {}
         let (now, is_gone) = (self.world.now, self.is_gone(self.world.now));
@@ -358,7 +359,7 @@ impl Model {
         }
     }
 
-    /// Without a loss the rules are exact, and not only careful.
+    /// If nothing was lost, the rules must report exactly the newest safe snapshot, not just a conservative one.
     fn assert_the_newest_safe_snapshot_is_protected(&self) {
         let newest = self.in_use(Snapshot).rfind(|(serial, _)| self.has_only_safe_files_up_to(*serial));
         if self.lost.is_empty() {
@@ -416,7 +417,7 @@ impl Model {
         }
     }
 
-    /// What the manual tells an operator to do ends with a protected backup, whatever came before.
+    /// Follows the manual's recovery steps, which must end with a protected backup whatever came before.
     fn recover(&mut self) {
         self.run([Step::Undo { back_ms: 0 }, Step::Renew, Step::SetQuota(1 << 40), Step::NoteLost, Step::NoteLost]);
         self.run([Step::AllowPruning(PRUNING_MS_MAX), Step::RebuildIndex(usize::MAX)]);
@@ -427,7 +428,7 @@ impl Model {
         }
     }
 
-    /// Only the tombstones of its chunks stay, until the nodes have deleted these.
+    /// Only the tombstones of the computer's chunks stay, until the nodes have deleted the chunks.
     fn assert_a_removal_leaves_no_row(&mut self) {
         self.run([Step::Remove, Step::Wait(30 * DAY), Step::Expire]);
         for serial in 0..self.next_serial {
@@ -443,7 +444,7 @@ impl Model {
 }
 
 proptest! {
-    // PROPTEST_RNG_SEED and PROPTEST_CASES try other runs.
+    // Set PROPTEST_RNG_SEED and PROPTEST_CASES to try other runs.
     #![proptest_config(ProptestConfig {
         cases: 200,
         rng_seed: proptest::test_runner::RngSeed::Fixed(1),

@@ -1,5 +1,5 @@
-//! Each kind of row declares what an erasure does to it. This test erases every patient after each step of each sample
-//! story, works out from the rows what happened to each kind, and compares that with the declaration.
+//! Each kind of row declares what an erasure does to it. This test erases every patient after each step of each sample scenario,
+//! works out from the rows what happened to each kind, and compares that with the declaration.
 
 use super::*;
 use crate::row_kinds::sample_worlds;
@@ -8,10 +8,10 @@ use plantao_domain::images::ChunkEpoch;
 use plantao_domain::rows::{OnErasure, ROW_KINDS, RowKind, WrappedKey, prefix};
 use std::collections::BTreeMap;
 
-/// What the erasures did to the rows of one kind.
+/// The observed effects of erasures on the rows of one kind.
 #[derive(Default, Debug)]
 struct Observed {
-    /// A row that is no patient's was added, changed or deleted. The other fields are about patients' rows.
+    /// A row that belongs to no patient was added, changed or deleted. The other fields are about patients' rows.
     other_changed: bool,
     deleted: bool,
     deleted_later: bool,
@@ -51,7 +51,7 @@ fn an_erasure_does_to_each_kind_of_row_what_it_declares() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Erases by a verified list, because no term, hold or pending item stops that.
+/// Erases through a verified erasure list, because no retention period, hold or pending item blocks that.
 fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, Observed>) {
     let patients: Vec<PatientId> = ids(&world, prefix::PATIENT).map(PatientId::from_bytes).collect();
     let keys = patients.iter().map(|id| (*id, rows::data_key(&world.rows, KeyOwner::Patient(*id)).unwrap().unwrap()));
@@ -115,7 +115,7 @@ pub(super) fn mentions(row: (&Vec<u8>, &Vec<u8>), id: &[u8; 16]) -> bool {
     [row.0, row.1].iter().any(|bytes| bytes.windows(16).any(|window| window == id))
 }
 
-/// The samples' sealed contents are byte strings of words. Their ids and digests have control characters.
+/// In the samples, encrypted contents are byte strings of plain words, while ids and digests contain control characters.
 fn has_sealed_content(value: &[u8]) -> bool {
     let is_words = |text: &str| !["", "erased"].contains(&text) && !text.contains(char::is_control);
     let mut decoder = minicbor::Decoder::new(value.get(1..).unwrap_or_default());
@@ -131,7 +131,7 @@ fn has_sealed_content(value: &[u8]) -> bool {
     found
 }
 
-/// What nodes do after a sweep: they delete the chunks of erased patients, and kept answers expire.
+/// Does what nodes do after a sweep: deletes the chunks of erased patients, and lets stored outcomes expire.
 pub(super) fn clean_up(world: &mut World) {
     for (upload, row) in rows::closed_uploads(&world.rows, 100).unwrap() {
         if row.patient.is_some_and(|patient| rows::is_erased(&world.rows, patient).unwrap()) {
@@ -145,7 +145,7 @@ pub(super) fn clean_up(world: &mut World) {
     }
     world.now += DAY;
     for _ in 0..ids(world, prefix::OUTCOME).count().div_ceil(64) {
-        // Every 32nd entry deletes 64 old answers, whatever its command.
+        // Every 32nd entry deletes 64 old stored outcomes, whatever its command.
         world.index += 31 - world.index % 32;
         world.send(Command::Sweep(Sweep(0)));
     }

@@ -1,4 +1,4 @@
-//! The erasure list: what a restore does with it, and what a running network does with a list that it cannot verify.
+//! The erasure list: how a restore applies it, and how a running cluster treats a list that it cannot verify.
 
 use super::*;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ fn is_hidden(world: &World, n: u8) -> bool {
     rows::is_hidden(&world.rows, patient(n)).unwrap()
 }
 
-/// What a restore to the rows of `then` does, if the archive's newest rows are those of `newest`.
+/// Simulates a restore to the rows of `then`, from an archive whose newest rows are those of `newest`.
 fn restored(then: &World, newest: &World) -> (World, u64) {
     let (mut world, at) = (World { rows: then.rows.clone(), ..newest.clone() }, time(newest.now));
     world.rows.write(&carry_over(&world.rows, &newest.rows, at).unwrap());
@@ -67,7 +67,7 @@ fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
 }
 
 #[test]
-fn a_restore_cancels_what_waits_and_keeps_later_holds_and_terms() {
+fn restore_cancels_waiting_erasures_and_keeps_later_holds_and_retention_periods() {
     let mut world = clinic();
     let number = begin(&mut world, &[4], Basis::Request);
     let then = world.clone();
@@ -80,7 +80,7 @@ fn a_restore_cancels_what_waits_and_keeps_later_holds_and_terms() {
 }
 
 #[test]
-fn a_restore_remembers_the_computers_and_copies_that_it_leaves_behind() {
+fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
     let left = |world: &World| -> Vec<String> {
         let mut places =
             Vec::from_iter(rows::forgotten_copies(&world.rows).unwrap().into_iter().map(|(_, row)| row.content.place));
@@ -98,7 +98,7 @@ fn a_restore_remembers_the_computers_and_copies_that_it_leaves_behind() {
 }
 
 #[test]
-fn a_listed_registration_leaves_the_person_with_whom_it_was_merged_then() {
+fn listed_registration_is_separated_from_those_merged_with_it_at_the_restored_time() {
     let mut world = World::newest();
     done(&mut world, [register_patient(5, 1, vec![]), merge(5, 4, false), add_record(1, 5, 1)]);
     world.rows.write(&erase_listed(&world.rows, &list(&[4])).unwrap().0);
@@ -162,7 +162,7 @@ fn a_doubted_list_hides_its_patients_until_two_people_decide() {
 }
 
 #[test]
-fn an_older_erasure_does_not_end_the_hiding() {
+fn older_erasure_does_not_unhide_a_doubted_patient() {
     let mut world = clinic();
     done(&mut world, [ask(&[4], Basis::Request)]);
     assert_eq!(world.send(load(&world, &[4], false)), confirmed(2, true));
@@ -196,7 +196,7 @@ fn a_signed_list_erases_nothing_that_came_after_the_restore() {
 }
 
 #[test]
-fn a_restore_lists_a_source_that_does_not_know_itself() {
+fn restore_lists_a_source_copy_that_is_missing_from_its_own_rows() {
     let (mut world, disk) = (clinic(), CopyId::from_bytes([7; 16]));
     for _ in 0..2 {
         world.rows.write(&privacy::note_source(&world.rows, disk, "/media/G".to_owned(), time(START)).unwrap());

@@ -1,4 +1,4 @@
-//! After an erasure the rows are those of a network that never had the patient, but for a stub and the records of the erasure.
+//! After an erasure, the rows equal those of a cluster that never had the patient, except for a stub and the erasure's own rows.
 
 use super::declared::{clean_up, mentions};
 use super::*;
@@ -16,7 +16,7 @@ fn import() -> ImportId {
     ImportId::from_bytes(id(17, 1))
 }
 
-/// Some commands about one patient. The ids of objects and chunks say whose they are: `whom * 16 + n`.
+/// Generates commands about one patient. The ids of objects and chunks encode their patient: `whom * 16 + n`.
 fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
     let whom = [1, 2, 3, 3, 5][usize::from(whom % 5)];
     let (n, seen_version) = (whom * 16 + n % 4, 1 + u32::from(b % 2));
@@ -115,7 +115,7 @@ proptest! {
         prop_assert!(rows::import_mark(&world.rows, Subject::Patient(patient(5))).unwrap().is_some());
         prop_assert_eq!(&rows::erasure(&world.rows, number).unwrap().unwrap().sources, &["antigo"]);
 
-        // The others' rows are untouched, and the counters are those of the network in which only the others were treated.
+        // The other patients' rows are untouched, and the counters equal those of a cluster that treated only the others.
         let (after, expected) = (objects(&world), objects(&without));
         let is_counter = |key: &[u8]| [prefix::STORE, prefix::LONG_BOOKINGS].contains(&key[0]);
         let others = |rows: &BTreeMap<Vec<u8>, Vec<u8>>| -> BTreeMap<Vec<u8>, Vec<u8>> {

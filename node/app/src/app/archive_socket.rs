@@ -1,4 +1,4 @@
-//! The socket `archive.socket`, through which the backup service of this computer copies the archive.
+//! The socket `archive.socket`, through which the backup service of this server copies the archive.
 //!
 //! Its caller needs no certificate: the file's mode admits only root and the node's own user.
 
@@ -35,7 +35,7 @@ fn bind(path: &Path) -> std::io::Result<UnixListener> {
     if path.symlink_metadata().is_ok_and(|found| found.file_type().is_socket()) {
         fs::remove_file(path)?;
     }
-    // The socket gets its mode inside a private folder, so that nobody connects before.
+    // Create the socket in a private folder, so that no process can connect before its mode is set.
     let folder = path.with_extension("new");
     let draft = folder.join("s");
     let _ = (fs::remove_file(&draft), fs::remove_dir(&folder));

@@ -1,4 +1,4 @@
-//! Starts what a node does by itself, each part as a task of `tasks`' list.
+//! Starts a node's background work. Each part runs as one of the tasks that `tasks` lists.
 
 use super::storage::check_the_rest;
 use super::{App, Core, passphrase_cost, slot_secret};
@@ -30,8 +30,8 @@ use std::time::Instant;
 use tokio::sync::{Mutex, mpsc, watch};
 use tracing::warn;
 
-/// What a node does from when it votes, whether its rows are verified or not: it stays in touch with the others, and watches what it
-/// needs for that.
+/// Starts the tasks that a node needs as soon as it votes, even before its rows are verified: link probes, peer tracking, disk
+/// monitoring, the cache of host names and TLS reloads.
 pub(super) fn keep_in_touch(tasks: &mut Supervisor, core: &Core, config: &Config) {
     let about = PeerAddresses {
         address: config.node.peer_address.clone(),
@@ -86,7 +86,7 @@ impl App {
         Ok(())
     }
 
-    /// Root keys, rotations and erasures.
+    /// Starts the tasks for root keys, key rotations and erasures.
     fn keep_keys(&mut self, identity: &Identity, config: &Config) {
         let (requests, identity) = (self.requests.clone(), identity.clone());
         if let Some(slots) = self.core.root_slots.clone() {
@@ -123,7 +123,7 @@ impl App {
         self.tasks.supervise(Task::Purge, move || purger.clone().run());
     }
 
-    /// Who leads, and who belongs to the network.
+    /// Starts the tasks for leadership, health status and membership.
     fn lead(&mut self, identity: &Identity) {
         let (requests, identity, forced) = (self.requests.clone(), identity.clone(), self.forced.clone());
         let parts = (requests.clone(), identity.clone(), forced, self.core.consensus.clone());
@@ -149,7 +149,7 @@ impl App {
         self.tasks.supervise(Task::Members, move || members.clone().run());
     }
 
-    /// Log, rows, snapshots, the archive, and the notes of who read what.
+    /// Starts the tasks that maintain the log, rows, snapshots, search index, archive and read audit.
     fn keep_rows(&mut self, config: &Config) {
         let (requests, identity) = (self.requests.clone(), self.core.tls.identity());
         let has_begun = Arc::new(AtomicBool::new(false));
@@ -180,14 +180,14 @@ impl App {
         self.tasks.supervise(Task::Drills, move || drills.clone().run());
     }
 
-    /// Copies are repaired, read again and cleaned up after for as long as the node runs.
+    /// Starts the tasks that repair, scrub and garbage-collect copies of chunks.
     fn keep_images(&mut self) {
         let registration = self.registration.clone();
         self.tasks.supervise(Task::RegisterStore, move || registration.clone().run());
         let images = self.images.clone();
         self.tasks.supervise(Task::Uploads, move || images.clone().tend());
         let (findings, found) = mpsc::channel(FINDINGS_MAX);
-        // The lock is the receiver's way from a repair that failed to the next one; nobody else ever waits for it.
+        // The mutex only passes the receiver from a failed repair task to its restart, so it is never contended.
         let (keeper, found) = (self.keeper.clone(), Arc::new(Mutex::new(found)));
         self.tasks.supervise(Task::Repair, move || {
             let (keeper, found) = (keeper.clone(), Arc::clone(&found));

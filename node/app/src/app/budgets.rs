@@ -1,4 +1,4 @@
-//! How much memory the unfinished requests of each port may hold. Together it is less than 200 MiB.
+//! Limits the memory that the unfinished requests of each port may hold. The limits total less than 200 MiB.
 
 use http::Request;
 use plantao_node_base::memory;
@@ -7,7 +7,7 @@ use tonic::Status;
 use tonic::body::Body;
 
 const PUBLIC_SERVICES: &str = "/plantao.public.v1.";
-/// What keeps the log going. It has a budget of its own, so that images never crowd it out.
+/// The services that replication depends on. They have their own budget, so that images never crowd them out.
 const CONSENSUS_SERVICES: [&str; 3] =
     ["/plantao.peer.v1.RaftService/", "/plantao.peer.v1.ForwardService/", "/plantao.peer.v1.SuccessionService/"];
 
@@ -19,13 +19,13 @@ const LASTING_STREAMS: [&str; 4] = [
     "/plantao.peer.v1.ForwardService/ReadIndexes",
 ];
 
-/// Clones share what is charged.
+/// The memory budgets of all ports. Clones share their charges.
 #[derive(Clone)]
 pub(super) struct Budgets {
     public: Budget,
     admin: Budget,
     consensus: Budget,
-    /// Chunks, and everything else between nodes.
+    /// The budget for chunks and all other traffic between nodes.
     bulk: Budget,
 }
 
@@ -35,12 +35,13 @@ impl Budgets {
             let [identity_bytes, total_bytes] = [identity_mib, total_mib].map(|mib| (mib << 20) as usize);
             Budget::new(BudgetLimits { identity_bytes, total_bytes })
         };
-        // The other ports need their room for the largest messages of an operator or a node.
+        // Only the public budget scales with memory. The other ports need their room for the largest message of an operator or a
+        // node.
         let public = budget(memory::scaled(64), memory::scaled(96));
         Self { public, admin: budget(6, 12), consensus: budget(16, 32), bulk: budget(32, 56) }
     }
 
-    /// The same request, with a body that is charged to its caller.
+    /// Wraps the request's body, so that its memory is charged to the caller.
     #[allow(clippy::result_large_err)]
     pub(super) fn meter(&self, plane: Plane, request: Request<Body>) -> Result<Request<Body>, Status> {
         let (head, body) = request.into_parts();
@@ -48,7 +49,7 @@ impl Budgets {
         let budget = match plane {
             Plane::Public => &self.public,
             Plane::Admin => &self.admin,
-            // Another node passes on the request of a program.
+            // Another node has forwarded a client's request.
             Plane::Peer if is_of(PUBLIC_SERVICES) => &self.public,
             Plane::Peer if CONSENSUS_SERVICES.into_iter().any(is_of) => &self.consensus,
             Plane::Peer => &self.bulk,

@@ -1,4 +1,4 @@
-//! The three listeners of a node. Each has a handler that is swapped: first the one of a starting node, then the node's services.
+//! The three listeners of a node. Each begins with the handler of a starting node, which the node's services later replace.
 //! Callers keep their connections across the swap. Each port is a task of `tasks`' list, and the node stops if one fails.
 
 use super::budgets::Budgets;
@@ -34,8 +34,8 @@ pub(super) struct Listeners {
 }
 
 impl Listeners {
-    /// Bound ports behind which nobody answers yet. Their servers drain when `stopping` is cancelled, and `report` hears of one that
-    /// ends before.
+    /// Takes bound ports that have no handler yet. Their servers drain when `stopping` is cancelled, and a server that ends
+    /// earlier is recorded in `report`.
     pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskReport, stopping: CancellationToken) -> Self {
         Self {
             public,
@@ -48,32 +48,31 @@ impl Listeners {
         }
     }
 
-    /// What is known of the node's tasks.
     pub(super) fn report(&self) -> &TaskReport {
         &self.report
     }
 
-    /// Cancelled when the node stops.
+    /// Returns the token that is cancelled when the node stops.
     pub(super) fn stopping(&self) -> &CancellationToken {
         &self.stopping
     }
 
-    /// From now on `handler` gets each new request of programs; those that are under way end as they began.
+    /// Sets the handler for new requests on the public port. Requests in progress finish on the old handler.
     pub(super) fn public(&mut self, handler: Handler) {
         self.public.open(metered(&self.budgets, Plane::Public, handler), &mut self.servers, &self.stopping);
     }
 
-    /// The same for operators.
+    /// Sets the handler for new requests on the admin port.
     pub(super) fn admin(&mut self, handler: Handler) {
         self.admin.open(metered(&self.budgets, Plane::Admin, handler), &mut self.servers, &self.stopping);
     }
 
-    /// The same for nodes.
+    /// Sets the handler for new requests on the peer port.
     pub(super) fn peer(&mut self, handler: Handler) {
         self.peer.open(metered(&self.budgets, Plane::Peer, handler), &mut self.servers, &self.stopping);
     }
 
-    /// Lets go of what answers. Callers are told to try another node until somebody answers again.
+    /// Drops all handlers. Until new ones are set, each request is refused with the advice to try another node.
     pub(super) fn close(&self) {
         for listener in [&self.public, &self.admin, &self.peer] {
             *listener.handler.0.write().unwrap_or_else(PoisonError::into_inner) = None;
@@ -85,23 +84,21 @@ impl Listeners {
         self.servers.ended().await;
     }
 
-    /// Cuts off what is still open.
+    /// Aborts the servers without waiting for open requests.
     pub(super) async fn shut(&mut self) {
         self.servers.shutdown().await;
     }
 }
 
-/// One listener.
 pub(super) struct Listener {
     layer: PlaneLayer,
     counts: Arc<RequestCounts>,
-    /// Until somebody answers: callers wait in the kernel's queue.
+    /// `Some` until the first handler is set. Callers wait in the kernel's queue meanwhile.
     acceptor: Option<Acceptor>,
     handler: SwappableService,
 }
 
 impl Listener {
-    /// A bound port.
     pub(super) fn new(acceptor: Acceptor, layer: PlaneLayer, counts: Arc<RequestCounts>) -> Self {
         Self { layer, counts, acceptor: Some(acceptor), handler: SwappableService::default() }
     }
@@ -135,7 +132,7 @@ fn metered(budgets: &Budgets, plane: Plane, handler: Handler) -> Handler {
     })
 }
 
-/// The services of a plane as a handler.
+/// Wraps the services of a plane in a handler.
 pub(super) fn services(router: Router) -> Handler {
     Arc::new(move |request| {
         let answer = router.clone().call(request);
@@ -172,7 +169,8 @@ impl Service<Request<Body>> for SwappableService {
     }
 }
 
-/// What a node answers that cannot serve yet: programs take it as a reason to try another one, and know that nothing was done.
+/// Builds the refusal of a node that cannot serve yet. It tells clients that nothing was done, and that they may try another
+/// node.
 pub(super) fn not_yet(text: String) -> Status {
     error_status(Code::Unavailable, text, code::MEMBER_VERIFIES, "wait a moment, or ask another node", true)
 }

@@ -1,5 +1,5 @@
-//! A node's directory, opened: lock, identity, keys, certificates, storage, and Raft on it. Everything below the services,
-//! for the node that runs and for commands on a stopped one. Nothing here listens on a port.
+//! Opens a node's directory: lock, identity, keys, certificates, storage and Raft. Both the running node and the commands for a
+//! stopped node use these parts. Nothing here listens on a port.
 
 use super::platform::Platform;
 use super::storage::{self, Opened, Place, Rows, Verification};
@@ -41,24 +41,20 @@ use std::sync::Arc;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-/// Everything below the services: what `init` needs too.
+/// The components below the services. `init` needs them too.
 pub struct Core {
-    /// Held for as long as the node lives.
+    /// The lock on the data directory, held for as long as the node lives.
     lock: DirectoryLock,
     pub(super) data: DataDir,
-    /// Who this is.
     pub identity: Arc<NodeIdentity>,
-    /// The rows.
     pub state: Arc<dyn StateStore>,
-    /// Snapshot files.
     pub(super) snapshots: Arc<Snapshots>,
-    /// Raft.
     pub consensus: Consensus,
-    /// The way to the leader.
+    /// Forwards proposals and ReadIndex requests to the leader.
     pub forwarder: Forwarder,
-    /// Sees the end of a leader's process, for as long as Raft runs: calls outlast the services that took them.
+    /// Detects that the leader's process has ended. It lives as long as Raft, because calls outlast the services that accepted
+    /// them.
     pub(super) succession: Succession,
-    /// Keys.
     pub keyring: Arc<Keyring>,
     /// `None` on a node that never holds the root key.
     pub(super) root_slots: Option<Arc<RootSlots>>,
@@ -71,14 +67,14 @@ pub struct Core {
     pub(super) tls: Arc<TlsReloader>,
     pub(super) clock: SharedClock,
     pub(super) entropy: SharedEntropy,
-    /// The rows are still being read: nothing above may be started, and this node does not lead.
+    /// `Some` while the rows are being verified. Meanwhile no service may start, and this node does not lead.
     pub(super) verification: Option<Verification>,
 }
 
 /// Reads a slot's secret under the rules of this configuration.
 ///
 /// # Errors
-/// The source is refused.
+/// The secret's source is refused, or the server is locked.
 pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
     let is_boxed = source.file().is_some_and(|file| !file.exists() && KeyFolder::of(file).is_some());
     anyhow::ensure!(!is_boxed, Phrase("server-server-locked"));
@@ -90,19 +86,19 @@ pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotS
     })
 }
 
-/// How hard passphrases are stretched.
+/// Returns the configured cost of deriving a key from a passphrase.
 ///
 /// # Errors
-/// The configured memory is outside what Argon2 takes.
+/// The configured memory is outside the range that Argon2 accepts.
 pub fn passphrase_cost(config: &Config) -> anyhow::Result<PassphraseCost> {
     PassphraseCost::with_memory_kib(config.slots.passphrase_memory_kib)
         .context("slots.passphrase_memory is outside the range that key derivation supports")
 }
 
-/// The certificates of this configuration.
+/// Loads the configured certificates.
 ///
 /// # Errors
-/// A file is missing, readable by others, or not good.
+/// A file is missing, readable by others, or invalid.
 pub fn certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<TlsReloader>> {
     let paths = CredentialsPaths {
         certificate: config.tls.certificate.clone(),
@@ -121,10 +117,10 @@ fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
     })
 }
 
-/// Opens the storage key of a node's directory.
+/// Decrypts the storage key in a node's directory.
 ///
 /// # Errors
-/// No slot, a wrong key, or a damaged slot.
+/// The slot is missing or damaged, or the secret is wrong.
 pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
     let loaded = SlotFile::new(&data.slots(), "storage").load().map_err(|error| {
         let help = error.help();
@@ -137,7 +133,7 @@ pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> 
     })
 }
 
-/// `None` without a root slot.
+/// Decrypts the root key, or returns `None` if the node has no root slot.
 fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> anyhow::Result<Option<RootKey>> {
     let file = SlotFile::new(&data.slots(), "root");
     if !file.exists() {
@@ -150,7 +146,7 @@ fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> any
     })
 }
 
-/// Takes the steps of a start that need neither a port nor the directory's lock, so it works beside the running node.
+/// Runs the startup steps that need neither a port nor the directory's lock, so the check works while the node is running.
 ///
 /// # Errors
 /// A start would fail, or would wait for a key.
@@ -165,12 +161,10 @@ pub fn check_start(config: &Config, clock: &SharedClock) -> anyhow::Result<()> {
     Levels::of(config.upgrade.level_max, data.identity(), identity).check_mark().map_err(too_old)
 }
 
-/// The log's identity.
 pub fn log_identity(identity: &NodeIdentity) -> LogIdentity {
     LogIdentity { cluster: identity.cluster, node: identity.node }
 }
 
-/// The state's owner.
 pub fn owner(identity: &NodeIdentity) -> Owner {
     Owner { cluster: identity.cluster, incarnation: identity.incarnation.into(), node: identity.node }
 }
@@ -189,7 +183,8 @@ impl Core {
         Self::open_rows(config, tls, channels, platform, Rows::First, None)
     }
 
-    /// The same; what becomes of the rows, and when, `rows` says. `begun` is this start, if it was counted already.
+    /// As `open`, but `rows` says when to verify or rebuild the rows. `begun` is set if this process has already recorded its
+    /// start.
     pub(super) fn open_rows<'a>(
         config: &'a Config,
         tls: Arc<TlsReloader>,
@@ -198,7 +193,7 @@ impl Core {
         rows: Rows,
         begun: Option<Begun>,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
-        // In a box for the same reason as `App::start`.
+        // The future is boxed for the same reason as in `App::start`.
         Box::pin(Self::open_unboxed(config, tls, channels, platform, rows, begun))
     }
 
@@ -213,7 +208,7 @@ impl Core {
         let Platform { clock, entropy, storage: parts, .. } = platform.clone();
         let data = DataDir::new(&config.node.data_dir);
         if !data.identity().exists() {
-            // Before the lock: a directory that is not there cannot be locked, and that would be told instead.
+            // Fail before taking the lock, or a missing directory would be reported as a failure to lock.
             load_identity(&data)?;
         }
         let lock = data.lock().context("the data directory is in use, or cannot be locked")?;
@@ -238,7 +233,7 @@ impl Core {
         let place = Place { parts, data: data.clone(), identity: identity.clone(), seal: Arc::clone(&seal) };
         let Opened { snapshots, state, log, level, verification } =
             storage::open(place, config.storage.engine, rows).await?;
-        // A mark that a crash or a snapshot left out is made now.
+        // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.
         levels.reach(level).map_err(too_old)?;
         let us = Affiliation { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let (clocks, pace) = (PeerClocks::new(clock.clone()), Pace::over(channels.tunnels().round_trips().clone()));
@@ -308,10 +303,10 @@ impl Core {
         }
     }
 
-    /// Gives up the lead, as far as somebody is there to take it.
+    /// Transfers leadership to another node, if one can take it.
     pub(super) async fn hand_over(&self) {
         self.consensus.stand_no_more();
-        // By then the others have elected by themselves.
+        // After this deadline the other nodes have held an election anyway.
         let deadline = Instant::now() + self.consensus.timers().election_max() * 2;
         match self.consensus.step_down(deadline).await {
             Ok(()) => info!("this node does not lead"),
@@ -338,7 +333,8 @@ impl Core {
     }
 }
 
-/// The root slot, if there is one: without it a keyed node starts sealed and says so.
+/// Loads the root key from its slot into the keyring. A keyed node that lacks the slot starts without the root key, and logs a
+/// warning.
 fn unseal(
     config: &Config,
     data: &DataDir,
@@ -359,7 +355,7 @@ fn unseal(
     Ok(Some(Arc::new(RootSlots::open(&data.slots(), identity.node, wrapping, Arc::clone(keyring), entropy.clone()))))
 }
 
-/// Why the node cannot start, with the code and its remedy.
+/// Adds to a startup error its code and the remedy.
 fn cannot_start(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
     error.into().context(format!("this node cannot start (PLT-{code}); {}", code::fix(code)))
 }
@@ -372,7 +368,7 @@ fn refused(mark: MarkError) -> anyhow::Error {
     cannot_start(mark.code(), mark)
 }
 
-/// The network went on without this node: its directory never runs again.
+/// Marks the directory so that it never runs again, because the cluster was recovered without this node. Returns the error.
 pub(super) fn superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
     refused(match recovery::supersede(data, incarnation) {
         Ok(()) => MarkError::Superseded { incarnation },
@@ -380,7 +376,7 @@ pub(super) fn superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
     })
 }
 
-/// Counts this start, and reads how far the others were when they were last heard.
+/// Records this start of the node, and loads each peer's last known log position.
 async fn open_recognition(
     data: &DataDir,
     identity: &NodeIdentity,
@@ -400,8 +396,8 @@ async fn open_recognition(
         .context("this start cannot be recorded: the data directory cannot be written")
 }
 
-/// Before Raft starts, the voters must know of this start, and this node must know of a newer incarnation: two members of an
-/// old one would elect each other.
+/// Announces this start to the voters, and fails if a peer reports a newer incarnation. This must happen before Raft starts, or
+/// two members of an old incarnation would elect each other.
 async fn announce_start(
     data: &DataDir,
     state: &Arc<dyn StateStore>,

@@ -1,5 +1,5 @@
-//! What a node takes from the machine that it runs on: time, chance, sockets, and where its log and rows rest. The daemon
-//! takes the operating system's; a simulation brings its own (docs/testing.md).
+//! A node's dependencies on its environment: time, randomness, sockets, and storage for the log and rows. The daemon uses the
+//! operating system's; a simulation supplies its own (docs/testing.md).
 
 use super::opening::log_identity;
 use anyhow::Context;
@@ -17,27 +17,27 @@ use plantao_node_store::storage::wal::{Wal, WalOptions};
 use std::fmt;
 use std::sync::Arc;
 
-/// Logs and engines that somebody else brings, for one node.
+/// Storage for one node that the caller supplies, such as a simulation's.
 pub trait Store: Send + Sync + 'static {
-    /// The log as its disk kept it; empty for a new node.
+    /// Returns the log as it survived on the node's disk. It is empty for a new node.
     fn log(&self) -> Arc<dyn ForeignLog>;
 
-    /// Engines of the state.
+    /// Returns the function that opens the state's storage engines.
     fn engines(&self) -> OpenEngine;
 
-    /// Who is told what becomes of the files of chunks and of the outbox, which lie in the data directory.
+    /// Returns the observer of changes to the files of chunks and the outbox, which stay in the data directory.
     fn chunks(&self) -> Arc<dyn FileObserver>;
 }
 
-/// Where the log and the rows rest. Everything else is in the data directory either way.
+/// Where the log and the rows are stored. Everything else is always in the data directory.
 #[derive(Clone, Default)]
 pub enum Storage {
-    /// In the data directory.
+    /// The log and the rows are in the data directory.
     #[default]
     Disk,
-    /// The log in the data directory, the rows in engines that somebody else brings: tests put delays and faults between.
+    /// The log is in the data directory, and the rows are in supplied engines, through which tests inject delays and faults.
     Engines(OpenEngine),
-    /// With somebody else.
+    /// The log and the rows are in a supplied store.
     Foreign(Arc<dyn Store>),
 }
 
@@ -51,25 +51,22 @@ impl fmt::Debug for Storage {
     }
 }
 
-/// See the module.
+/// The clock, randomness, sockets and storage that a node runs on.
 #[derive(Clone)]
 pub struct Platform {
     /// The wall clock.
     pub clock: SharedClock,
-    /// Random bytes.
     pub entropy: SharedEntropy,
-    /// Sockets.
     pub network: Network,
-    /// Log and rows.
     pub storage: Storage,
     /// Starts the child process that decodes images.
     pub thumbnailer: Thumbnailer,
-    /// The network is simulated, so `privacy.minute` counts whatever addresses its members have.
+    /// The cluster is simulated, so `privacy.minute` applies whatever addresses its members have.
     pub is_trial: bool,
 }
 
 impl Default for Platform {
-    /// The operating system's.
+    /// Returns the platform of the real operating system.
     fn default() -> Self {
         Self {
             clock: Arc::new(SystemClock),
@@ -83,10 +80,10 @@ impl Default for Platform {
 }
 
 impl Storage {
-    /// Makes the log of a node that has just been given its id. Blocking.
+    /// Creates the log of a node that has just been given its id. Blocking.
     ///
     /// # Errors
-    /// There is one, or it cannot be made.
+    /// A log already exists, or cannot be created.
     pub fn create_log(&self, data: &DataDir, identity: &NodeIdentity, seal: Arc<StorageSeal>) -> anyhow::Result<()> {
         match self {
             Self::Disk | Self::Engines(_) => {
@@ -108,7 +105,7 @@ impl Storage {
         }
     }
 
-    /// Who is told what becomes of chunk files, if anybody.
+    /// Returns the observer of changes to chunk files, if there is one.
     pub(super) fn chunks(&self) -> Option<Arc<dyn FileObserver>> {
         match self {
             Self::Disk | Self::Engines(_) => None,

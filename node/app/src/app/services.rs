@@ -53,7 +53,7 @@ use tonic::service::Routes;
 use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
 
-/// What the tunnels bring from the door.
+/// The connections that arrive from the gateway through tunnels.
 pub(super) struct Doorway {
     pub(super) visitors: mpsc::Receiver<Stream>,
     pub(super) takes_programs: bool,
@@ -117,7 +117,7 @@ impl App {
             takes_programs: doorway.takes_programs,
             visitors: doorway.visitors.into(),
         });
-        // A simulated node has no page and no name.
+        // A simulated node has no web app and no host name.
         if !plantao_client_core::work::is_inline() {
             let door = door.clone();
             self.tasks.supervise(Task::Door, move || door.clone().run());
@@ -142,7 +142,7 @@ impl App {
         };
         let locks = Locks::open(parts, self.core.data.kept_locks(), Arc::clone(&self.core.storage_seal));
         self.locks = Some(locks.clone());
-        // A simulated node has no box.
+        // A simulated node has no key store.
         if !plantao_client_core::work::is_inline() {
             let (others, own) = (locks.clone(), locks.clone());
             self.tasks.supervise(Task::Keeper, move || others.clone().keep_others());
@@ -187,7 +187,7 @@ impl App {
         }
     }
 
-    /// Gives the services too: other nodes bring requests of their programs.
+    /// Serves the public port, and returns its services, so that the peer port can serve forwarded client requests too.
     fn serve_public(
         &mut self,
         config: &Config,
@@ -252,11 +252,11 @@ impl App {
         Ok(routes.with(public::condition(condition)))
     }
 
-    /// The way to a node that takes this one's callers while its disk is bad.
+    /// Returns the forwarder that sends client requests to another node while this node's disk is faulty.
     fn find_stand_in(&mut self) -> Relay {
         let (us, channels, (found, target)) =
             (self.core.affiliation(), self.core.channels.clone(), watch::channel(None));
-        // Nobody takes requests from a node without the root key.
+        // Other nodes refuse requests forwarded by a node without the root key.
         if self.core.identity.keyed {
             let (consensus, channels) = (self.core.consensus.clone(), channels.clone());
             self.tasks.supervise(Task::StandIn, move || {
@@ -371,7 +371,7 @@ impl App {
         Todo { requests, deadlines, protection, outages, findings, door: about.door.clone() }
     }
 
-    /// Begins to watch what happens here, and gives what tells of it.
+    /// Starts the task that records this node's events, and returns the health services that report them.
     fn watch_health(
         &mut self,
         about: &About,

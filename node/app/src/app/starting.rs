@@ -1,4 +1,5 @@
-//! A node that still verifies its rows after a start: it votes, takes entries, and passes requests of programs on to another node.
+//! A node that is still verifying its rows after a start. It votes, appends entries, and forwards client requests to another
+//! node.
 //!
 //! ```text
 //! peer plane    Raft, forwarding to the leader, Hello, and whether the leader's process has ended
@@ -34,14 +35,14 @@ use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
 use tracing::{error, info};
 
-/// How long requests that are under way may hold on to rows that are given up.
+/// How long requests in progress may keep the old state open when it has to be reopened.
 const LET_GO_TIME_MAX: Duration = Duration::from_secs(10);
 const LET_GO_STEP: Duration = Duration::from_millis(20);
-/// Time for two elections, when all nodes start at once.
+/// How long a start waits for a leader. It allows for two elections when all nodes start at once.
 const LEADER_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// Opens a node's directory and starts Raft on it; returns once its rows are verified. If that takes long, the node takes part
-/// meanwhile as far as it can, and [`Early`] goes on answering until it is dropped. `health` says then that it does not serve.
+/// Opens a node's directory, starts Raft, and returns once the rows are verified. If verification is slow, the node takes part in
+/// Raft meanwhile, [`Early`] handles requests until it is dropped, and `health` reports "not serving".
 pub(super) async fn open(
     config: &Config,
     tls: &Arc<TlsReloader>,
@@ -63,7 +64,7 @@ pub(super) async fn open(
         let verified = tokio::select! {
             biased;
             verified = &mut verification => verified,
-            // Raft stops by itself on rows that turn out to be others than were written; then they count, not that.
+            // Raft stops by itself when the rows fail verification. In that case use the verification's result, not Raft's error.
             stopped = core.consensus.fatal() => match core.state.trust().verifying() {
                 Some(_) => return Err(stopped.into()),
                 None => verification.await,
@@ -91,14 +92,14 @@ pub(super) async fn open(
             }
         };
         early.end(listeners).await;
-        // The others would take a second count for another machine with this node's identity.
+        // Reuse the recorded start. Peers would mistake a second one for another server with this node's identity.
         begun = Some(core.consensus.recognition().begun());
         let_go(core).await?;
     }
 }
 
-/// Whether the rows lack committed entries of the log, and no leader has them applied. Raft began without knowing of that commit, so
-/// a unit that is cut off would show an old agenda, and take provisional work against it, until its link is back.
+/// Whether committed entries are still unapplied and no leader has been heard. Raft started without knowing of that commit, so a
+/// unit that is cut off would show an old agenda, and accept provisional work against it, until its link is back.
 async fn is_left_behind(core: &Core) -> bool {
     let committed = core.log.state().committed.map_or(0, |id| id.index);
     let until = Instant::now() + LEADER_TIME_MAX;
@@ -111,7 +112,7 @@ async fn is_left_behind(core: &Core) -> bool {
     false
 }
 
-/// Ends Raft. The rows are opened again only once nobody has them open.
+/// Stops Raft and waits until every handle to the state is dropped, because only then can the rows be reopened.
 async fn let_go(core: Core) -> anyhow::Result<()> {
     let state: Weak<dyn StateStore> = Arc::downgrade(&core.state);
     core.stop().await;
@@ -125,11 +126,11 @@ async fn let_go(core: Core) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What answers meanwhile.
+/// The services and tasks that run while the rows are being verified.
 pub(super) struct Early {
     stopping: CancellationToken,
     tasks: Supervisor,
-    /// Looks for a node that takes requests.
+    /// The task that searches for a node to forward requests to.
     looking: JoinSet<()>,
 }
 
@@ -140,7 +141,7 @@ impl Early {
         let mut tasks = Supervisor::new(listeners.report().clone(), stopping.clone());
         keep_in_touch(&mut tasks, core, config);
         let (mut looking, (found, target)) = (JoinSet::new(), watch::channel(None));
-        // Nobody takes requests from a node without the root key.
+        // Other nodes refuse requests forwarded by a node without the root key.
         if core.identity.keyed {
             looking.spawn(find_target(core.consensus.clone(), us, core.channels.clone(), found));
         }
@@ -187,7 +188,7 @@ impl Early {
         Self { stopping, tasks, looking }
     }
 
-    /// Lets go of everything that the node had open.
+    /// Removes the startup handlers and stops their tasks, which releases their handles to the state.
     async fn end(mut self, listeners: &Listeners) {
         self.stopping.cancel();
         listeners.close();

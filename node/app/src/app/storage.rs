@@ -1,5 +1,5 @@
-//! Log, snapshots and rows of a node, as a start finds them. With many rows, reading them all takes seconds; a node that can tell what
-//! they are at votes and takes entries meanwhile.
+//! Opens a node's log, snapshots and rows at startup. Verifying many rows takes seconds, so a node that knows its applied index
+//! votes and appends entries meanwhile.
 //!
 //! ```text
 //! log ─► snapshots found ─► state opened ─► rows and newest snapshot read
@@ -29,27 +29,27 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tracing::{error, info, warn};
 
-/// How long a start waits for its rows before it takes part without them. A few hundred thousand rows are read in that time.
+/// How long a start waits for row verification before Raft starts anyway. A few hundred thousand rows are read in that time.
 const PATIENCE: Duration = Duration::from_millis(700);
 
 /// With more rows, the history and the snapshot are checked while the node works. Fewer are read in about the time above, and
 /// damage that the start finds needs no restart.
 const ROWS_AT_ONCE_MAX: u64 = 200_000;
 
-/// What is done about the rows.
+/// How a start treats the rows.
 pub(super) enum Rows {
-    /// They are verified before Raft begins.
+    /// The rows are verified before Raft starts.
     First,
-    /// Raft begins without them if they take long.
+    /// Raft starts during verification if that takes long.
     Meanwhile,
-    /// They were found to be others than were written, and are made anew.
+    /// The rows failed verification, and are rebuilt.
     Rebuild(Distrust),
 }
 
-/// Reads the rows.
+/// The task that verifies the rows.
 pub(super) type Verification = TaskHandle<Result<(), VerifyError>>;
 
-/// Where the storage of a node lies.
+/// The location, owner and encryption key of a node's storage.
 #[derive(Clone)]
 pub(super) struct Place {
     pub(super) parts: Storage,
@@ -58,18 +58,18 @@ pub(super) struct Place {
     pub(super) seal: Arc<StorageSeal>,
 }
 
-/// Everything that a start needs of its disk.
+/// A node's opened log, snapshots and state.
 pub(super) struct Opened {
     pub(super) snapshots: Arc<Snapshots>,
     pub(super) state: Arc<dyn StateStore>,
     pub(super) log: Log,
-    /// The format level that the rows are of.
+    /// The format level of the rows.
     pub(super) level: u32,
-    /// The rows are still being read.
+    /// `Some` while the rows are still being verified.
     pub(super) verification: Option<Verification>,
 }
 
-/// Opens it.
+/// Opens the log, snapshots and state, and verifies or rebuilds the rows as `rows` says.
 pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow::Result<Opened> {
     let Place { parts, data, identity, seal } = place;
     let options = Options { dir: data.state(), owner: owner(&identity), engine, seal: seal.clone() };
@@ -143,8 +143,8 @@ pub(super) async fn open(place: Place, engine: EngineKind, rows: Rows) -> anyhow
 const CUT_OFF: &str = "opening the storage was interrupted";
 const UNUSABLE: &str = "the state cannot be opened or rebuilt";
 
-/// Whether Raft can begin on this without a row being read: nothing has to be moved, installed or made for it, and there is somebody
-/// else to lead and to answer.
+/// Whether Raft can start before any row is verified: the state needs no conversion, snapshot installation or new snapshot, and
+/// another member exists to lead and to serve requests.
 fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
     let meta = found.store.meta();
     let Some(applied) = meta.applied.map(|entry| entry.index) else { return false };
@@ -159,7 +159,7 @@ fn has_all(found: &Unverified, log: &Log, snapshots: &Snapshots) -> bool {
         && snapshot <= Some(applied)
 }
 
-/// Goes on with rows that were read in time.
+/// Returns the state after a finished verification, and rebuilds it if the verification failed.
 async fn settle(
     verified: Result<Result<(), VerifyError>, tokio::task::JoinError>,
     store: Arc<dyn StateStore>,
@@ -171,7 +171,7 @@ async fn settle(
         Ok(()) => Ok(OpenedState { store, start: Start::Verified }),
         Err(VerifyError::File(error)) => Err(error).context(UNUSABLE),
         Err(VerifyError::Distrust(reason)) => {
-            // The engine closes with it.
+            // Dropping the store closes the engine before the rebuild.
             drop(store);
             let (options, snapshots) = (options.clone(), Arc::clone(snapshots));
             let rebuilding =
@@ -181,8 +181,8 @@ async fn settle(
     }
 }
 
-/// Checks what the start has left for later. It ends only if that is damaged: the node then stops, and its next start rebuilds
-/// the rows.
+/// Checks the history and the snapshot, if the start deferred that. Returns only if they are damaged: the node then stops, and
+/// its next start rebuilds the rows.
 pub(super) async fn check_the_rest(snapshots: Arc<Snapshots>, state: Arc<dyn StateStore>) {
     let checking = plantao_node_base::work::blocking(move || {
         state.check_history()?;
@@ -195,7 +195,8 @@ pub(super) async fn check_the_rest(snapshots: Arc<Snapshots>, state: Arc<dyn Sta
     }
 }
 
-/// Once rows and snapshots are verified, sees to it that a snapshot stands for what the log lacks. Blocking.
+/// Ensures that a snapshot covers the applied entries that the log lacks. Call it after rows and snapshots are verified.
+/// Blocking.
 pub(super) fn reach_log(log: &Log, snapshots: &Snapshots, state: &dyn StateStore) {
     if snapshots.set_aside() > 0 {
         warn!(
@@ -209,7 +210,7 @@ pub(super) fn reach_log(log: &Log, snapshots: &Snapshots, state: &dyn StateStore
             let index = made.meta().applied.map_or(0, |id| id.index);
             info!(index, "the log lacked entries that the state has; a snapshot stands for them");
         }
-        // Mostly for want of room, and then this node does not lead; it can still vote.
+        // The usual cause is a full disk, and such a node does not lead. It can still vote.
         Err(error) => warn!(
             %error,
             "the log lacks entries and no snapshot stands for them: nodes that are further back cannot follow this one; \

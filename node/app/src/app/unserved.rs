@@ -1,4 +1,4 @@
-//! Keeps callers away from data of a format level that this program opens and does not serve.
+//! Refuses requests while the data is at a format level that this program can open, but does not serve.
 //!
 //! ```text
 //! programs, also through another node ─► refused
@@ -24,7 +24,7 @@ fn needs_served_level(path: &str) -> bool {
     }
 }
 
-/// Wraps the handler of any port.
+/// Wraps the handler of any port, so that it refuses requests that need a served format level until the data has one.
 pub(super) fn refuse_until_served(consensus: &Consensus, handler: Handler) -> Handler {
     let consensus = consensus.clone();
     Arc::new(move |request| {

@@ -1,5 +1,4 @@
-//! From the sources to [`Config`], or to everything that is wrong with them. What concerns more than one component is checked
-//! here.
+//! Loads a [`Config`] from its sources, or reports all their faults. Checks that span several components belong here.
 
 use super::{Config, Fault, Values, address, keys};
 use plantao_message::text;
@@ -16,7 +15,7 @@ const DATA_DIR: &str = "node.data_dir";
 const PEER_ADDRESS: &str = "node.peer_address";
 const CHUNK_DIR: &str = "chunks.directory";
 
-/// Why there is no configuration.
+/// Why the configuration could not be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// The file cannot be read.
@@ -26,16 +25,16 @@ pub enum LoadError {
         #[source]
         source: plantao_node_store::storage::fs::FsError,
     },
-    /// It is no text.
+    /// The file is not UTF-8 text.
     #[error("{}", text!("server-load-not-text", path))]
     NotText { path: PathBuf },
-    /// It is no TOML.
+    /// The file is not valid TOML.
     #[error("{}", text!("server-load-syntax", path, message))]
     Syntax { path: PathBuf, message: String },
-    /// Values are missing or wrong: all of them.
+    /// Values are missing or invalid. All faults are listed.
     #[error("{}", text!("server-load-faults", count = faults.len(), faults = list(faults)))]
     Faults {
-        /// Unknown keys, then the others in the order of the reference.
+        /// Unknown keys come first, then the other faults in the order of the reference configuration.
         faults: Vec<Fault>,
     },
 }
@@ -44,20 +43,19 @@ fn list(faults: &[Fault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n  ")
 }
 
-/// Where values come from, weakest first.
+/// The sources of settings, from the lowest precedence to the highest.
 pub struct Sources<'a> {
-    /// The file.
     pub file: &'a Path,
-    /// The environment: only names that begin with `PLANTAO_` count, and of those only known ones.
+    /// The environment. Only known variables that begin with `PLANTAO_` are used.
     pub environment: &'a BTreeMap<String, String>,
-    /// `section.key=value` of `--set`.
+    /// The `section.key=value` arguments of `--set`.
     pub flags: &'a [String],
 }
 
 /// Reads and checks everything that can be checked without opening a port or the data directory.
 ///
 /// # Errors
-/// See [`LoadError`]; all faults together.
+/// See [`LoadError`]. All faults are reported together.
 pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
     let path = sources.file.to_path_buf();
     let bytes = plantao_node_store::storage::fs::read_bounded(&path, FILE_BYTES_MAX)
@@ -83,7 +81,7 @@ fn ports_differ(values: &mut Values) {
     let names = ["listen.public", "listen.admin", "listen.peer", "listen.metrics"];
     let ports = names.map(|name| values.look(name, &socket()).map(|address: SocketAddr| address.port()));
     for (at, (name, port)) in names.iter().zip(ports).enumerate() {
-        // Port 0 is another one each time.
+        // Port 0 selects a different free port each time, so it never conflicts.
         let Some(port) = port.filter(|port| *port != 0) else { continue };
         for (other, _) in names.iter().zip(ports).take(at).filter(|(_, earlier)| *earlier == Some(port)) {
             values.fault(name, values.origin(name), &format!("port {port} is used by {other} too"));
@@ -91,7 +89,7 @@ fn ports_differ(values: &mut Values) {
     }
 }
 
-/// Neither directory holds the keys that open it, and they are two.
+/// Checks that the data and chunk directories do not overlap, and that neither contains a secret that decrypts it.
 fn secrets_are_elsewhere(values: &mut Values) {
     let data = values.look(DATA_DIR, &path());
     let mut chunks = values.look(CHUNK_DIR, &path());
@@ -157,14 +155,14 @@ mod tests {
     }
 
     #[test]
-    fn the_reference_is_a_configuration() {
+    fn reference_configuration_loads() {
         let config = read(&good()).unwrap();
         assert_eq!(config.tls.reload_interval, Duration::from_secs(10));
         assert_eq!(config.listen.metrics, None);
         assert_eq!(config.slots.passphrase_memory_kib, 64 << 10);
     }
 
-    /// Files of the first version have these keys, and mean this by them. None is ever taken away.
+    /// Configuration files of the first version use these keys with these meanings. No key may ever be removed.
     #[test]
     fn every_key_of_the_first_version_is_read_as_it_was() {
         let text = r#"
@@ -266,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_told_at_once_with_its_line() {
+    fn all_faults_are_reported_together_with_their_lines() {
         let text = with("name = \"centro\"", "name = \"Centro\"\ncolour = \"red\"").replacen("\"10s\"", "\"10\"", 1);
         let faults = faults(&text);
         assert_eq!(faults.len(), 3, "{faults:?}");
@@ -276,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_name_what_would_be_right() {
+    fn fault_messages_name_the_accepted_values() {
         for (old, new, wanted) in [
             ("admin = \"127.0.0.1:7401\"", "admin = \"127.0.0.1:7400\"", "port 7400 is used by listen.public too"),
             ("\"/media/chave/storage.key\"", "\"/var/lib/plantao/storage.key\"", "inside node.data_dir"),
@@ -300,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_nobody_can_call_is_a_doubt_and_no_address_a_fault() {
+    fn unreachable_peer_address_is_a_warning_and_a_malformed_one_a_fault() {
         let doubts = |address: &str| read(&with("centro.example:7402", address)).unwrap().doubts;
         assert!(doubts("10.0.0.2:7402").is_empty());
         let doubt = doubts("0.0.0.0:7402").remove(0).to_string();
@@ -311,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn chunks_lie_in_the_data_directory_unless_told_otherwise() {
+    fn chunk_directory_defaults_to_the_data_directory() {
         let config = read(&good()).unwrap();
         assert_eq!(config.chunk_dir(), config.node.data_dir.join("chunks"));
         let config = read(&with("reserve = \"1 GiB\"", "directory = \"/srv/chunks\"\nreserve = \"0 B\"")).unwrap();
@@ -324,11 +322,12 @@ mod tests {
     }
 
     #[test]
-    fn no_text_is_too_broken_to_be_refused() {
+    fn truncated_or_malformed_file_is_refused_without_a_panic() {
         let text = good();
         let required = text.find("[storage]").unwrap();
         for end in (0..required).filter(|end| text.is_char_boundary(*end)) {
-            // What stands behind is optional or has a default; before it, a key that is needed is cut off.
+            // Keys from `[storage]` on are optional or have defaults. A file that ends before `slots.storage` lacks a required
+            // key.
             let missing = text[end..required].contains("storage = ");
             assert!(!missing || read(&text[..end]).is_err(), "cut at {end}");
         }
@@ -343,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_win_over_the_environment_and_that_over_the_file() {
+    fn flags_override_the_environment_which_overrides_the_file() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x");
         std::fs::write(&file, good()).unwrap();

@@ -34,11 +34,12 @@ use std::path::PathBuf;
 
 macro_rules! components {
     ($($field:ident: $settings:ty,)+) => {
-        /// Everything that a node is told, by component. Each field is a section of the file.
+        /// All settings of a node, by component. Each field is a section of the file.
         #[derive(Clone, PartialEq, Debug)]
         pub struct Config {
             $(#[doc = concat!("`[", stringify!($field), "]`")] pub $field: $settings,)+
-            /// What is refused to a new node: one that runs with it since an older version goes on, and is warned.
+            /// Faults that stop a new node from being set up. An existing node that has them from an older version runs, with a
+            /// warning.
             pub doubts: Vec<Fault>,
         }
 
@@ -48,7 +49,7 @@ macro_rules! components {
         }
 
         impl Config {
-            /// Reads all components, so that every fault is noted; `None` if there was one.
+            /// Reads all components, so that every fault is recorded. Returns `None` if there was a fault.
             fn read(values: &mut Values) -> Option<Self> {
                 $(let $field = <$settings>::read(values);)+
                 Some(Self { $($field: $field?,)+ doubts: Vec::new() })
@@ -80,7 +81,7 @@ components! {
 }
 
 impl Config {
-    /// Where sealed chunks lie: in the data directory, unless they have one of their own.
+    /// Returns the directory of encrypted chunks, which is inside the data directory unless another is configured.
     pub fn chunk_dir(&self) -> PathBuf {
         self.chunks.directory.clone().unwrap_or_else(|| self.node.data_dir.join("chunks"))
     }

@@ -11,7 +11,7 @@ impl From<&Config> for ArchiverOptions {
             settings: config.archive.clone(),
             data_dir: config.node.data_dir.clone(),
             revoked_file: config.tls.revoked_file(),
-            // The archive pauses well before the clinic would have to.
+            // Archiving pauses for lack of disk space well before the clinic's writes would stop.
             free_bytes_min: config.storage.reserve_bytes.saturating_mul(2),
         }
     }

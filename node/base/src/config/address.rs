@@ -1,16 +1,16 @@
-//! Checks that other computers can call a `host:port`. Configured addresses are often right for a browser or a listener
-//! but wrong for a peer, so each refusal shows a correct form.
+//! Checks that other servers can connect to a `host:port`. Configured addresses are often right for a browser or a listener but
+//! wrong for a peer, so each refusal shows a correct form.
 
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 
-/// Longest name of the DNS, and longest part of one.
+/// The DNS limits for a whole name and for one label.
 const NAME_BYTES_MAX: usize = 253;
 const LABEL_BYTES_MAX: usize = 63;
-/// For examples, where the text has no port.
+/// The port in a suggested address when the input has none.
 const PORT: u16 = 7402;
 
-/// Why nobody can call an address.
+/// Why peers cannot connect to an address, with a suggested correction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AddressFault {
     given: String,
@@ -26,10 +26,10 @@ impl fmt::Display for AddressFault {
 
 impl std::error::Error for AddressFault {}
 
-/// Whether other nodes can call `text`, as far as the text shows.
+/// Checks the syntax of an address that other nodes will connect to.
 ///
 /// # Errors
-/// The reason, and an address that would be right.
+/// The error has the reason and a valid address as a suggestion.
 pub fn check(text: &str) -> Result<(), AddressFault> {
     find(text).map_err(|(why, remedy)| {
         let right = match remedy {
@@ -40,10 +40,10 @@ pub fn check(text: &str) -> Result<(), AddressFault> {
     })
 }
 
-/// What would be right instead.
+/// The address to suggest instead of an invalid one.
 enum Remedy {
     Exactly(String),
-    /// This, with a port if it has none.
+    /// Suggest this text, with a port added if it has none.
     Like(String),
 }
 
@@ -100,7 +100,7 @@ fn find(text: &str) -> Result<(), (&'static str, Remedy)> {
     Ok(())
 }
 
-/// Why an address is of no single computer that every other one could find.
+/// Returns why `address` cannot identify one server to all its peers, or `None` if it can.
 pub fn whole(address: IpAddr) -> Option<&'static str> {
     let is_broadcast = matches!(address, IpAddr::V4(address) if address.is_broadcast());
     let is_link_local = match address {
@@ -134,36 +134,36 @@ fn host(text: &str) -> &str {
     text.rsplit_once(':').map_or(text, |(host, _)| host).trim_end_matches('.')
 }
 
-/// Whether the name has no dots, as that of a container: it may get an address only when the container runs.
+/// Whether the host name has no dots, like a container's name. Such a name may resolve only while the container runs.
 pub fn is_bare_name(text: &str) -> bool {
     !host(text).contains(['.', ':'])
 }
 
-/// Whether the name is one of those that are reserved for texts like the reference configuration (RFC 2606).
+/// Whether the host name ends in `example`, which RFC 2606 reserves for documentation such as the reference configuration.
 pub fn is_example(text: &str) -> bool {
     host(text).rsplit('.').next() == Some("example")
 }
 
-/// Whether the address leads every computer to itself.
+/// Whether the host is `localhost` or a loopback address.
 pub fn is_loopback(text: &str) -> bool {
     let host = host(text).trim_start_matches('[').trim_end_matches(']');
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
-/// What is left of a URL: no scheme, no person, no path.
+/// Strips the scheme, the user and the path from a URL.
 fn bare_host(text: &str) -> &str {
     let text = text.split_once("://").map_or(text, |(_, rest)| rest);
     let text = text.split('/').next().unwrap_or(text);
     text.rsplit('@').next().unwrap_or(text)
 }
 
-/// The text with a port, where that is right; else any address that is.
+/// Returns a valid address to suggest: `text` itself, `text` with the default port, or a generic example.
 fn example(text: &str) -> String {
     let with_port = format!("{}:{PORT}", text.rsplit_once(':').map_or(text, |(host, _)| host));
     [text.to_owned(), with_port].into_iter().find(|text| find(text).is_ok()).unwrap_or(format!("centro.example:{PORT}"))
 }
 
-/// An IPv6 address without brackets that most likely ends with a port.
+/// Adds brackets to an IPv6 address, and treats its last group as the port if it looks like one.
 fn in_brackets(text: &str) -> String {
     let split = text.rsplit_once(':').and_then(|(host, port)| {
         let host = if host.ends_with(':') && !host.ends_with("::") { host.trim_end_matches(':') } else { host };
@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_that_others_can_call_is_left_alone() {
+    fn valid_peer_addresses_are_accepted() {
         for text in [
             "centro.example:7402",
             "centro:1",
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_may_be_right_elsewhere_are_known() {
+    fn bare_example_and_loopback_hosts_are_recognised() {
         for (text, bare, example, loopback) in [
             ("jardins:7402", true, false, false),
             ("jardins.:7402", true, false, false),
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_shows_an_address_that_is_right() {
+    fn a_refusal_suggests_a_valid_address() {
         for (text, why, right) in [
             ("::1:7402", "brackets", "[::1]:7402"),
             ("fd00::2", "brackets", "[fd00::2]:7402"),

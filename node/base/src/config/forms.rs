@@ -9,21 +9,21 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Longest time that a setting takes: a whole year, leap years included.
+/// The longest duration that a setting accepts: one leap year.
 pub const YEAR: Duration = Duration::from_secs(366 * 86_400);
 
-/// Gives everything that is wrong, or nothing where a value is simply not what is wanted.
+/// Parses a value. The error lists the specific faults, and is empty if the value simply does not have the expected form.
 type Read<T> = Box<dyn Fn(&Value) -> Result<T, Vec<String>>>;
 
-/// Values that are read as a `T`.
+/// A parser of setting values into `T`, with a description of the accepted values.
 pub struct Form<T> {
-    /// Completes "not …" and "it must be given: …".
+    /// Describes the accepted values. It completes the messages "not …" and "it must be given: …".
     pub(super) wanted: String,
     read: Read<T>,
 }
 
 impl<T: 'static> Form<T> {
-    /// Values that `read` understands.
+    /// Creates a form that accepts the values for which `read` returns `Some`.
     pub fn new(wanted: impl Into<String>, read: impl Fn(&Value) -> Option<T> + 'static) -> Self {
         Self { wanted: wanted.into(), read: Box::new(move |value| read(value).ok_or_else(Vec::new)) }
     }
@@ -33,14 +33,14 @@ impl<T: 'static> Form<T> {
         (self.read)(value)
     }
 
-    /// The same values, kept as something else.
+    /// Returns a form that accepts the same values and converts the result with `map`.
     pub fn map<U: 'static>(self, map: impl Fn(T) -> U + 'static) -> Form<U> {
         let Self { wanted, read } = self;
         Form { wanted, read: Box::new(move |value| read(value).map(&map)) }
     }
 }
 
-/// Text that `parse` understands.
+/// Accepts a string for which `parse` returns `Some`.
 pub fn text<T: 'static>(wanted: impl Into<String>, parse: impl Fn(&str) -> Option<T> + 'static) -> Form<T> {
     Form::new(wanted, move |value| match value {
         Value::Text(text) => parse(text),
@@ -48,7 +48,7 @@ pub fn text<T: 'static>(wanted: impl Into<String>, parse: impl Fn(&str) -> Optio
     })
 }
 
-/// Text whose faults `parse` tells one by one.
+/// Accepts a string that `parse` accepts, and reports each of the parser's error messages.
 pub fn explained_text<T: 'static>(
     wanted: impl Into<String>,
     parse: impl Fn(&str) -> Result<T, Vec<String>> + 'static,
@@ -74,12 +74,12 @@ pub fn path() -> Form<PathBuf> {
     text("an absolute path", |text| Path::new(text).is_absolute().then(|| text.into()))
 }
 
-/// Where to listen.
+/// A listen address: an IP address and a port.
 pub fn address() -> Form<SocketAddr> {
     text("an address and a port, as \"127.0.0.1:7400\"", |text| text.parse().ok())
 }
 
-/// One of some words.
+/// Accepts one of `words`, and returns the value that is paired with it.
 pub fn word<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> Form<T> {
     let wanted = words.iter().map(|(word, _)| format!("\"{word}\"")).collect::<Vec<_>>().join(" or ");
     text(wanted, |text| words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value))
@@ -102,7 +102,7 @@ pub fn number<T: TryFrom<u64> + 'static>(range: RangeInclusive<u64>) -> Form<T> 
     })
 }
 
-/// A time with its unit.
+/// A duration with its unit.
 pub fn duration(range: RangeInclusive<Duration>) -> Form<Duration> {
     with_unit("a time with its unit, as \"10s\"", "", range, units::duration)
 }

@@ -1,4 +1,4 @@
-//! Settings of the node as a whole: who and where it is, where it listens, how much it takes at once.
+//! Settings of the node as a whole: its name and location, its listen addresses and its limits.
 
 use super::address;
 use super::forms::{Form, address, bytes, explained_text, number, path, slug, text};
@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 settings! {
-    /// Who this node is, and where.
+    /// This node's name, location and data directory.
     pub struct NodeSettings in "node" {
         /// Absolute path of the directory that holds this node's data.
         data_dir: PathBuf = "data_dir", given("\"/var/lib/plantao\""), path();
@@ -41,7 +41,7 @@ settings! {
 }
 
 settings! {
-    /// How much this node takes.
+    /// Limits on this node's concurrent requests and on its journal of reads.
     pub struct LimitSettings in "limits" {
         /// Maximum number of concurrent requests. The node asks further clients to retry.
         requests_max: usize = "requests", default("1024"), number(16..=65_536);
@@ -56,7 +56,7 @@ fn country() -> Form<String> {
     })
 }
 
-/// Without a port a text is no address at all. Whatever else is wrong with it is a doubt: see `Config::doubts`.
+/// Refuses only text that is not `host:port`. Other problems with the address are left to `Config::doubts`.
 fn peer_address() -> Form<String> {
     explained_text("host:port, as \"centro.example:7402\"", |text| {
         let is_host_port = text.rsplit_once(':').is_some_and(|(host, port)| {

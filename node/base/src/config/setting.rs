@@ -14,16 +14,16 @@
 //! ```
 //! The struct belongs to the module of its component. `config::Config` lists all of them.
 
-/// Whether a key must be there.
+/// Whether a key is required, has a default or is optional.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Presence {
     Given,
-    /// The example is the value otherwise.
+    /// The key's example is its default value.
     Default,
     Optional,
 }
 
-/// One key.
+/// The declaration of one configuration key.
 #[derive(Clone, Copy, Debug)]
 pub struct Key {
     /// `section.key`.
@@ -31,28 +31,28 @@ pub struct Key {
     pub presence: Presence,
     /// TOML text, for the reference configuration.
     pub example: &'static str,
-    /// One sentence.
+    /// The key's description in the reference configuration.
     pub meaning: &'static str,
 }
 
 impl Key {
-    /// One that must be there.
+    /// Declares a required key.
     pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
         Self { name, presence: Presence::Given, example, meaning }
     }
 
-    /// One that has a value even if nobody gives it.
+    /// Declares a key whose example is its default value.
     pub const fn default(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
         Self { name, presence: Presence::Default, example, meaning }
     }
 
-    /// One that may be absent.
+    /// Declares a key that may be absent.
     pub const fn optional(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
         Self { name, presence: Presence::Optional, example, meaning }
     }
 }
 
-/// The settings of a component: see the module.
+/// Declares the settings of a component. The module comment shows the syntax.
 #[macro_export]
 #[doc(hidden)]
 macro_rules! declare_settings {
@@ -72,13 +72,13 @@ macro_rules! declare_settings {
         }
 
         impl $name {
-            /// In the order of the reference configuration.
+            /// The section's keys, in the order of the reference configuration.
             #[doc(hidden)]
             pub const KEYS: &'static [$crate::config::Key] = &[
                 $($crate::config::Key::$presence(concat!($section, ".", $key), $example, concat!($($meaning),+)),)+
             ];
 
-            /// Reads every key, so that every fault is noted; `None` if there was one.
+            /// Reads every key, even after a fault, so that `values` records all faults. Returns `None` if there was any.
             #[doc(hidden)]
             pub fn read(values: &mut $crate::config::Values) -> Option<Self> {
                 $(let $field = values.$presence(concat!($section, ".", $key), &$form);)+

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_unit_is_needed_and_must_be_known() {
+    fn a_value_needs_a_known_unit() {
         assert_eq!(duration("30s"), Some(Duration::from_secs(30)));
         assert_eq!(duration("5 min"), Some(Duration::from_secs(300)));
         assert_eq!(bytes("4 MiB"), Some(4 << 20));

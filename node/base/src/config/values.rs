@@ -12,11 +12,11 @@ use toml::de::{DeTable, DeValue};
 pub enum Origin {
     /// 1-based line of the file.
     Line(usize),
-    /// A variable of the environment.
+    /// The name of an environment variable.
     Environment(String),
-    /// `--set`.
+    /// The `--set` flag.
     Flag,
-    /// Nobody gave it.
+    /// The value was not given.
     Absent,
 }
 
@@ -31,14 +31,13 @@ impl fmt::Display for Origin {
     }
 }
 
-/// One thing that is wrong.
+/// One error in the configuration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Fault {
     /// `section.key`.
     pub key: String,
-    /// Where it was given.
     pub origin: Origin,
-    /// What is wrong and what would be right. Never quotes a secret: values of keys in `slots` are not shown.
+    /// Describes the error and the expected value. It never quotes a secret: values of keys in `slots` are not shown.
     pub message: String,
 }
 
@@ -48,15 +47,15 @@ impl fmt::Display for Fault {
     }
 }
 
-/// As TOML has it.
+/// A setting's value as a TOML type, before a form parses it.
 #[derive(Clone, Debug)]
 pub enum Value {
     Text(String),
     Integer(u64),
     Boolean(bool),
-    /// `{ key = "text" }`.
+    /// An inline table with one string, such as `{ key = "text" }`.
     Choice(String, String),
-    /// Nothing that any key takes.
+    /// A TOML value that no key accepts.
     Wrong,
 }
 
@@ -80,7 +79,7 @@ impl Value {
         }
     }
 
-    /// As flags and the environment have it: TOML where it is that, else plain text.
+    /// Parses the value of a flag or an environment variable: as TOML if possible, otherwise as plain text.
     fn of_text(text: &str) -> Self {
         match text {
             "true" => return Self::Boolean(true),
@@ -99,7 +98,7 @@ impl Value {
     }
 }
 
-/// Values by key, and what is wrong.
+/// The configured values by key, and the faults found so far.
 pub struct Values {
     keys: Vec<Key>,
     given: BTreeMap<String, (Value, Origin)>,
@@ -107,7 +106,7 @@ pub struct Values {
 }
 
 impl Values {
-    /// Nothing given, of these keys.
+    /// Creates an empty set of values for the declared `keys`.
     pub fn new(keys: Vec<Key>) -> Self {
         Self { keys, given: BTreeMap::new(), faults: Vec::new() }
     }
@@ -116,7 +115,7 @@ impl Values {
         self.keys.iter().find(|key| key.name == name).copied()
     }
 
-    /// Takes the text of the file; the error is that of TOML.
+    /// Adds the values from the text of the configuration file. Fails only on a TOML syntax error.
     pub fn file(&mut self, text: &str) -> Result<(), String> {
         let line_at = |offset: usize| text.as_bytes().iter().take(offset).filter(|b| **b == b'\n').count() + 1;
         let document = DeTable::parse(text).map_err(|error| error.to_string())?;
@@ -139,7 +138,7 @@ impl Values {
         Ok(())
     }
 
-    /// Takes `PLANTAO_SECTION_KEY` for each key. Other names are not ours.
+    /// Adds the value of the variable `PLANTAO_SECTION_KEY` for each key, and ignores all other variables.
     pub fn environment(&mut self, environment: &BTreeMap<String, String>) {
         for key in &self.keys {
             let name = format!("PLANTAO_{}", key.name.replace('.', "_").to_uppercase());
@@ -149,7 +148,7 @@ impl Values {
         }
     }
 
-    /// Takes `section.key=value` of `--set`.
+    /// Adds the `section.key=value` pairs of `--set` flags.
     pub fn flags(&mut self, flags: &[String]) {
         for flag in flags {
             match flag.split_once('=') {
@@ -162,7 +161,7 @@ impl Values {
         }
     }
 
-    /// Of a key that must be there.
+    /// Reads a required key, and records a fault if it is missing.
     pub fn given<T: 'static>(&mut self, name: &str, form: &Form<T>) -> Option<T> {
         let found = self.optional(name, form)?;
         if found.is_none() {
@@ -171,12 +170,12 @@ impl Values {
         found
     }
 
-    /// Of a key that has a value in any case.
+    /// Reads a key that has a default value.
     pub fn default<T: 'static>(&mut self, name: &str, form: &Form<T>) -> Option<T> {
         self.optional(name, form)?
     }
 
-    /// `None` after a fault, `Some(None)` where nobody gave it.
+    /// Reads an optional key. Returns `None` after a fault, and `Some(None)` if the key is not set.
     pub fn optional<T: 'static>(&mut self, name: &str, form: &Form<T>) -> Option<Option<T>> {
         let Some((value, origin)) = self.value(name) else { return Some(None) };
         match form.read(&value) {
@@ -192,12 +191,12 @@ impl Values {
         }
     }
 
-    /// The same for a look beyond one component: what is wrong was noted before.
+    /// Reads a key without recording faults, for checks across components. The key's own component has already recorded them.
     pub fn look<T: 'static>(&self, name: &str, form: &Form<T>) -> Option<T> {
         form.read(&self.value(name)?.0).ok()
     }
 
-    /// As given, or the default.
+    /// Returns the configured value of a key, or else its default.
     fn value(&self, name: &str) -> Option<(Value, Origin)> {
         let key = self.find(name)?;
         let default = || {
@@ -207,17 +206,16 @@ impl Values {
         self.given.get(name).cloned().or_else(default)
     }
 
-    /// Where the value is from.
     pub fn origin(&self, name: &str) -> Origin {
         self.given.get(name).map_or(Origin::Absent, |(_, origin)| origin.clone())
     }
 
-    /// Notes what is wrong.
+    /// Records a fault of `key`.
     pub fn fault(&mut self, key: &str, origin: Origin, message: &str) {
         self.faults.push(Fault { key: key.to_string(), origin, message: message.to_string() });
     }
 
-    /// Everything that is wrong: unknown keys, then the others in the order of the reference.
+    /// Returns all faults: unknown keys first, then the others in the order of the reference configuration.
     pub fn into_faults(self) -> Vec<Fault> {
         let Self { keys, mut faults, .. } = self;
         faults.sort_by_key(|fault| keys.iter().position(|key| key.name == fault.key));

@@ -26,19 +26,19 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
-/// Between two tries to get the network's keys.
+/// Pause between two attempts to get the cluster's keys.
 const START_RETRY: Duration = Duration::from_millis(500);
-/// A flush asks the leader for so long; a unit that is cut off archives what it has.
+/// A flush waits this long for the leader. A unit that is cut off then archives the entries that it has.
 const LEADER_WAIT_MAX: Duration = Duration::from_secs(2);
-/// The daily reading of the warnings then names the loss once.
+/// A loss of files is reported for one day, so a daily check of the warnings shows it once.
 const LOSS_SHOWN_MS: i64 = 86_400_000;
-/// Damaged files that wait for the next run.
+/// Limit on the reports of damaged files that are queued for the next run.
 const DAMAGED_MAX: usize = 1024;
 
 /// Whether the archive follows the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum State {
-    /// It waits for the network's public keys, or makes its first snapshot.
+    /// The archiver waits for the cluster's public keys, or writes its first snapshot.
     Starting,
     /// The last run succeeded.
     Running,
@@ -46,32 +46,31 @@ pub enum State {
     Paused,
     /// The last run failed; the node's log says why.
     Failing,
-    /// By the settings.
+    /// The settings turn the archive off.
     Disabled,
 }
 
-/// The archive after its last run.
+/// The status of the archive after the archiver's last run.
 #[derive(Clone, Debug)]
 pub struct Status {
-    /// Whether it follows the log.
     pub state: State,
-    /// Its newest head.
+    /// The newest head of the archive.
     pub head: Option<Head>,
-    /// What it can rebuild.
+    /// The periods of time that the archive can rebuild.
     pub periods: Vec<Period>,
-    /// Of its listed files.
+    /// Total size of the listed files.
     pub bytes: u64,
-    /// Whether 30 days need more than the settings allow.
+    /// Whether 30 days of history need more disk space than the settings allow.
     pub is_over_limit: bool,
     /// See [`Writer::key_changes`].
     key_changes: u64,
-    /// When that run began.
+    /// When the last run began.
     began: Option<Instant>,
     mark: Mark,
 }
 
 impl Status {
-    /// Whether files were deleted within the last day.
+    /// Whether the node found within the last day that somebody had deleted archive files.
     pub const fn has_lost_files(&self, now_ms: i64) -> bool {
         now_ms - self.mark.lost_at_ms < LOSS_SHOWN_MS
     }
@@ -79,16 +78,15 @@ impl Status {
 
 /// The components that the archiver uses.
 pub struct Parts {
-    /// Rows, keys and clock.
+    /// Provides the state, the keys and the clock.
     pub requests: Requests,
-    /// This node.
     pub identity: Arc<NodeIdentity>,
     pub log: Log,
-    /// Its snapshots, which wait for the archive.
+    /// This node's Raft snapshots. Log compaction waits for the archive.
     pub snapshots: Arc<Snapshots>,
-    /// Signs its heads.
+    /// Signs the archive's heads.
     pub signer: Signer,
-    /// Gives the grant.
+    /// Obtains the grant for this node's signing key.
     pub peers: ArchivePeers,
     pub entropy: SharedEntropy,
 }
@@ -124,7 +122,7 @@ struct Inner {
     wanted: Notify,
 }
 
-/// What other tasks have reported for the next run.
+/// Input that other tasks have queued for the archiver's next run.
 #[derive(Default)]
 struct PendingInput {
     /// This node has applied everything that was committed up to this time.
@@ -133,7 +131,7 @@ struct PendingInput {
 }
 
 impl Archiver {
-    /// From now on the log waits for [`Self::run`].
+    /// Creates the archiver. From this call on, log compaction waits for [`Self::run`].
     pub fn new(options: impl Into<ArchiverOptions>, parts: Parts) -> Self {
         let ArchiverOptions { settings, data_dir, revoked_file, free_bytes_min } = options.into();
         let Parts { requests, identity, log, snapshots, signer, peers, entropy } = parts;
@@ -166,7 +164,8 @@ impl Archiver {
         }))
     }
 
-    /// As of the last run. If nothing was applied since, the last period lasts until a leader was heard.
+    /// Returns the status after the last run. If the archive has every committed entry, its last period extends to the last
+    /// leader contact.
     pub fn status(&self) -> Status {
         let (mut status, consensus) = (self.0.status.borrow().clone(), self.0.requests.consensus());
         if let (Some(last), Some(silence)) = (status.periods.last_mut(), consensus.leader_contact())
@@ -178,24 +177,24 @@ impl Archiver {
         status
     }
 
-    /// The directory of the archive, as a place.
+    /// Opens the archive's directory as a `Place`.
     pub(crate) fn place(&self) -> Result<Place, plantao_client_core::archive::Error> {
         Place::private(&self.0.target.directory)
     }
 
-    /// The folder of this node's series in that place.
+    /// Returns the folder of this node's series within the archive's directory.
     pub(super) fn series(&self) -> String {
         let rotations = rows::network_keys(&*self.0.input.state).unwrap_or_default();
         Grant::series_of(self.0.identity.node.0, &self.signer(&rotations).public())
     }
 
-    /// Each rotation gives the node another key, and with it another series.
+    /// Each key rotation gives the node a new signing key, and with it a new series.
     fn signer(&self, rotations: &[NetworkKeys]) -> Arc<Signer> {
         let first = &self.0.target.signer;
         rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
     }
 
-    /// Runs the archive, and gives whether it then has no key file from before that many key changes.
+    /// Runs the archiver, and returns whether all key files are then from after key change number `key_changes`.
     pub async fn has_fresh_keys(&self, key_changes: u64, patience: Duration) -> bool {
         if self.0.status.borrow().state == State::Disabled {
             // Nothing replaces the files of an archive that was turned off, so the operator must remove them.
@@ -205,7 +204,7 @@ impl Archiver {
         self.run_now(patience).await && self.0.status.borrow().key_changes >= key_changes
     }
 
-    /// Archives what the network has committed. Gives whether that succeeded within `patience`.
+    /// Archives every entry that the cluster has committed. Returns whether that succeeded within `patience`.
     pub async fn flush(&self, patience: Duration) -> bool {
         let asked_ms = self.0.requests.consensus().time().millis();
         if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.0.requests.up_to_date()).await {
@@ -214,7 +213,7 @@ impl Archiver {
         self.run_now(patience).await
     }
 
-    /// Archives what this node has applied. Gives whether that succeeded within `patience`.
+    /// Archives every entry that this node has applied. Returns whether that succeeded within `patience`.
     pub async fn run_now(&self, patience: Duration) -> bool {
         let (asked, mut status) = (Instant::now(), self.0.status.subscribe());
         self.0.wanted.notify_one();
@@ -222,7 +221,7 @@ impl Archiver {
         matches!(timeout(patience, ran).await, Ok(Ok(status)) if status.state == State::Running)
     }
 
-    /// A reader found a file missing or damaged. The next run replaces it, or records a gap.
+    /// Reports a missing or damaged file. The next run replaces the file, or records a gap.
     pub(super) fn report_damage(&self, name: FileName) {
         let mut news = self.news();
         if news.damaged.len() < DAMAGED_MAX {
@@ -234,7 +233,7 @@ impl Archiver {
         self.0.news.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs for as long as the node does.
+    /// Runs the archiving task until the node stops.
     pub async fn run(self) {
         if self.0.status.borrow().state == State::Disabled {
             return std::future::pending().await;
@@ -257,7 +256,7 @@ impl Archiver {
         }
     }
 
-    /// Ends soon after an erasure or a rotation, which must not wait for the interval.
+    /// Completes soon after an erasure or a key rotation, because those must be archived without waiting for the interval.
     fn keys_changed(&self, writer: Option<&Writer>) -> impl Future<Output = ()> + use<> {
         let (state, known) = (Arc::clone(&self.0.input.state), writer.map(|writer| writer.key_changes));
         async move {
@@ -280,7 +279,7 @@ impl Archiver {
         }
         let Some(writer) = writer else { return Ok(()) };
         if writer.series.periods().is_empty() {
-            // The entries that follow the first snapshot must wait for it.
+            // The log must keep the entries that follow the first snapshot until they are archived.
             self.0.snapshots.hold().keep_after(0);
         }
         if let Some(cluster) = rows::cluster(&*self.0.input.state).map_err(WriteError::input)? {
@@ -312,10 +311,10 @@ impl Archiver {
         self.set_mark(Mark { lost_at_ms: self.0.requests.clock().now().millis(), ..self.mark() }).await;
     }
 
-    /// `None` until the node has the network's first rows and a grant.
+    /// Opens the archive for writing. Returns `None` until the node has the cluster's first rows and a grant.
     async fn open(&self) -> Result<Option<Writer>, WriteError> {
         let Inner { input, target, identity, peers, policy, .. } = &*self.0;
-        // In this order: if a rotation comes between the two reads, the first run notices it before it writes a head.
+        // The order matters: if a rotation comes between the two reads, the first run notices it before it writes a head.
         let rotations = rows::network_keys(&*input.state).map_err(WriteError::input)?;
         let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(WriteError::input)? else {
             return Ok(None);

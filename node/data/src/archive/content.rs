@@ -4,7 +4,7 @@ use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use plantao_domain::view::Row;
 
-/// A file is closed at this size; its last row or entry may lead past it. A third of a minute on a line of 1 Mbit/s.
+/// A file is closed at this size, which its last row or entry may exceed. It takes about 20 s over a link of 1 Mbit/s.
 pub(super) const CONTENT_BYTES: usize = 2 << 20;
 
 /// Count and content digest of all rows at the last index of a file.
@@ -16,12 +16,12 @@ pub(super) struct Totals {
     pub(super) content: [u8; 32],
 }
 
-/// A part of a snapshot or of a set of keys.
+/// One file of a snapshot or of a key set.
 #[derive(Encode, Decode)]
 pub(super) struct RowsFile {
     #[n(0)]
     rows: Vec<(ByteVec, ByteVec)>,
-    /// Only in the last part of a snapshot.
+    /// Set only in the last file of a snapshot.
     #[n(1)]
     pub(super) end: Option<SnapshotEnd>,
 }
@@ -40,17 +40,17 @@ impl RowsFile {
 pub(super) struct SnapshotEnd {
     #[n(0)]
     pub(super) term: u64,
-    /// Of the rows as the snapshot has them: with stand-ins for patients' keys.
+    /// Totals of the rows as the snapshot stores them, with placeholders for patients' keys.
     #[n(1)]
     pub(super) totals: Totals,
 }
 
-/// Entries that follow each other, from the first index in the file's name.
+/// Consecutive log entries, starting at the first index in the file's name.
 #[derive(Encode, Decode)]
 pub(super) struct LogFile {
     #[n(0)]
     pub(super) entries: Vec<Entry>,
-    /// Of the node's own rows, with patients' keys. The node knows them for the last file of each run.
+    /// Totals of the node's own rows, with the real patients' keys. The node knows them for the last file of each run.
     #[n(1)]
     pub(super) totals: Option<Totals>,
 }

@@ -6,12 +6,12 @@ use plantao_client_core::archive::{ErasedKey, ErasureList, PublicKey};
 use plantao_domain::{ClusterId, ClusterTime, KeyId};
 use std::collections::BTreeMap;
 
-/// All lists together.
+/// The union of all erasure lists.
 #[derive(Clone, Default, Debug)]
 pub struct Erasures {
-    /// What the network's key vouches for. A restore erases these patients.
+    /// Erasures that the cluster's key has signed. A restore erases these patients.
     pub verified: BTreeMap<KeyId, ClusterTime>,
-    /// What another key has signed, or none. A restore hides these patients.
+    /// Erasures that are unsigned, or signed by another key. A restore hides these patients.
     pub doubted: BTreeMap<KeyId, ClusterTime>,
     /// The time up to which the verified lists are complete.
     pub until_ms: i64,
@@ -28,10 +28,10 @@ impl Erasures {
         self.doubted.extend(by_key(keys));
     }
 
-    /// Adds the file of a list, and gives whether `network_key` has signed it.
+    /// Adds an erasure list from a file, and returns whether `network_key` has signed it.
     ///
     /// # Errors
-    /// It is no list of this network.
+    /// The file is not an erasure list of this cluster.
     pub fn add_file(&mut self, file: &[u8], network: ClusterId, network_key: &PublicKey) -> Result<bool, ReadError> {
         let list = ErasureList::parse(file).ok_or(ReadError::NoErasureList)?;
         if list.network_id.as_bytes() != network.as_bytes() {

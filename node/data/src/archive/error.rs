@@ -24,7 +24,7 @@ impl WriteError {
     }
 }
 
-/// What messages call a paper passphrase.
+/// Identifies a recovery key in messages, by its number and creation time.
 #[derive(Clone, Copy, Debug)]
 pub struct Paper {
     pub(super) number: u32,
@@ -40,70 +40,70 @@ impl std::fmt::Display for Paper {
 /// Why the rows could not be restored from the archives.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// A place cannot be read.
+    /// A backup directory or bucket cannot be read.
     #[error(transparent)]
     Files(#[from] archive::Error),
-    /// The secret is another network's.
+    /// The secret belongs to another cluster.
     #[error("{}", text!("request-read-other-secret", network, paper))]
     OtherSecret {
-        /// What the archive calls its network.
+        /// The cluster's name, as the archive states it.
         network: String,
-        /// The one that opens its newest data.
+        /// The recovery key that decrypts the archive's newest data.
         paper: Paper,
     },
-    /// A series has no signature of this network.
+    /// A series is not signed by this cluster.
     #[error("{}", text!("request-read-foreign", series))]
     Foreign {
-        /// With its place.
+        /// The path of the series, including its directory or bucket.
         series: String,
     },
-    /// Several branches went on after a fork, and none was chosen.
+    /// Several branches continued after a fork, and the operator chose none.
     #[error("{}", Phrase("request-read-forked"))]
     Forked(Vec<History>),
-    /// The chosen history is not among these.
+    /// The chosen timeline does not exist. The list has the timelines that do.
     #[error("{}", Phrase("request-read-no-such-history"))]
     NoSuchHistory(Vec<History>),
-    /// The time is before the archive, in a gap, or after its end.
+    /// The requested time is before the start of the archive, in a gap, or after its end.
     #[error("{}", text!("request-read-not-covered", at_ms = time(*at_ms), periods = list(periods)))]
     NotCovered {
-        /// What was asked for.
+        /// The requested time.
         at_ms: i64,
-        /// What there is.
+        /// The periods that the archive covers.
         periods: Vec<Period>,
     },
-    /// Files are damaged in every copy, or need a newer paper.
+    /// Files are damaged in every copy, or need a newer recovery key.
     #[error(
         "{}", text!("request-read-loss", value = _0.join("\n  ")))]
     Loss(Vec<String>),
-    /// Too much is damaged for any state.
+    /// No snapshot is intact, so no state can be rebuilt.
     #[error("{}", text!("request-read-no-snapshot", value = _0.join("\n  ")))]
     NoSnapshot(Vec<String>),
-    /// The rows are of a time before a rotation, and no set of keys is whole.
+    /// The rows predate a key rotation, and no key set is intact.
     #[error("{}", text!("request-read-no-keys", value = _0.join("\n  ")))]
     NoKeys(Vec<String>),
-    /// A file of `--erasures` is something else.
+    /// A file given with `--erasures` is not an erasure list.
     #[error("{}", Phrase("request-read-no-erasure-list"))]
     NoErasureList,
-    /// It belongs to another network.
+    /// The erasure list belongs to another cluster.
     #[error("{}", Phrase("request-read-foreign-erasure-list"))]
     ForeignErasureList,
-    /// The rules of this program do not lead to the rows that the node had.
+    /// Replaying the log with this program's rules does not produce the rows that the node had.
     #[error(
         "{}", text!("request-read-diverged", index))]
     Diverged {
-        /// Of the entry.
+        /// The log index at which the difference was detected.
         index: u64,
     },
-    /// The disk for the rows fails.
+    /// Writing the restored rows to disk failed.
     #[error("{}", Phrase("request-read-state"))]
     State(#[from] state::Error),
-    /// The same, when reading.
+    /// Reading the restored rows failed.
     #[error("{}", Phrase("request-read-view"))]
     View(#[from] plantao_domain::ViewFault),
 }
 
 impl ReadError {
-    /// Whether files are not what they should be.
+    /// Whether the error means that archive files are damaged, not authentic or inconsistent.
     pub const fn is_damage(&self) -> bool {
         matches!(
             self,
@@ -117,7 +117,7 @@ fn time(ms: i64) -> String {
 }
 
 fn list(periods: &[Period]) -> String {
-    // People read whole seconds, and the first one that they read must lie within the period.
+    // The message shows whole seconds, so the start is rounded up to stay within the period.
     let first = |one: &Period| (one.from_ms.saturating_add(999) / 1_000 * 1_000).min(one.to_ms);
     let each: Vec<String> = periods
         .iter()

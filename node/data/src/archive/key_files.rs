@@ -1,7 +1,7 @@
 //! Reads the key files of an archive, and puts their keys into replayed rows.
 //!
 //! ```text
-//! the newest set of a rotated network ─► recovery slot, epoch, the network's own keys
+//! the newest set of a rotated cluster ─► recovery slot, epoch, the cluster's own keys
 //! each other key: its own row, or a file's row with the same key id, if that opens under this epoch
 //! ```
 //! So rows of any time get the keys of the newest time. A key that is on an erasure list is never put back.
@@ -17,26 +17,26 @@ use plantao_node_store::crypto::{Keyring, RootKey};
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// What key files hold.
+/// The keys that were read from key files.
 #[derive(Default)]
 pub(super) struct ArchivedKeys {
-    /// The frames of each key of a patient or a unit, under any epoch.
+    /// The wrapped copies of each patient's or unit's key, from any epoch.
     frames: HashMap<KeyId, Vec<WrappedKey>>,
-    /// The other key rows, from the first whole set. Only a rotated network archives them.
+    /// The cluster's own key rows, from the first complete key set. Only a cluster that has rotated its keys archives them.
     network: MemView,
-    /// Key files without a good copy.
+    /// Key files that have no intact copy.
     pub(super) unreadable: Vec<String>,
 }
 
-/// Rows with their keys.
+/// The changes that put the keys back into replayed rows.
 pub(super) struct PutBack {
     pub(super) changes: Changes,
-    /// Patients and units whose key is in no file and on no list.
+    /// The number of patients and units whose key is neither in a key file nor on an erasure list.
     pub(super) lost: u64,
 }
 
 impl ArchivedKeys {
-    /// Takes the keys of patients and units, and gives the other rows.
+    /// Stores the keys of patients and units, and returns the file's other rows.
     pub(super) fn add(&mut self, file: RowsFile) -> Changes {
         let mut others = Changes::new();
         for (row, value) in file.into_rows() {
@@ -50,7 +50,7 @@ impl ArchivedKeys {
         others
     }
 
-    /// Takes the other rows of a set, unless they lack a part or an earlier set has given them.
+    /// Stores the cluster's own key rows from `set`, unless they are incomplete or an earlier set has supplied them.
     pub(super) fn add_network(&mut self, set: &Changes) {
         let ends = [rows::recovery_slot_key(), rows::data_key_key(KeyOwner::ContentTag)];
         let has_public_keys = set.keys().any(|row| row.first() == Some(&prefix::NETWORK_KEYS));
@@ -59,7 +59,7 @@ impl ArchivedKeys {
         }
     }
 
-    /// A keyring with the network's own keys; `None` if no file had them.
+    /// Returns a keyring with the cluster's own keys, or `None` if no file had them.
     pub(super) fn keyring(&self, cluster: ClusterId, root: &RootKey) -> Result<Option<Keyring>, ViewFault> {
         let epoch = self.epoch()?;
         let Some(frame) = rows::epoch_key(&self.network, epoch)? else { return Ok(None) };
@@ -72,7 +72,7 @@ impl ArchivedKeys {
         Ok(u32::try_from(rows::network_keys(&self.network)?.len()).unwrap_or(0) + 1)
     }
 
-    /// Replaces the stand-ins of `view`, and every key that does not open under the newest epoch.
+    /// Replaces the placeholders in `view`, and every key that cannot be decrypted under the newest epoch.
     pub(super) fn put_back(
         &self,
         view: &dyn View,
@@ -107,7 +107,7 @@ impl ArchivedKeys {
                 (self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice), lists.verified.contains_key(&own.key_id));
             let candidates = || std::iter::once(&own).chain(archived.iter().rev());
             let whole = candidates().find(|key| keyring.opens(owner, key));
-            // A backup from before an erasure has the patient's key, and lacks the tokens.
+            // A backup from before an erasure has the patient's key but not the erasure tokens, so they are derived from the key.
             if let (KeyOwner::Patient(patient), Some(whole)) = (owner, whole)
                 && (is_listed || lists.doubted.contains_key(&own.key_id))
                 && let Ok(key) = keyring.data_key(owner, whole)
@@ -118,7 +118,7 @@ impl ArchivedKeys {
             let key = match whole.filter(|_| !is_listed) {
                 Some(key) => key.clone(),
                 None => {
-                    // A marker without a list is a loss that an earlier restore has accepted.
+                    // A key that is marked as erased but is on no erasure list is a loss that an earlier restore has accepted.
                     lost += u64::from(!is_listed && !candidates().any(WrappedKey::is_erased));
                     own.clone().erased()
                 }

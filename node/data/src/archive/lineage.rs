@@ -1,5 +1,5 @@
-//! The lineage that heads state, derived from the recoveries in the rows. Every node of a history has the same rows, so
-//! all state the same lineage, at any format level.
+//! Derives the lineage in archive heads from the recoveries in the rows. Every node of a timeline has the same rows, so all nodes
+//! write the same lineage, at any format level.
 
 use plantao_client_core::archive::{Fork, HistoryId};
 use plantao_domain::archive::reason_of_restore;
@@ -7,20 +7,20 @@ use plantao_domain::command::Tag;
 use plantao_domain::digest;
 use plantao_domain::recovery::{ClusterRow, RecoveryRow};
 
-/// The forks that led to `incarnation`. It is empty while the node has not yet applied the last of them.
+/// Returns the forks that led to `incarnation`. The list is empty until the node has applied the last of them.
 pub(super) fn of(cluster: &ClusterRow, incarnation: u32) -> Vec<Fork> {
     let recoveries = cluster.recoveries.iter().flatten().filter(|_| cluster.incarnation() == incarnation);
     recoveries.map(fork).collect()
 }
 
-/// The kept nodes are no part of the id, because a later restore adds its own node to them.
+/// The timeline's id does not depend on the recovery's kept nodes, because a later restore adds its own node to them.
 fn fork(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
     let (incarnation, index, at_ms) = (recovery.incarnation, recovery.last_index, at.millis());
     let unique = [&recovery.reason.0[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
     Fork { history: HistoryId::of(&unique.concat()), incarnation, index, at_ms, known: known_index(recovery.reason) }
 }
 
-/// The tag of a restore that read its parent up to the entry `known`. The random bytes make its history unique.
+/// Returns the tag of a restore that read its parent timeline up to log index `known`. `random` makes the new timeline unique.
 pub fn tag_of_restore(known: u64, random: [u8; 8]) -> Tag {
     let bytes = [known.to_be_bytes(), random].concat();
     reason_of_restore(std::array::from_fn(|at| bytes[at]))

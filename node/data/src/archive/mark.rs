@@ -8,7 +8,7 @@ const BYTES_MAX: u64 = 64;
 
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub(super) struct Mark {
-    /// The number of the last head. A new archive counts on from it, because a backup copy refuses a lower one as a rollback.
+    /// The last head's number. A new archive continues from it, because a backup copy rejects a lower number as a rollback.
     pub(super) sequence: u64,
     /// When the node last found that files were deleted; 0 if it never did.
     pub(super) lost_at_ms: i64,
@@ -26,7 +26,7 @@ impl Mark {
         blocking(read).await.ok().flatten().unwrap_or_default()
     }
 
-    /// A failure must not stop the archive, and the next head repeats the write.
+    /// Writes the mark. A failure must not stop the archive, and the next head repeats the write.
     pub(super) async fn write(self, archive: &Path) {
         let (file, text) = (archive.with_extension("mark"), format!("{} {}\n", self.sequence, self.lost_at_ms));
         drop(blocking(move || write_durably(&file, text.as_bytes())).await);

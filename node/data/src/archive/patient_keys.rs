@@ -1,10 +1,10 @@
-//! Keeps the keys that the network may destroy out of archived snapshots and entries: those of patients, and that of a
-//! former epoch. Those files never change, so a key inside them could not be erased. A stand-in takes the place of each key.
+//! Keeps the keys that the cluster may destroy out of archived snapshots and entries: patients' keys, and the key of a former
+//! epoch. Those files never change, so a key inside them could not be erased. A placeholder (`stand_in`) replaces each key.
 //!
 //! ```text
 //! stand-in = the wrapped key with the frame "PLTK" | digest of the key's row
 //! ```
-//! No rule opens a frame, so replay works with stand-ins. The digest is the row's share of the state's content digest, so a
+//! No rule decrypts a frame, so replay works with placeholders. The digest is the row's share of the state's content digest, so a
 //! replay can check its rows against the node's even if a key is gone.
 
 use plantao_domain::rows::{KeyOwner, WrappedKey};
@@ -18,13 +18,13 @@ pub(super) fn is_destroyable(row: &[u8]) -> bool {
     KeyOwner::of_row(row).is_some_and(KeyOwner::is_destroyable)
 }
 
-/// Replaces the value of a row by its stand-in if it is such a key, and gives the value that it had.
+/// If the row holds a destroyable key, replaces its value with a placeholder and returns the original value.
 pub(super) fn take_from_row((key, value): &mut Row) -> Result<Option<Vec<u8>>, codec::DecodeError> {
     if !is_destroyable(key) {
         return Ok(None);
     }
     let wrapped: WrappedKey = codec::decode_row(value)?;
-    // The rules tell an erased key by its marker, so a replay must find that too.
+    // The rules recognize an erased key by its marker, so the marker must stay for a replay.
     if wrapped.is_erased() {
         return Ok(None);
     }
@@ -32,7 +32,7 @@ pub(super) fn take_from_row((key, value): &mut Row) -> Result<Option<Vec<u8>>, c
     Ok(Some(std::mem::replace(value, stand_in)))
 }
 
-/// The envelope as the archive keeps it, and the rows of the keys that it had.
+/// Returns the envelope with placeholders for its destroyable keys, and the rows of the removed keys.
 pub(super) fn take_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<Row>), codec::DecodeError> {
     let mut envelope = codec::decode_envelope(bytes)?;
     let mut carried = Vec::new();
@@ -60,7 +60,7 @@ fn stand_in(wrapped: WrappedKey, key: &[u8], value: &[u8]) -> WrappedKey {
     WrappedKey { frame: Sealed([MAGIC.as_slice(), &digest::row(key, value)].concat()), ..wrapped }
 }
 
-/// What the content digest gains if this row is a stand-in and becomes its key again; `None` for any other row.
+/// Returns the change to the content digest if this placeholder row became its key again. Returns `None` for any other row.
 pub(super) fn digest_gain(key: &[u8], value: &[u8]) -> Option<[u8; 32]> {
     let wrapped: WrappedKey = codec::decode_row(value).ok().filter(|_| is_destroyable(key))?;
     let mut gain: [u8; 32] = wrapped.frame.0.strip_prefix(MAGIC)?.try_into().ok()?;
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn each_command_that_carries_a_key_gives_it_up_or_has_only_lasting_keys() {
+    fn destroyable_keys_are_removed_from_every_command_that_carries_them() {
         let mut carriers = 0;
         for command in sample_commands().filter(|command| format!("{command:?}").contains("WrappedKey")) {
             let has_only_lasting_keys = match &command {

@@ -22,7 +22,7 @@ use tonic::{Request, Response, Status};
 const GRANT_TIME_MAX: Duration = Duration::from_secs(3);
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// The archives of the other nodes. Cheap to clone.
+/// A client for the archives of the other nodes. Cheap to clone.
 #[derive(Clone)]
 pub struct ArchivePeers {
     requests: Requests,
@@ -31,7 +31,7 @@ pub struct ArchivePeers {
     channels: PeerChannels,
 }
 
-/// The archive of one of them.
+/// A client for one other node's archive.
 pub struct PeerArchive {
     node: u64,
     client: ArchiveServiceClient<Channel>,
@@ -39,20 +39,20 @@ pub struct PeerArchive {
 }
 
 impl ArchivePeers {
-    /// For the node `us` of `network`.
+    /// Creates the client of node `us` in the cluster named `network`.
     pub fn new(requests: Requests, network: String, us: Affiliation, channels: PeerChannels) -> Self {
         Self { requests, network, us, channels }
     }
 
-    /// The grant for this node's key after that many rotations: its own if it has the root key, else that of the first unit
-    /// that answers.
+    /// Returns the grant for this node's key after `rotations` key rotations. A node with the root key signs the grant itself.
+    /// Any other node gets it from the first unit that answers.
     pub(super) async fn grant(&self, key: PublicKey, rotations: usize) -> Option<SignedGrant> {
         if let Some((grant, _)) =
             self.sign(self.us.node, key).filter(|(_, signed_after)| *signed_after as usize == rotations)
         {
             return Some(grant);
         }
-        // Only units are asked: any other node could name a recipient of its own.
+        // Only units are asked, because any other node could name its own key as the recipient.
         for (_, mut peer) in self.others().into_iter().filter(|(keyed, _)| *keyed).collect::<Vec<_>>() {
             let request = wire::GetGrantRequest { header: peer.header, node_key: key.0.to_vec().into() };
             if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
@@ -65,7 +65,7 @@ impl ArchivePeers {
         None
     }
 
-    /// The archive of the first node that answers. Off-site nodes are asked first: they are what a disaster leaves.
+    /// Returns the archive of the first node that answers. Off-site nodes are asked first, because they survive a disaster.
     pub async fn another_archive(&self) -> Option<(Catalog, PeerArchive)> {
         let mut others = self.others();
         others.sort_by_key(|(keyed, _)| *keyed);
@@ -80,7 +80,7 @@ impl ArchivePeers {
         None
     }
 
-    /// Also gives how many rotations led to the key that signs.
+    /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
     fn sign(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
         let keys = self.requests.signing_keys().ok()?;
         let rotations = self.requests.rotations_until(&keys.signer().public()).ok()?;
@@ -95,7 +95,7 @@ impl ArchivePeers {
         Some((grant.sign(keys.signer()), rotations))
     }
 
-    /// Each with whether it may have the root key.
+    /// Returns a client for each other member, with whether that member may have the root key.
     fn others(&self) -> Vec<(bool, PeerArchive)> {
         let others = self.requests.consensus().status().members.into_iter().filter(|other| other.id != self.us.node);
         let connect = others.filter_map(|other| {
@@ -120,7 +120,7 @@ impl Files for PeerArchive {
     }
 }
 
-/// Serves the nodes that the gate lets in.
+/// Serves `ArchiveService` to the nodes that the `Gate` admits.
 #[derive(Clone)]
 pub struct PeerArchiveService {
     gate: Gate,

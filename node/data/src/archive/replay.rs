@@ -24,25 +24,25 @@ use plantao_node_store::storage::state::{self, Batch, EngineKind, EntryId, RowSo
 use std::path::Path;
 use std::sync::Arc;
 
-/// Entries of one batch, as in a running node.
+/// Entries per applied batch, the same limit as in a running node.
 const BATCH_ENTRIES_MAX: usize = 512;
 
-/// Where a replay ended. The store is one index further, with the patients' keys.
+/// The point at which a replay ended. The store is one index further, because putting the keys back is applied as one more entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Replayed {
-    /// The last entry.
+    /// The last replayed entry.
     pub last: LogId,
     /// The time of the last change.
     pub time: ClusterTime,
-    /// Patients of the replayed time who have no key: they were erased later, or their key is lost.
+    /// The number of replayed patients who have no key: they were erased later, or their key is lost.
     pub erased_patients: u64,
-    /// Those of them whose key is lost.
+    /// The number of those patients whose key is lost.
     pub lost_keys: u64,
-    /// The last entry that the sources have of the replayed history, whatever time was asked for.
+    /// The last log index that the sources have of the replayed timeline, regardless of the requested time.
     pub known_index: u64,
 }
 
-/// An empty store under a key that ends with the process.
+/// Creates an empty store, encrypted with a key that is lost when the process exits.
 ///
 /// # Errors
 /// The directory cannot be used.
@@ -57,11 +57,11 @@ pub fn scratch_state(
     Ok(rebuild::open(&options, &snapshots)?.store)
 }
 
-/// Fills an empty store with the rows at `at_ms`, or with the newest ones. What is lost is noted in `sources`.
-/// `on_file` gets the number of files that were read. Blocks.
+/// Fills an empty store with the rows at `at_ms`, or with the newest rows. Records any loss in `sources`. `on_file` receives the
+/// number of files read so far. Blocks.
 ///
 /// # Errors
-/// The archive does not hold that time, or no snapshot for it is whole.
+/// The archive does not cover that time, or has no intact snapshot for it.
 pub fn replay(
     sources: &Sources,
     at_ms: Option<i64>,
@@ -103,7 +103,8 @@ pub fn replay(
     })
 }
 
-/// The catalogs of the newest history in the line that holds the time, and the last index of its period.
+/// Finds the newest timeline that covers `at_ms`, among the restored one and its ancestors. Returns its catalogs, and the last
+/// log index of the covering period.
 fn choose(sources: &Sources, at_ms: Option<i64>) -> Result<(&[Catalog], u64), ReadError> {
     let mut all = Vec::new();
     for (history, periods) in sources.line() {
@@ -124,9 +125,9 @@ struct Replay<'a> {
     sources: &'a Sources,
     store: &'a dyn StateStore,
     at_ms: i64,
-    /// What the content digest would gain if every stand-in so far became its key again.
+    /// The change to the content digest if every placeholder seen so far became its key again.
     gained: [u8; 32],
-    /// The share of those stand-ins that an erasure or a rotation has replaced since.
+    /// The part of `gained` that comes from placeholders which an erasure or a rotation has since replaced.
     replaced: [u8; 32],
     unreadable: Vec<String>,
     files: u64,
@@ -176,7 +177,7 @@ impl Replay<'_> {
         Err(ReadError::NoSnapshot(std::mem::take(&mut self.unreadable)))
     }
 
-    /// Gives whether it got to the time, or to the index `last`.
+    /// Applies the log files. Returns whether the replay reached the requested time or the index `last`.
     fn apply_log(&mut self, catalogs: &[Catalog], last: u64) -> Result<bool, ReadError> {
         let mut files: Vec<File<'_>> = catalogs.iter().flat_map(|one| File::all_of(one, FileKind::Log)).collect();
         files.sort_by_key(|file| file.name.first);
@@ -195,7 +196,7 @@ impl Replay<'_> {
         self.store.meta().applied.map_or(0, |entry| entry.index + 1)
     }
 
-    /// Gives whether all of its entries lie within the time.
+    /// Applies one log file. Returns whether none of its entries is after the requested time.
     fn apply_file(&mut self, first: u64, file: &LogFile) -> Result<bool, ReadError> {
         let next = self.next_index();
         let new = (first..).zip(&file.entries).filter(|(index, _)| *index >= next);
@@ -211,7 +212,7 @@ impl Replay<'_> {
                 }
                 let mut envelope =
                     codec::decode_envelope(&entry.envelope).map_err(|_| ReadError::Diverged { index })?;
-                // As in the state machine: the network's time never goes back.
+                // As in the state machine, cluster time never goes back.
                 batch.last_time = batch.last_time.max(envelope.proposed_at.millis());
                 envelope.proposed_at = ClusterTime::saturating_from_millis(batch.last_time);
                 overlay.write(plantao_domain::apply(&overlay, LogId { term: entry.term, index }, &envelope)?.changes);
@@ -232,7 +233,7 @@ impl Replay<'_> {
         Ok(is_whole)
     }
 
-    /// Whether the node had these totals at this index.
+    /// Whether the replayed rows match the totals that the node recorded at this index.
     fn has(&self, Totals { rows, content: mut theirs }: Totals) -> bool {
         let meta = self.store.meta();
         let mut ours = meta.content;
@@ -241,7 +242,7 @@ impl Replay<'_> {
         (meta.rows, ours) == (rows, theirs)
     }
 
-    /// Also erases the patients of the verified lists. Gives their number, and that of the keys that are lost.
+    /// Puts the keys back and erases the patients on the verified lists. Returns the numbers of erased patients and of lost keys.
     fn put_keys_back(&self, catalogs: &[Catalog]) -> Result<(u64, u64), ReadError> {
         let (sources, meta) = (self.sources, self.store.meta());
         let is_ancestor = catalogs.first().is_some_and(|one| one.head.incarnation != sources.history().incarnation());
@@ -271,7 +272,7 @@ impl Replay<'_> {
 struct SnapshotRows<'a, 'b, 'c> {
     replay: &'a mut Replay<'b>,
     parts: std::vec::IntoIter<File<'c>>,
-    /// A place failed, which the store cannot pass on.
+    /// An error from reading the archive. It is kept here because the store's error type cannot carry it.
     failure: Option<ReadError>,
 }
 

@@ -1,4 +1,4 @@
-//! Decides which archive files may be deleted, and when a snapshot pays. The functions are pure.
+//! Decides which archive files may be deleted, and when a snapshot is worthwhile. The functions are pure.
 //!
 //! ```text
 //!  S───log───S───log─┊─S───log───S───log───S──log──► time
@@ -9,12 +9,12 @@
 use plantao_client_core::archive::{DAY_MS, FileKind, FileName, KEPT_DAYS_MIN, periods};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A restore replays fewer entries than these within seconds.
+/// A restore replays this many bytes of log entries within seconds.
 const QUICK_REPLAY_BYTES: u64 = 64 << 20;
 
 /// A bucket locks a file for 30 days at least, so the newest snapshot is always locked.
 pub(super) const SNAPSHOT_EVERY_DAYS: u32 = 28;
-/// Erasures cause one snapshot in this time on average, and none waits longer for its snapshot.
+/// Erasures cause at most one snapshot per this interval on average, and no erasure waits longer for its snapshot.
 const ERASURE_WAIT_MS_MAX: i64 = 7 * DAY_MS;
 
 /// Files with their lengths.
@@ -27,8 +27,8 @@ pub(super) struct Policy {
     pub(super) bytes_max: u64,
 }
 
-/// History from this time on stays. Only days on which something was archived count, so a clock that jumps ahead by a year
-/// costs one day.
+/// Returns the time from which history is kept. Only days on which something was archived count, so a clock that jumps ahead by a
+/// year costs one day.
 pub(super) fn cutoff_ms(files: &Sizes, days: u32, now_ms: i64) -> i64 {
     let active: BTreeSet<i64> = files.keys().map(|name| name.time_ms.div_euclid(DAY_MS)).collect();
     let by_activity = active.iter().rev().nth(days as usize).map_or(i64::MIN, |day| day * DAY_MS);
@@ -48,8 +48,8 @@ pub(super) fn is_snapshot_due(files: &Sizes, now_ms: i64, purged_ms: Option<i64>
         || (purged_ms > Some(newest.time_ms) && is_rested)
 }
 
-/// Whether a new snapshot would shorten a restore a lot, as after a large import. While the import runs, each snapshot would
-/// be outdated at once, so the last run must have added little: `fresh_bytes`.
+/// Whether a new snapshot would shorten a restore a lot, as after a large import. While the import runs, each snapshot would be
+/// outdated at once, so `fresh_bytes`, the amount that the last run added, must be small.
 pub(super) fn is_snapshot_worthwhile(files: &Sizes, fresh_bytes: u64) -> bool {
     let Some(snapshot) = files.keys().rfind(|name| name.kind == FileKind::Snapshot) else { return false };
     let bytes = |kind, from| -> u64 {
@@ -59,7 +59,7 @@ pub(super) fn is_snapshot_worthwhile(files: &Sizes, fresh_bytes: u64) -> bool {
     replayed > QUICK_REPLAY_BYTES.max(bytes(FileKind::Snapshot, snapshot.last) / 4) && fresh_bytes < replayed / 256
 }
 
-/// The files that stay.
+/// Returns the files that the policy keeps.
 pub(super) fn retained(files: &Sizes, policy: Policy, now_ms: i64) -> Sizes {
     let is_too_large = |kept: &Sizes| kept.values().sum::<u64>() > policy.bytes_max;
     let mut kept = files.clone();
@@ -75,7 +75,7 @@ pub(super) fn retained(files: &Sizes, policy: Policy, now_ms: i64) -> Sizes {
     kept
 }
 
-/// Removes what comes before the base: the newest snapshot that is older than the cutoff.
+/// Removes the files before the base, which is the newest snapshot that is older than the cutoff.
 fn expire(files: &mut Sizes, cutoff_ms: i64) {
     let base = files.keys().rfind(|name| name.kind == FileKind::Snapshot && name.time_ms <= cutoff_ms);
     let Some(base) = base.map(|name| name.last) else { return };
@@ -86,8 +86,8 @@ fn expire(files: &mut Sizes, cutoff_ms: i64) {
     });
 }
 
-/// Snapshots without which every second can still be rebuilt. The second oldest is not among them: it is the next base, and
-/// without one the oldest entries would never expire.
+/// Returns the snapshots that are not needed to rebuild any second. The second oldest is not among them: it is the next base, and
+/// without a next base the oldest entries would never expire.
 fn intermediate_snapshots(files: &Sizes) -> Vec<u64> {
     let mut all: BTreeSet<u64> =
         files.keys().filter(|name| name.kind == FileKind::Snapshot).map(|name| name.last).collect();
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_pays_once_a_large_import_has_ended() {
+    fn a_snapshot_is_worthwhile_once_a_large_import_has_ended() {
         let is_worthwhile = |snapshot_mib: u64, log_mib: u64, fresh_mib: u64| {
             let name = |kind, first, last| FileName { kind, first, last, time_ms: 0, part: 0 };
             let files = Sizes::from([
@@ -150,7 +150,7 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 40, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn thirty_days_stay_under_any_limit_and_the_rest_is_bounded(
+        fn thirty_days_are_kept_under_any_size_limit_and_the_rest_is_bounded(
             bytes_max in 0..900_u64,
             days in 30..45_u32,
             period in prop::sample::select(vec![7, u64::from(SNAPSHOT_EVERY_DAYS)]),
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_jumps_ten_years_removes_no_young_history() {
+    fn a_clock_jump_of_ten_years_removes_no_recent_history() {
         let mut files = Sizes::new();
         for day in (1..=29).chain([3650]) {
             add(&mut files, FileKind::Snapshot, day);

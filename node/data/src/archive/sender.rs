@@ -13,7 +13,7 @@ use plantao_message::Phrase;
 use plantao_proto::refusal::worded_status;
 use tonic::Status;
 
-/// Half a second of a line of 1 Mbit/s: what Raft may have to wait behind.
+/// A piece takes half a second on a link of 1 Mbit/s. A Raft message may have to wait that long behind it.
 const PIECE_BYTES: usize = 64 << 10;
 
 /// Reads archive files and chunks for a remote caller. Cheap to clone.
@@ -24,17 +24,16 @@ pub struct ArchiveSender {
 }
 
 impl ArchiveSender {
-    /// Of this node's archive and of the network's images.
+    /// Creates a sender for this node's archive and the cluster's images.
     pub fn new(archiver: Archiver, images: Images) -> Self {
         Self { archiver, images }
     }
 
-    /// The archive.
     pub fn archiver(&self) -> &Archiver {
         &self.archiver
     }
 
-    /// A file in pieces, as fast as `links.bulk` allows towards that node, or towards copies.
+    /// Streams a file in pieces, at the rate that `links.bulk` allows towards node `to`, or backup copies if `to` is `None`.
     pub fn send(&self, path: String, to: Option<u64>) -> BoxStream<'static, Result<Bytes, Status>> {
         let (giver, bandwidth) = (self.clone(), self.images.peers().bandwidth().clone());
         let pieces = async move {
@@ -55,12 +54,12 @@ impl ArchiveSender {
         stream::once(pieces).try_flatten().and_then(paced).boxed()
     }
 
-    /// A chunk from this node's disk.
+    /// Reads a chunk from this node's disk.
     pub async fn own_chunk(&self, id: ChunkId) -> Option<Bytes> {
         self.images.chunks().get(id).await.ok().flatten()
     }
 
-    /// A chunk from the first other node that has it.
+    /// Fetches a chunk from the first other node that has it.
     pub async fn others_chunk(&self, id: ChunkId) -> Option<Bytes> {
         let peers = self.images.peers();
         let members = self.images.requests().consensus().status().members;
@@ -85,7 +84,7 @@ impl Files for ArchiveSender {
                 None => self.others_chunk(id).await,
             });
         }
-        // The key slots lie in the same directory.
+        // Only paths within the series are served, because the key slots are in the same directory.
         let within = path.strip_prefix(&self.archiver.series()).and_then(|rest| rest.strip_prefix('/'));
         let Some(within) = within.filter(|within| !within.contains("..")) else { return Ok(None) };
         let file = self.archiver.place()?.read(path).await?;
@@ -99,7 +98,7 @@ impl Files for ArchiveSender {
     }
 }
 
-/// The chunks of an image in order, and then that of its thumbnail.
+/// Returns the chunks of an image in order, followed by the chunk of its thumbnail.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -107,7 +106,7 @@ pub fn chunks_of_image(view: &dyn View, image: &ImageRow) -> Result<Vec<ChunkId>
     chunks_of_upload(view, image.upload)
 }
 
-/// The chunks of an image, a document or a file of a backup, in order.
+/// Returns the chunks of an image, a document or a backup file, in order.
 ///
 /// # Errors
 /// The rows cannot be read.

@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// Heads that stay with their lists, for a copy that began to read one of them a moment ago.
+/// This many heads stay on disk with their lists, because a backup copy may have just begun to read one of them.
 const HEADS_KEPT: usize = 3;
 
 /// Where and how a series is written.
@@ -47,24 +47,24 @@ pub(super) struct Series {
     target: Target,
     place: Place,
     head: Head,
-    /// What the next head names.
+    /// The files that the next head will list.
     digests: BTreeMap<FileName, Digest>,
     sizes: Sizes,
     is_changed: bool,
-    /// What the last head can rebuild.
+    /// The periods that the last head can rebuild.
     periods: Vec<Period>,
     /// Paths of the last heads and their lists, from old to new.
     indexes: VecDeque<BTreeSet<String>>,
-    /// Files that go once a head without them is durable.
+    /// Files to delete once a head without them is durable.
     dropped: Vec<String>,
 }
 
 impl Series {
-    /// Continues the series of `head`, as far as `survey` found it.
+    /// Opens the series of `head`, and continues from the files that `survey` found.
     pub(super) fn open(target: Target, place: Place, mut head: Head, survey: &Survey) -> Self {
         let folder = format!("{}/", head.series());
         let ours = || survey.entries.keys().filter_map(|path| Some((path, path.strip_prefix(&folder)?)));
-        // After damaged heads too: the next one must sort last.
+        // Damaged heads count too, because the next head must sort last.
         let numbers = ours().filter_map(|(_, path)| path.split_once("heads/")?.1.split('-').next()?.parse().ok());
         head.sequence = numbers.fold(head.sequence, u64::max);
         let found = survey.catalogs.iter().find(|catalog| catalog.head.grant == head.grant);
@@ -97,7 +97,7 @@ impl Series {
         let missing: Vec<FileName> =
             series.digests.keys().filter(|name| !series.sizes.contains_key(name)).copied().collect();
         missing.iter().for_each(|name| series.unlist_damaged(name));
-        // A snapshot that a crash interrupted is large, and of no use.
+        // A snapshot that a crash interrupted is large and useless, so its files are deleted.
         if found.is_some_and(|catalog| catalog.lost_lists.is_empty()) && survey.damaged_heads.is_empty() {
             let is_left_over = |name: FileName| name.kind == FileKind::Snapshot && !series.sizes.contains_key(&name);
             let left_over = ours().filter(|(_, path)| FileName::parse(path).is_some_and(is_left_over));
@@ -106,8 +106,8 @@ impl Series {
         series
     }
 
-    /// Takes over the snapshots and entries that this node archived before a key rotation. The former series goes once this one
-    /// has a head, and with it the former recovery slot and keys.
+    /// Takes over the snapshots and entries that this node archived before a key rotation. Once this series has a head, the
+    /// former series is deleted, with its recovery slot and keys.
     pub(super) async fn succeed(&mut self, survey: &Survey) -> Result<(), WriteError> {
         let (folder, rotations) = (format!("{}/", self.head.series()), self.head.former_keys.len());
         if rotations == 0 {
@@ -135,19 +135,19 @@ impl Series {
         &self.head
     }
 
-    /// For the next head.
+    /// Sets the lineage for the next head.
     pub(super) fn set_lineage(&mut self, lineage: Vec<Fork>) {
         self.is_changed |= self.head.lineage != lineage;
         self.head.lineage = lineage;
     }
 
-    /// For the next head.
+    /// Sets the image count for the next head.
     pub(super) fn set_images(&mut self, images: u64) {
         self.is_changed |= self.head.images != images;
         self.head.images = images;
     }
 
-    /// For the next head.
+    /// Sets the erasure list for the next head.
     pub(super) fn set_erased(&mut self, erased: Vec<ErasedKey>) {
         (self.head.erased, self.is_changed) = (erased, true);
     }
@@ -161,14 +161,14 @@ impl Series {
         &self.sizes
     }
 
-    /// Whether the disk can take so many bytes more.
+    /// Whether the disk has room for `bytes` more.
     pub(super) async fn has_space(&self, bytes: u64) -> bool {
         let directory = self.target.directory.clone();
         let free = blocking(move || free_bytes(&directory)).await.ok().flatten();
         free.is_none_or(|free| free >= self.target.free_bytes_min.saturating_add(bytes))
     }
 
-    /// Seals and writes a file.
+    /// Encrypts and writes a file.
     pub(super) async fn write(
         &self,
         name: FileName,
@@ -190,7 +190,7 @@ impl Series {
         Ok(Written { name, digest, bytes })
     }
 
-    /// Adds files that are only of use together.
+    /// Adds a group of files that are only useful together.
     pub(super) fn add(&mut self, files: impl IntoIterator<Item = Written>) {
         for Written { name, digest, bytes } in files {
             self.digests.insert(name, digest);
@@ -199,7 +199,7 @@ impl Series {
         }
     }
 
-    /// Removes files that will not be added.
+    /// Deletes written files that will not be added to the series.
     pub(super) async fn discard(&self, files: Vec<Written>) -> Result<(), WriteError> {
         for file in files {
             self.place.remove(&self.path(&file.name, &file.digest)).await?;
@@ -207,14 +207,15 @@ impl Series {
         Ok(())
     }
 
-    /// Takes files off the lists. They stay on the disk until [`Self::sweep`] finds them old.
+    /// Takes files off the lists. They stay on the disk until [`Self::sweep`] deletes them as old.
     pub(super) fn unlist(&mut self, is_unlisted: impl Fn(&FileName) -> bool) {
         self.digests.retain(|name, _| !is_unlisted(name));
         self.sizes.retain(|name, _| !is_unlisted(name));
         self.is_changed = true;
     }
 
-    /// Whether the last head, its lists and the oldest file of each kind are on the disk. People delete folders, or old files.
+    /// Whether the last head, its lists and the oldest file of each kind are on the disk. This detects that somebody has deleted
+    /// the folder or old files.
     pub(super) async fn is_on_disk(&self) -> bool {
         let mut oldest = BTreeMap::new();
         for (name, digest) in &self.digests {
@@ -225,7 +226,7 @@ impl Series {
         blocking(move || paths.iter().all(|path| path.try_exists().unwrap_or(true))).await.unwrap_or(true)
     }
 
-    /// Reads a file that somebody reported. A report alone removes nothing: callers choose the paths that they ask for.
+    /// Verifies a file that was reported as damaged. A report alone removes nothing, because remote callers can request any path.
     pub(super) async fn recheck(&mut self, name: &FileName) -> Result<(), WriteError> {
         if let Some(digest) = self.digests.get(name)
             && self.place.read_verified(&self.path(name, digest), digest).await?.is_none()
@@ -235,7 +236,7 @@ impl Series {
         Ok(())
     }
 
-    /// Unlists a missing or damaged file with those that are useless without it. The next run replaces what it can.
+    /// Unlists a missing or damaged file, and the files that are useless without it. The next run replaces them if it can.
     fn unlist_damaged(&mut self, damaged: &FileName) {
         if self.digests.contains_key(damaged) {
             tracing::warn!(
@@ -247,7 +248,7 @@ impl Series {
         }
     }
 
-    /// Drops what the policy does not keep.
+    /// Drops the files that the policy does not keep.
     pub(super) fn prune(&mut self, policy: Policy, now_ms: i64) {
         let kept = retention::retained(&self.sizes, policy, now_ms);
         let dropped = self.digests.iter().filter(|(name, _)| !kept.contains_key(name));
@@ -258,7 +259,7 @@ impl Series {
         }
     }
 
-    /// Removes unlisted files after 30 days: mostly replaced keys.
+    /// Deletes unlisted files, mostly replaced key files, once they have been out of use for 30 days.
     pub(super) async fn sweep(&self, now_ms: i64) -> Result<(), WriteError> {
         // A set of keys is in use until the next snapshot.
         let cutoff_ms = retention::cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
@@ -272,7 +273,7 @@ impl Series {
         Ok(())
     }
 
-    /// Removes the key files up to a time that the last head does not name.
+    /// Deletes the key files up to `until_ms` that the last head does not list.
     pub(super) async fn remove_unlisted_keys(&self, until_ms: i64) -> Result<(), WriteError> {
         let folder = self.head.series();
         let keys = self.digests.iter().filter(|(name, _)| name.kind == FileKind::Keys);
@@ -327,7 +328,7 @@ fn link_all(links: &[[PathBuf; 2]]) -> Result<(), Box<dyn std::error::Error + Se
     let folders: BTreeSet<_> = links.iter().filter_map(|[_, new]| new.parent()).collect();
     folders.iter().try_for_each(|folder| create_dir_durably(folder))?;
     for [old, new] in links {
-        // What a crash has left may be a short copy.
+        // A crash may have left a truncated copy.
         drop(std::fs::remove_file(new));
         if std::fs::hard_link(old, new).is_err() {
             std::fs::copy(old, new)?;

@@ -21,32 +21,32 @@ use tokio::runtime::Handle;
 
 /// The secret that decrypts an archive.
 pub enum Secret {
-    /// After a disaster.
+    /// The recovery key, used after a disaster.
     Paper(RecoveryPhrase),
-    /// In a drill.
+    /// The root key, used in a drill.
     Root(Box<RootKey>),
 }
 
-/// What a restore does when no copy has an intact version of a file.
+/// The policy of a restore for a file that no copy has intact.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Loss {
     /// [`Sources::check_loss`] fails.
     Refuse,
-    /// The rest is restored.
+    /// The restore continues without the file.
     Accept,
 }
 
-/// Archives of one network.
+/// All readable archives of one cluster.
 pub struct Sources {
     runtime: Handle,
     places: Vec<Place>,
     histories: Histories,
-    /// The history that is restored.
+    /// The timeline to restore.
     chosen: History,
     root: RootKey,
     keys: ArchiveKeys,
     erasures: Erasures,
-    /// The end of the series that need the paper of a later rotation.
+    /// The end time of the series that need the recovery key of a later rotation.
     rotated_until_ms: Option<i64>,
     newest_paper: Paper,
     loss: Loss,
@@ -63,16 +63,16 @@ impl Sources {
     /// Reads the heads of these directories and buckets.
     ///
     /// # Errors
-    /// A place cannot be read, none has an archive, one has an archive that the secret does not vouch for, or they
+    /// A location cannot be read, none has an archive, one has an archive that the secret does not authenticate, or the archives
     /// hold several branches.
     pub fn open(runtime: Handle, names: &[String], secret: Secret, loss: Loss) -> Result<Self, ReadError> {
         Self::open_history(runtime, names, secret, loss, None)
     }
 
-    /// As [`Self::open`], for the history whose id begins with `wanted`.
+    /// As [`Self::open`], for the timeline whose id begins with `wanted`.
     ///
     /// # Errors
-    /// As [`Self::open`]; or no history has that id.
+    /// As [`Self::open`]; or no timeline has that id.
     pub fn open_history(
         runtime: Handle,
         names: &[String],
@@ -133,30 +133,30 @@ impl Sources {
         Ok(sources)
     }
 
-    /// The erasure lists of all heads, and those that were added.
+    /// Returns the erasure lists of all heads, and any lists that the caller has added.
     pub fn erasures(&self) -> &Erasures {
         &self.erasures
     }
 
-    /// For lists from elsewhere.
+    /// Lets the caller add erasure lists from outside the archive.
     pub fn erasures_mut(&mut self) -> &mut Erasures {
         &mut self.erasures
     }
 
-    /// If the secret is that of a time before a rotation: up to when these places hold series that it does not open.
+    /// If the secret predates a key rotation, returns the end time of the newer series that it cannot decrypt.
     pub fn rotated_until_ms(&self) -> Option<i64> {
         self.rotated_until_ms
     }
 
-    /// The paper that opens the most recent series of these places.
+    /// Returns the recovery key that decrypts the most recent series in these locations.
     pub fn newest_paper(&self) -> Paper {
         self.newest_paper
     }
 
-    /// Each place with requests in its outbox, and their number.
+    /// Returns each location that has requests in its outbox, with their number.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn outboxes(&self) -> Result<Vec<(String, usize)>, ReadError> {
         let mut outboxes = Vec::new();
         for place in &self.places {
@@ -166,17 +166,17 @@ impl Sources {
         Ok(outboxes)
     }
 
-    /// The most recent head of the history that is restored.
+    /// Returns the most recent head of the timeline to restore.
     pub fn newest(&self) -> &Head {
         &self.chosen.catalogs[0].head
     }
 
-    /// The history that is restored.
+    /// Returns the timeline to restore.
     pub fn history(&self) -> &History {
         &self.chosen
     }
 
-    /// The histories with entries that the restore leaves out.
+    /// Returns the timelines with entries that the restore leaves out.
     pub fn other_histories(&self) -> Vec<&History> {
         self.histories.others(&self.chosen)
     }
@@ -186,40 +186,39 @@ impl Sources {
         self.histories.ancestors_end_ms(&self.chosen)
     }
 
-    /// The highest incarnation of any history in these places.
+    /// Returns the highest incarnation of any timeline in these locations.
     pub fn incarnation_max(&self) -> u32 {
         self.histories.all().iter().map(History::incarnation).max().unwrap_or_default()
     }
 
-    /// The network's id.
     pub fn cluster(&self) -> ClusterId {
         cluster_of(self.newest())
     }
 
-    /// Its root key.
+    /// Returns the cluster's root key.
     pub fn root(&self) -> &RootKey {
         &self.root
     }
 
-    /// The history that is restored and then its ancestors, each with the periods that it supplies.
+    /// Returns the timeline to restore and then its ancestors, each with the periods that it supplies.
     pub(super) fn line(&self) -> Vec<(&History, Vec<Period>)> {
         self.histories.line(&self.chosen)
     }
 
-    /// Files that were found damaged in a place, whether or not another one had them.
+    /// Returns the files that were found damaged in some location, even if another location had them intact.
     pub fn damaged(&self) -> Vec<String> {
         self.findings().damaged.iter().cloned().collect()
     }
 
-    /// What the reads so far have shown about the buckets among the places.
+    /// Returns the warnings that reads have raised so far about the locations that are buckets.
     pub fn bucket_warnings(&self) -> Vec<archive::BucketWarning> {
         self.places.iter().flat_map(Place::read_warnings).collect()
     }
 
-    /// The id and the name of each place that is a copy, and not a node's own archive.
+    /// Returns the id and name of each location that is a backup copy, and not a node's own archive.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn copies(&self) -> Result<Vec<(CopyId, String)>, ReadError> {
         let mut copies = Vec::new();
         for place in &self.places {
@@ -229,10 +228,10 @@ impl Sources {
         Ok(copies)
     }
 
-    /// The time of the oldest keys on each of those copies.
+    /// Returns the time of the oldest keys on each backup copy.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn oldest_keys_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
         let mut oldest = Vec::new();
         for place in &self.places {
@@ -242,10 +241,10 @@ impl Sources {
         Ok(oldest)
     }
 
-    /// The time up to which each of those copies holds the changes.
+    /// Returns the time up to which each backup copy holds the changes.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn last_updates_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
         let mut updates = Vec::new();
         for place in &self.places {
@@ -256,32 +255,32 @@ impl Sources {
         Ok(updates)
     }
 
-    /// Records something that is needed and that no copy has.
+    /// Records items that the restore needs and that no copy has.
     pub fn note_loss(&self, lost: impl IntoIterator<Item = String>) {
         self.findings().lost.extend(lost);
     }
 
-    /// What was lost so far.
+    /// Returns the items that were recorded as lost so far.
     ///
     /// # Errors
-    /// Something was, and that is not accepted.
+    /// Something was lost, and the caller does not accept a loss.
     pub fn check_loss(&self) -> Result<Vec<String>, ReadError> {
         let lost: Vec<String> = self.findings().lost.iter().cloned().collect();
         if lost.is_empty() || self.loss == Loss::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
     }
 
-    /// A sealed chunk. Its id is its digest, and comes from verified rows.
+    /// Reads an encrypted chunk. Its id is its digest and comes from verified rows, which authenticates the chunk.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn chunk(&self, id: ChunkId) -> Result<Option<Bytes>, ReadError> {
         self.first_good(&chunk_path(id.as_bytes()), |bytes| chunk_id(bytes) == id)
     }
 
-    /// The chunks that have a file in some place; none is read.
+    /// Returns the chunks that have a file in some location, without reading them.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn listed_chunks(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
         let mut ids = BTreeSet::new();
         for place in &self.places {
@@ -291,10 +290,10 @@ impl Sources {
         Ok(ids)
     }
 
-    /// The chunks that the lists of some place name, whether it has their files or not.
+    /// Returns the chunks that some location lists, whether or not it has their files.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn chunks_in_lists(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
         let mut ids = BTreeSet::new();
         for place in &self.places {
@@ -303,10 +302,10 @@ impl Sources {
         Ok(ids)
     }
 
-    /// The most recent list of revoked certificates, if the network had one.
+    /// Returns the most recent list of revoked certificates, if the cluster had one.
     ///
     /// # Errors
-    /// A place fails.
+    /// A location cannot be read.
     pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>, ReadError> {
         let mut unreadable = Vec::new();
         let catalogs = self.line().into_iter().flat_map(|(history, _)| &history.catalogs);
@@ -320,12 +319,12 @@ impl Sources {
         Ok(None)
     }
 
-    /// The keys of the restored history, and those of an `ancestor` whose rows are replayed. The most recent whole catalog of
-    /// each gives them. Others fill in for damage only.
+    /// Reads the keys of the restored timeline, and of an `ancestor` whose rows are replayed. They come from the most recent
+    /// intact catalog of each. Other catalogs only fill in for damaged files.
     pub(super) fn archived_keys(&self, ancestor: &[Catalog]) -> Result<ArchivedKeys, ReadError> {
         let mut keys = ArchivedKeys::default();
         let is_whole = self.read_keys(&self.chosen.catalogs, &mut keys)? & self.read_keys(ancestor, &mut keys)?;
-        // Replaced key files need no signature: a key counts only if it opens, and is the one that a verified row names.
+        // Replaced key files need no signature: a key is used only if it decrypts and a verified row has its key id.
         for place in self.places.iter().filter(|_| !is_whole && self.loss == Loss::Accept) {
             for path in self.runtime.block_on(place.list("archive"))?.keys().filter(|path| path.contains("/keys/")) {
                 if let Some(found) = self.runtime.block_on(place.read(path))?.and_then(|file| self.decode(&file)) {
@@ -336,7 +335,7 @@ impl Sources {
         Ok(keys)
     }
 
-    /// Gives whether one of the catalogs was whole, or there is none.
+    /// Reads key files into `keys`. Returns `true` if one of the catalogs was intact, or if there are no catalogs.
     fn read_keys(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool, ReadError> {
         for catalog in catalogs {
             let (before, mut network) = (keys.unreadable.len(), Changes::new());
@@ -357,7 +356,7 @@ impl Sources {
         Ok(catalogs.is_empty())
     }
 
-    /// The content of a file; `None` if no place has it as it was written.
+    /// Reads and decodes a file. Returns `None` if no location has it intact.
     pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &File<'_>) -> Result<Option<T>, ReadError> {
         Ok(self.first_good(&file.path(), |bytes| sha256(bytes) == *file.digest)?.and_then(|bytes| self.decode(&bytes)))
     }
@@ -382,7 +381,7 @@ impl Sources {
     }
 }
 
-/// The series of some places, by what one network key makes of them.
+/// The series found in the locations, classified by whether one cluster key trusts them.
 struct Sorted {
     trusted: Vec<Catalog>,
     erasures: Erasures,
@@ -390,8 +389,8 @@ struct Sorted {
 }
 
 impl Sorted {
-    /// A thief may have a former key. So its series count only for a history that had ended before the rotation, which only
-    /// a restore to such a time reads. `found` is not empty, and its most recent catalog is the first.
+    /// A thief may have a former key. So a series that a former key signed is trusted only for a timeline that ended before the
+    /// rotation, which only a restore to such a time reads. `found` must be non-empty, with its most recent catalog first.
     fn of(found: Vec<(&Place, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
         let own = || found.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.network_key == key);
         let (newest, since) = (own().next().cloned(), own().map(|head| head.incarnation).min());
@@ -418,8 +417,8 @@ impl Sorted {
 }
 
 impl Findings {
-    /// A damaged head or list is a loss unless a whole catalog reaches as far. Otherwise damage would silently restore an
-    /// older state.
+    /// A damaged head or list is a loss unless an intact catalog reaches as far in time. Otherwise damage would silently restore
+    /// an older state.
     fn of(catalogs: &[Catalog], damaged_heads: Vec<String>) -> Self {
         let whole_ms = catalogs.iter().filter(|one| one.lost_lists.is_empty()).map(|one| one.head.until_ms).max();
         let heads = damaged_heads.into_iter().map(|path| (Head::until_ms_of(&path).unwrap_or(i64::MAX), path));
@@ -442,7 +441,7 @@ pub(super) struct File<'a> {
 }
 
 impl<'a> File<'a> {
-    /// From old to new.
+    /// Returns the catalog's files of one kind, oldest first.
     pub(super) fn all_of(catalog: &'a Catalog, kind: FileKind) -> impl Iterator<Item = Self> {
         let files = catalog.files.iter().filter(move |(name, _)| name.kind == kind);
         files.map(|(name, digest)| Self { name, digest, head: &catalog.head })
@@ -457,7 +456,7 @@ fn cluster_of(head: &Head) -> ClusterId {
     ClusterId::from_bytes(*head.grant.network_id.as_bytes())
 }
 
-/// Tries each slot once, because each try takes a second.
+/// Tries each distinct recovery slot only once, because an attempt takes a second.
 fn open_recovery_slot<'a>(heads: impl Iterator<Item = &'a Head>, phrase: &RecoveryPhrase) -> Option<RootKey> {
     let slots: BTreeSet<(ClusterId, &[u8])> =
         heads.map(|head| (cluster_of(head), head.recovery_slot.as_slice())).collect();

@@ -26,7 +26,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::time::Instant;
 
-/// So many keys fill a file.
+/// The number of keys that fill one file.
 const FILE_KEYS_MAX: usize = CONTENT_BYTES / 256;
 /// After a failed snapshot, the next one waits this many times as long as the failed one took.
 const SNAPSHOT_BACKOFF: u32 = 20;
@@ -47,9 +47,9 @@ pub(super) struct Writer {
     revoked: Vec<u8>,
     /// When a snapshot may be tried again, and whether the last one lacked space.
     backoff: Option<(Instant, bool)>,
-    /// The count of [`purge::PurgeRow::key_changes`] that no key file on the disk is older than.
+    /// All key files on the disk are at least as new as this value of [`purge::PurgeRow::key_changes`].
     pub(super) key_changes: u64,
-    /// This run has written a set of keys.
+    /// Whether the current run has written a key set.
     has_replaced_keys: bool,
 }
 
@@ -58,9 +58,9 @@ impl Writer {
         Self { input, series, policy, revoked: Vec::new(), backoff: None, key_changes: 0, has_replaced_keys: false }
     }
 
-    /// Archives what is applied. `complete_ms` is a time up to which the caller knows that nothing else was committed.
+    /// Archives the applied entries. `complete_ms` is a time up to which the caller knows that no other entry was committed.
     pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), WriteError> {
-        // Before the rows are read, so that they include these changes.
+        // The key changes are read before the rows, so that the rows include them.
         let wanted = purge::wanted(&*self.input.state).map_err(WriteError::input)?;
         let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
         let written = self.write_all(now_ms, stale_ms, complete_ms).await;
@@ -82,7 +82,7 @@ impl Writer {
         Ok(())
     }
 
-    /// A set of keys up to the time `stale_ms` may hold a key that was destroyed.
+    /// Writes the files of one run. A key set from `stale_ms` or earlier may hold a destroyed key, and is replaced.
     async fn write_all(
         &mut self,
         now_ms: i64,
@@ -118,13 +118,13 @@ impl Writer {
         self.write_revoked(&meta).await
     }
 
-    /// Call it after reading rows: nothing from after a rotation may be encrypted to the former key.
+    /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
     fn check_not_rotated(&self) -> Result<(), WriteError> {
         let rotations = rows::network_keys(&*self.input.state).map_err(WriteError::input)?.len();
         if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(WriteError::Rotated) }
     }
 
-    /// The erasure list is read after the keys, so it names each one that they lack.
+    /// Publishes a head. The erasure list is read after the keys, so it names every key that the key files lack.
     async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), WriteError> {
         let state = &*self.input.state;
         if rows::privacy_head(state).map_err(WriteError::input)?.listed > self.series.head().erased.len() as u64 {
@@ -144,8 +144,8 @@ impl Writer {
     /// Continues the last period up to `meta`, as far as the log has the entries.
     async fn write_entries(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
         let (Some(end), Some(applied)) = (self.end(), meta.applied) else { return Ok(()) };
-        // After a snapshot from the leader, the log may still hold entries that were never committed. If it has the applied
-        // one, all before it are the right ones.
+        // After a snapshot from the leader, the log may still hold entries that were never committed. If the log has the last
+        // applied entry, all earlier entries are the committed ones.
         let last = self.read(applied.index, applied.index).await?;
         if last.first().is_none_or(|last| (last.id.term, last.id.node) != (applied.term, applied.node)) {
             return Ok(());
@@ -166,7 +166,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Entries for one file; none if the log does not have `first`.
+    /// Reads the entries for one file. Returns no entries if the log does not have `first`.
     async fn read(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, WriteError> {
         let entries = self.input.log.read(first..last + 1, Some(CONTENT_BYTES)).await.map_err(WriteError::input)?;
         Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
@@ -179,7 +179,7 @@ impl Writer {
         }
         let mut parts = Vec::new();
         let written = match self.write_rows(&mut parts).await {
-            // Read after the rows, so they include the keys of all patients in the snapshot.
+            // The keys are read after the rows, so they cover all patients in the snapshot.
             Ok(()) => self.replace_keys().await,
             failed => failed,
         };
@@ -223,7 +223,7 @@ impl Writer {
         Ok(())
     }
 
-    /// The keys that the rows have now replace the key files, so an erased one leaves the archive.
+    /// Replaces the key files with the keys that the rows currently have, so that an erased key leaves the archive.
     async fn replace_keys(&mut self) -> Result<(), WriteError> {
         let (state, name) = (Arc::clone(&self.input.state), covering(FileKind::Keys, &self.input.state.meta()));
         // After a power cut the rows are behind the archive until the node has applied its log again.
@@ -241,7 +241,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Writes at least one file.
+    /// Writes the keys to files. It writes one file even if there are no keys.
     async fn write_keys(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<Written>, WriteError> {
         let mut files = Vec::new();
         for part in 0.. {
@@ -255,10 +255,10 @@ impl Writer {
         Ok(files)
     }
 
-    /// The list is no row, and a restored network must not accept the certificate that did the damage.
+    /// Archives the revocation list, which no row holds. A restored cluster must not accept the certificate that did the damage.
     async fn write_revoked(&mut self, meta: &StateMeta) -> Result<(), WriteError> {
         let path = self.input.revoked_file.clone();
-        // Most networks have no list, and the reload of certificates reports one that cannot be read.
+        // Most clusters have no list, and the certificate reload already reports an unreadable one.
         let Ok(Ok(list)) = blocking(move || read_bounded(&path, REVOCATION_BYTES_MAX as u64)).await else {
             return Ok(());
         };
@@ -273,7 +273,7 @@ impl Writer {
     }
 }
 
-/// The patients' keys, and in a rotated network every key row. The rows are read in pages, so a set is read again if a
+/// Reads the patients' keys, and after a key rotation every key row. The rows are read in pages, so the set is read again if a
 /// rotation ended meanwhile: it would lack the former epoch of its first keys.
 fn key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao_domain::ViewFault> {
     loop {
@@ -297,7 +297,7 @@ fn covering(kind: FileKind, meta: &StateMeta) -> FileName {
     FileName { kind, first: 0, last: index_of(meta), time_ms: meta.last_time, part: 0 }
 }
 
-/// The entries without patients' keys, the rows of those keys, and the latest time of an entry.
+/// Returns the entries without patients' keys, the rows of those keys, and the latest time of any entry.
 fn split(log: &[LogEntry]) -> Result<(Vec<Entry>, Vec<Row>, i64), WriteError> {
     let (mut entries, mut keys, mut time_ms) = (Vec::with_capacity(log.len()), Vec::new(), i64::MIN);
     for entry in log {

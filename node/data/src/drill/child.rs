@@ -21,50 +21,51 @@ pub struct Order {
     pub directory: PathBuf,
     pub places: Vec<String>,
     pub samples: Samples,
-    /// Whether the places must have a file for each chunk of every image.
+    /// Whether the backup locations must have a file for each chunk of every image.
     pub has_all_images: bool,
-    /// Whether the lists of chunks stand for those files, because the backup has checked them and sent only the samples.
+    /// Whether the chunk lists suffice instead of the chunk files, because the backup verified the files and sent only the
+    /// samples.
     pub is_handed_over: bool,
-    /// Whether it cancels a day of the restored agenda and undoes that.
+    /// Whether the sandbox cancels a day of the restored agenda and then undoes the cancellation.
     pub undoes_a_day: bool,
-    /// The network's erasure list, as key ids and times. An older copy still has those patients.
+    /// The cluster's erasure list, as key ids and times. An older copy still has those patients.
     pub erased: Vec<([u8; 16], i64)>,
-    /// Whether the network has rotated its keys, which an older copy may not know.
+    /// Whether the cluster has rotated its keys, which an older copy may not know.
     pub is_rotated: bool,
 }
 
-/// Samples of one kind that came back unchanged.
+/// The samples of one kind that the restored node served unchanged.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Served {
     pub count: u64,
-    /// Since the sandbox began, without the time for chunks.
+    /// Time since the sandbox started, excluding the time to restore chunks.
     pub after_ms: u64,
 }
 
-/// What the sandbox restored.
+/// A summary of the data that the sandbox restored.
 #[derive(Serialize, Deserialize)]
 pub struct Findings {
     pub last_index: u64,
-    /// Sequence and digest of the last entry of the audit trail, which depends on all before it.
+    /// Sequence number and digest of the last audit trail entry. The digest depends on all earlier entries.
     pub trail: (u64, [u8; 32]),
     pub counts: Counts,
-    /// Files that another place had to replace.
+    /// The number of damaged files that had to be read from another location.
     pub damaged_files: usize,
     pub bookings: Served,
     pub records: Served,
     pub images: Served,
     pub backups: Served,
-    /// Files of all repositories that ever arrived.
+    /// The number of files that all restic repositories have ever received.
     pub backup_files: u64,
-    /// How long the chunks of the samples took, their bytes, and those of all images.
+    /// The time that the samples' chunks took to restore. The next two fields are their size and the size of all images.
     pub chunks_ms: u64,
     pub sample_bytes: u64,
     pub image_bytes: u64,
 }
 
-/// Runs the sandbox. It stays in `slot`, so that a caller who drops this future can wait for its end.
+/// Runs the sandbox. The child process stays in `slot`, so that a caller who drops this future can wait for it to exit.
 pub(super) async fn run(order: &Order, keyring: &Keyring, slot: &mut Option<Child>) -> Result<Findings, DrillError> {
-    // This very program, even if a package has replaced its file.
+    // `/proc/self/exe` is the running program, even if a package upgrade has replaced its file.
     let mut command = Command::new("/proc/self/exe");
     command.arg0("plantaod").arg("drill-sandbox").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     let child = slot.insert(command.kill_on_drop(true).spawn()?);

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Long enough for a snapshot that is being written.
+/// Long enough for the archiver to finish writing a snapshot.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(600);
 
 /// The backup from which the scenario `ransomware` restores.
@@ -36,7 +36,7 @@ pub(super) struct Disaster<'a> {
 }
 
 impl Disaster<'_> {
-    /// Brings the surviving files within reach, and gives their places and the time that the `chunks` of the samples took.
+    /// Stages the surviving files. Returns their locations, and the time taken to fetch the samples' `chunks`.
     pub(super) async fn prepare(
         &self,
         scenario: Scenario,
@@ -57,7 +57,7 @@ impl Disaster<'_> {
         }
     }
 
-    /// The places of the rows in the archives of nodes.
+    /// Returns the locations from which the rows are restored, in the scenarios that use a node's archive.
     async fn rows(&self, scenario: Scenario) -> Result<Vec<String>, DrillError> {
         let (archiver, stage) = (self.giver.archiver(), self.stage.to_string());
         match scenario {
@@ -77,7 +77,7 @@ impl Disaster<'_> {
         }
     }
 
-    /// Brings the chunks of the samples to the stage. The restore reports those that are missing.
+    /// Copies the samples' chunks to the staging directory. The restore reports any that are missing.
     async fn images(&self, scenario: Scenario, chunks: &[ChunkId]) -> Result<(), DrillError> {
         for id in chunks {
             let path = chunk_path(id.as_bytes());
@@ -93,9 +93,9 @@ impl Disaster<'_> {
         Ok(())
     }
 
-    /// Only what the newest rows need: a month of history would keep a thin line busy for days.
+    /// Fetches only the files that the newest rows need, because a month of history would keep a slow link busy for days.
     async fn fetch_newest(&self, catalog: &Catalog, from: &dyn Files) -> Result<(), archive::Error> {
-        // The other node may have replaced its head meanwhile.
+        // The head and lists come from the catalog, because the other node may have replaced its head meanwhile.
         let mut index = BTreeMap::from_iter(catalog.index_files());
         for path in catalog.newest_paths() {
             let file = if index.contains_key(&path) { index.remove(&path) } else { from.read(&path).await? };
@@ -106,7 +106,7 @@ impl Disaster<'_> {
         Ok(())
     }
 
-    /// The stage is the first place that the restore reads, so it meets this file before the good one.
+    /// Stages a snapshot file with one flipped bit. The restore reads the stage first, so it meets this file before the good one.
     async fn damage(&self, catalog: &Catalog) -> Result<(), archive::Error> {
         let newest = catalog.content_files().filter(|(path, _)| path.contains(FileKind::Snapshot.folder())).last();
         if let Some((path, _)) = newest

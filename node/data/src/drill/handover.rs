@@ -12,21 +12,21 @@ use tonic::Streaming;
 const PIECE_TIME_MAX: Duration = Duration::from_secs(150);
 const CUT_SHORT: DrillError = DrillError::Stopped("the files of the backup stopped arriving");
 
-/// Both directions of the call, which stays open for as long as this lives.
+/// Both directions of the streaming call, which stays open until this value is dropped.
 pub struct Handover {
-    /// From the backup.
+    /// Pieces of files from the backup.
     pub pieces: Streaming<RestoreOnTrialRequest>,
-    /// To the backup.
+    /// Responses to the backup.
     pub answers: mpsc::UnboundedSender<RestoreOnTrialResponse>,
 }
 
 impl Handover {
-    /// Tells the backup the number of its drill. If the backup has gone, [`Self::receive`] notices that.
+    /// Sends the drill's number to the backup. If the backup has disconnected, [`Self::receive`] notices that.
     pub(super) fn announce(&self, number: u32) {
         let _ = self.answers.send(RestoreOnTrialResponse { number, chunk_ids: Vec::new() });
     }
 
-    /// Asks for `chunks`, and stores all files in `stage`. Gives the time that the chunks took, which come last.
+    /// Requests `chunks`, and stores all received files in `stage`. Returns the time taken by the chunks, which arrive last.
     pub(super) async fn receive(mut self, stage: &Place, chunks: Vec<[u8; 32]>) -> Result<Duration, DrillError> {
         let chunk_ids = chunks.iter().map(|id| id.to_vec().into()).collect();
         self.answers.send(RestoreOnTrialResponse { number: 0, chunk_ids }).map_err(|_| CUT_SHORT)?;

@@ -10,17 +10,17 @@ use plantao_domain::{ClusterTime, View, ViewFault, codec, computers, digest};
 use plantao_node_store::storage::scan::Counts;
 use std::collections::BTreeMap;
 
-/// What the node measured before the sandbox began.
+/// The times that the node measured before it started the sandbox.
 pub(super) struct Stopwatch {
     /// The moment of the disaster.
     pub(super) started_at: ClusterTime,
-    /// For getting at the files of the rows.
+    /// Time taken to obtain the archive files for the rows.
     pub(super) rows_ms: u64,
-    /// For getting at the chunks of the samples.
+    /// Time taken to obtain the samples' chunks.
     pub(super) chunks_ms: u64,
 }
 
-/// Reads a row of each item of `live`. Blocks.
+/// Compares the restored data with `live`, and returns each module's measures. Blocks, because it reads a row for every item.
 pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> Result<Vec<Measure>, DrillError> {
     let (sequence, restored_digest) = found.trail;
     let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
@@ -30,9 +30,9 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     if rows::awaits_images(live)? && found.counts.images > 0 && found.images.count == 0 {
         return Err(DrillError::Failed("the images of the last restore are still on the backup".to_owned()));
     }
-    // In this order: whatever the counts include is in the trail.
+    // The counts are read first, so that every change they include is in the audit trail.
     let (counts, missed) = (Counts::of(live)?, first_changes(live, found.last_index)?);
-    // An erasure that came during the drill, or whose rows are still being deleted, changes the counts by itself.
+    // An erasure during the drill, or one whose rows are still being deleted, changes the counts without any loss of data.
     let is_erasing = rows::erasures(live, None, rows::PAGE_ROWS_MAX)?.iter().any(|row| match row.stage {
         Stage::Erased { at, purge } => purge.is_none() || at >= watch.started_at,
         _ => false,
@@ -78,7 +78,7 @@ pub(super) fn measures(live: &dyn View, found: &Findings, watch: &Stopwatch) -> 
     Ok(measures)
 }
 
-/// How many files restic has ever stored; `None` in a network without computers.
+/// Returns how many files restic has ever stored, or `None` if the cluster backs up no computers.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -86,7 +86,7 @@ pub fn backup_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
     Ok(computers::rows::computers(view)?.iter().map(|row| row.next_number).reduce(u64::saturating_add))
 }
 
-/// When each module first changed after a log index.
+/// Returns the time of each module's first change after log index `index`.
 fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, ClusterTime>, ViewFault> {
     let (end, mut from, mut first) = (rows::trail_head(view)?.index + 1, AuditFrom::Index(index + 1), BTreeMap::new());
     loop {

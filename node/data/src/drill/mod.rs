@@ -29,9 +29,9 @@ pub use settings::DrillSettings;
 /// Why a drill has no measurements, for the operator.
 #[derive(Debug)]
 enum DrillError {
-    /// The data would not have come back.
+    /// The restore would not have recovered the data.
     Failed(String),
-    /// The drill shows nothing about the archive.
+    /// The drill was interrupted, so it proves nothing about the archive.
     Stopped(&'static str),
 }
 

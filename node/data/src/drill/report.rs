@@ -10,7 +10,7 @@ use plantao_domain::rows;
 use plantao_message::Phrase;
 use serde_json::json;
 
-/// The JSON, its signature, and the network's key.
+/// Returns the report as JSON, its signature, and the cluster's public key.
 ///
 /// # Errors
 /// No such drill has ended, or this node has no root key.
@@ -53,7 +53,7 @@ pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8
     Ok((report, signature, keys.signer().public()))
 }
 
-/// Drills measure these four.
+/// Returns a module's name in the report. Drills measure four modules.
 pub const fn module_name(module: Module) -> &'static str {
     match module {
         Module::Agenda => "agenda",

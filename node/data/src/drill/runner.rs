@@ -28,10 +28,10 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 const LOOK_EVERY: Duration = Duration::from_secs(10);
-/// Between two looks at disk and memory: a fast disk takes the margin above the reserve in about a second.
+/// Interval between checks of free disk space and memory. A fast disk can fill the margin above the reserve in about a second.
 const GUARD_EVERY: Duration = Duration::from_millis(200);
 const MEMORY_PERCENT_MIN: u64 = 10;
-/// Ends well before the log lets the next drill begin.
+/// Time limit of a drill. It expires well before the log lets the next drill begin.
 const TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 / 4);
 
 /// A handle to the drill task. Cheap to clone.
@@ -57,7 +57,7 @@ struct Inner {
     settings: DrillSettings,
     data: DataDir,
     free_bytes_min: u64,
-    /// Locked while a drill is proposed, so that the task does not take its row for an interrupted one.
+    /// Locked while a drill is being proposed, so that the task does not mistake the new drill's row for an interrupted drill.
     begun: Mutex<Option<Begun>>,
     wanted: Notify,
 }
@@ -95,10 +95,10 @@ impl Drills {
         self.0.images.requests()
     }
 
-    /// Begins a drill and gives its number.
+    /// Starts a drill and returns its number.
     ///
     /// # Errors
-    /// This node has no root key or cannot reach the copy, or the log refuses.
+    /// This node has no root key or cannot reach the backup copy, or the rules reject the drill.
     pub async fn start(&self, actor: Actor, scenario: Scenario, copy: Option<String>) -> Result<u32, Error> {
         self.check_unsealed()?;
         let copy = if scenario.reads_a_backup() { Some(self.reachable_copy(copy).await?) } else { None };
@@ -108,7 +108,7 @@ impl Drills {
     /// Begins the trial restore of a backup whose files arrive through `handover`.
     ///
     /// # Errors
-    /// This node has no root key, or the log refuses.
+    /// This node has no root key, or the rules reject the drill.
     pub async fn start_trial(&self, actor: Actor, handover: Handover) -> Result<(), Error> {
         self.check_unsealed()?;
         self.begin(actor, Scenario::Ransomware, Some(Backup::HandedOver(Box::new(handover)))).await.map(drop)
@@ -130,7 +130,7 @@ impl Drills {
         Ok(number)
     }
 
-    /// A disk that lies in its drawer is no failed drill.
+    /// Chooses the backup copy and checks that it is reachable, so that an unplugged disk does not count as a failed drill.
     async fn reachable_copy(&self, given: Option<String>) -> Result<String, Error> {
         let copies = rows::archive_copies(self.requests().state())?.into_iter().map(|(_, row)| row);
         let attached = copies.max_by_key(|row| row.seen_at).map(|row| row.content.place);
@@ -140,7 +140,7 @@ impl Drills {
         if place.list("archive").await.is_ok_and(|files| !files.is_empty()) { Ok(copy) } else { Err(Error::NoCopy) }
     }
 
-    /// Runs for as long as the node does.
+    /// Runs the drill task until the node stops.
     pub async fn run(self) {
         self.remove_sandbox().await;
         loop {
@@ -168,7 +168,7 @@ impl Drills {
         if !settings.monthly || !is_quiet_hour || self.0.giver.archiver().status().state != State::Running {
             return None;
         }
-        // Another unit may just have run it.
+        // Catch up first, because another unit may just have run the due drill.
         requests.up_to_date().await.ok()?;
         let (drills, now) = (rows::drills(requests.state(), DRILLS_READ_MAX).ok()?, requests.consensus().time());
         if drills.first().is_some_and(|last| last.verdict(now).is_none()) {
@@ -191,7 +191,7 @@ impl Drills {
         None
     }
 
-    /// Runs a drill until it ends or the clinic needs the computer, and leaves nothing behind.
+    /// Runs a drill until it ends or the server runs short of disk space or memory, and then removes the sandbox.
     async fn guarded(&self, begun: Begun) -> Result<Vec<Measure>, DrillError> {
         let mut child = None;
         let measures = tokio::select! {
@@ -200,7 +200,7 @@ impl Drills {
             () = sleep(TIME_MAX) => Err(DrillError::Failed("the restore did not end within three hours".to_owned())),
         };
         if let Some(mut child) = child {
-            // An error means that it has ended.
+            // An error means that the child process has already exited.
             let _ = child.kill().await;
         }
         self.remove_sandbox().await;
@@ -247,7 +247,7 @@ impl Drills {
         blocking(move || judge::measures(requests.state(), &found, &watch)).await?
     }
 
-    /// Ends when disk or memory run short.
+    /// Completes when disk space or memory runs short, and returns the reason.
     async fn shortage(&self) -> &'static str {
         loop {
             let directory = self.0.data.root().to_owned();
@@ -272,7 +272,7 @@ impl Drills {
         }
     }
 
-    /// Tries until the log has it.
+    /// Records the drill's result in the Raft log, and retries until the entry is committed.
     async fn record(&self, number: u32, measures: Result<Vec<Measure>, DrillError>) {
         let (rpo_goal_ms, rto_goal_ms) = (millis(self.0.settings.rpo_goal), millis(self.0.settings.rto_goal));
         let meets_goals = |one: &Measure| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;

@@ -1,4 +1,4 @@
-//! Draws random items for each drill. The restored node must serve them exactly as the network has them.
+//! Draws random items for each drill. The restored node must serve them exactly as the cluster has them.
 
 use crate::archive::{chunks_of_image, chunks_of_upload};
 use crate::requests::{Error, Plaintext};
@@ -12,9 +12,9 @@ use plantao_node_store::crypto::Kind;
 use plantao_node_store::storage::scan::scan;
 use serde::{Deserialize, Serialize};
 
-/// Of each kind. Digests cover all rows; samples show that keys open them and that a client gets them.
+/// Samples per kind of item. Digests cover all rows; samples show that the keys decrypt them and that a client can read them.
 const SAMPLES_MAX: usize = 50;
-/// Ten minutes of a line of 1 Mbit/s. The last image may lead past it.
+/// Size limit of the sampled images: ten minutes on a link of 1 Mbit/s. The last image may exceed it.
 const IMAGE_BYTES: u64 = 64 << 20;
 
 /// One version of one item.
@@ -22,7 +22,7 @@ const IMAGE_BYTES: u64 = 64 << 20;
 pub struct Sample {
     pub id: [u8; 16],
     pub version: u32,
-    /// Of its document or image.
+    /// Digest of the item's document or image.
     pub sha256: Digest,
 }
 
@@ -30,7 +30,7 @@ pub struct Sample {
 #[derive(Clone, Serialize, Deserialize)]
 pub struct BackupSample {
     pub computer: String,
-    /// Its place in the order of arrival.
+    /// The file's number in the order of arrival.
     pub number: u64,
 }
 
@@ -43,7 +43,7 @@ pub struct Samples {
 }
 
 impl Samples {
-    /// Also gives the chunks of the images, which are among those whose chunks `is_reachable` accepts. Blocks.
+    /// Draws the samples, and also returns their chunks. A file is drawn only if `is_reachable` accepts all its chunks. Blocks.
     pub(super) fn draw(
         plain: &Plaintext<'_>,
         now: ClusterTime,
@@ -90,8 +90,8 @@ impl Samples {
     }
 }
 
-/// The oldest file of a repository, which every copy of the archive has, and a random one. A file that has not left its unit
-/// yet is no sample: `computer list` reports that.
+/// Picks the oldest file of a repository, which every copy of the archive has, and a random file. A file that has not left its
+/// unit yet is not sampled, because `computer list` reports such files.
 fn backup_files(view: &dyn View, computer: &ComputerRow, entropy: &dyn Entropy) -> Result<Vec<Arrival>, ViewFault> {
     let waiting = computers::waiting(view, &images::Holders::read(view)?, computer.id, 1)?;
     let end = waiting.first().map_or(computer.next_number, |first| first.number);
@@ -112,7 +112,7 @@ fn unless_erased<T>(opened: Result<T, Error>) -> Result<Option<T>, Error> {
     }
 }
 
-/// Each row has the same chance. Random ids would not give that: many programs count theirs up.
+/// Reservoir sampling gives each row the same chance. Seeking to random ids would not, because many programs use sequential ids.
 fn reservoir<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     prefix: u8,

@@ -4,7 +4,7 @@ use plantao_client_core::archive::DAY_MS;
 use plantao_domain::ClusterTime;
 use plantao_domain::archive::{DrillRow, Scenario, Verdict};
 
-/// More than all scenarios can add in a month of nightly tries.
+/// More drills than all scenarios can add in a month of nightly attempts.
 pub const DRILLS_READ_MAX: usize = 200;
 /// Half a day short of 30, so that the quiet hour of the 30th night is not missed by minutes.
 const EVERY_MS: i64 = 30 * DAY_MS - DAY_MS / 2;
@@ -12,21 +12,21 @@ const EVERY_MS: i64 = 30 * DAY_MS - DAY_MS / 2;
 const OVERDUE_MS: i64 = 35 * DAY_MS;
 /// A drill that failed or stopped is tried again the next night.
 const RETRY_MS: i64 = DAY_MS / 2;
-/// A new network gets a week for its first import.
+/// A new cluster gets a week for its first import before its first drill.
 const FIRST_AFTER_MS: i64 = 7 * DAY_MS;
 
 /// The latest results of one scenario.
 #[derive(Clone, Copy, Debug)]
 pub struct Record {
-    /// When it last brought the data back.
+    /// The start of the scenario's last drill that recovered the data.
     pub restored_at: Option<ClusterTime>,
-    /// The number of its last drill that got to an end, if that one failed.
+    /// The number of the scenario's last completed drill, if that drill failed.
     pub failed: Option<u32>,
     tried_at: Option<ClusterTime>,
 }
 
 impl Record {
-    /// `drills` has the newest first.
+    /// `drills` must be sorted newest first.
     pub fn of(scenario: Scenario, drills: &[DrillRow]) -> Self {
         let mut ours = drills.iter().filter(|drill| drill.scenario == scenario);
         let ended = ours.clone().filter_map(|drill| Some((drill, drill.end.as_ref()?.1.verdict)));
@@ -42,12 +42,12 @@ impl Record {
         }
     }
 
-    /// Whether the network has no recent proof for it.
+    /// Whether the scenario's last drill failed, or none has succeeded recently.
     pub fn is_overdue(&self, now: ClusterTime) -> bool {
         self.failed.is_some() || is_older(self.restored_at, OVERDUE_MS, now)
     }
 
-    /// Whether a node should run it in its quiet hour.
+    /// Whether a node should run the scenario in its next quiet hour.
     pub(super) fn is_due(&self, created_at: ClusterTime, now: ClusterTime) -> bool {
         is_older(Some(created_at), FIRST_AFTER_MS, now)
             && (self.failed.is_some() || is_older(self.restored_at, EVERY_MS, now))

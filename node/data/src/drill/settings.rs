@@ -6,7 +6,7 @@ use plantao_node_base::config::settings;
 use std::time::Duration;
 
 settings! {
-    /// When this node drills, and what it must reach.
+    /// When this node runs drills, and the recovery objectives that they must meet.
     pub struct DrillSettings in "drills" {
         /// Whether this node automatically runs each restore drill that no node has run for 30 days.
         monthly: bool = "monthly", default("true"), boolean();

@@ -29,23 +29,23 @@ use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::time::timeout;
 
-/// Copies of the archive share one link, called `archive` in `links.bulk`. No node has its number.
+/// All backup copies share one link, called `archive` in `links.bulk`. No node has this id.
 pub const ARCHIVE_LINK: NodeId = NodeId(0);
-/// What may pass at once after a rest: small, because a chunk may go into debt anyway.
+/// Bytes that may pass at once after an idle time. The burst is small, because a chunk may overdraw the token bucket anyway.
 const BURST_BYTES: u64 = 64 << 10;
 /// A waiting transfer checks again after this time at the latest, because the calendar's cap may have changed.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// Over so much busy time a link's rate is measured; older chunks count half.
+/// A link's rate is measured over this much busy time. Older transfers then count half.
 const RATE_WINDOW: Duration = Duration::from_secs(60);
-/// Less busy time than this says nothing about a link.
+/// A link's rate is unknown until the link has been busy for this long.
 const RATE_TIME_MIN: Duration = Duration::from_millis(200);
 
-/// How long an answer waits for its turn. It is shorter than the requesting node's timeout.
+/// How long a response waits for its turn on the link. It is shorter than the requesting node's timeout.
 const SERVE_TIME_MAX: Duration = Duration::from_secs(120);
 
 /// The position in a link's queue: by lane, then newest image first, then by arrival.
 type Rank = (Lane, i64, u64);
-/// How a node is called, which is how calendars name it.
+/// Looks up a node's name, because calendars refer to nodes by name.
 type NameOf = Box<dyn Fn(NodeId) -> Option<String> + Send + Sync>;
 
 struct Inner {
@@ -53,7 +53,7 @@ struct Inner {
     zone: Zone,
     clock: SharedClock,
     name_of: NameOf,
-    /// One for each node that was ever asked for, so bounded by the membership.
+    /// One link for each node that was ever used, so the membership bounds the map.
     links: Mutex<BTreeMap<NodeId, Arc<Link>>>,
 }
 
@@ -67,7 +67,7 @@ struct Gate {
     bucket: TokenBucket,
     under_way: usize,
     busy_since: Instant,
-    /// Bytes that passed, and the time that it took.
+    /// Bytes transferred, and the busy time that they took.
     measured: (u64, Duration),
     arrivals: u64,
     waiting: BTreeSet<Rank>,
@@ -77,14 +77,14 @@ struct Gate {
 #[derive(Clone)]
 pub struct Bandwidth(Arc<Inner>);
 
-/// The right to move one chunk over a link, until it is dropped.
+/// A permit to transfer one chunk over a link. Dropping it ends the transfer.
 pub struct BulkPass {
     link: Arc<Link>,
     bytes: u64,
 }
 
 impl Bandwidth {
-    /// With the caps of the configuration; nodes are named as in the membership.
+    /// Creates the links with the configured caps. Node names come from the Raft membership.
     pub fn new(caps: LinkCaps, zone: Zone, clock: SharedClock, consensus: Consensus) -> Self {
         Self::named(caps, zone, clock, Box::new(move |node| consensus.member(node.0).map(|member| member.name)))
     }
@@ -110,7 +110,7 @@ impl Bandwidth {
             waiting: BTreeSet::new(),
         };
         let link = Arc::new(Link { calendar, gate: Mutex::new(gate), changed: Notify::new() });
-        // A node without a name yet is looked up again with the next call.
+        // A link is not cached while its node's name is unknown, so the next call looks the name up again.
         if name.is_some() {
             links.insert(node, Arc::clone(&link));
         }
@@ -140,24 +140,24 @@ impl Bandwidth {
                 () = tokio::time::sleep(wait.min(LOOK_EVERY)) => {}
             }
         }
-        // Takes its place off the list, and lets the next one look.
+        // Dropping the waiter removes it from the queue and wakes the next waiter.
         drop(waiter);
         BulkPass { link, bytes }
     }
 
-    /// As [`Self::pass`], for what the node of that number asked for. The other end puts what it asks for into order; here it
-    /// is first come, first served. `None`: its turn did not come in time, and it should come back.
+    /// As [`Self::pass`], for a chunk that `node` has requested. The requester orders its own requests, so this end serves them
+    /// first come, first served. Returns `None` if the turn did not come in time; the requester should then retry.
     pub async fn serve(&self, node: u64, bytes: u64, can_wait: bool) -> Option<BulkPass> {
         let lane = if can_wait { Lane::Backlog } else { Lane::Awaited };
         timeout(SERVE_TIME_MAX, self.pass(NodeId(node), bytes, lane, ClusterTime::MIN)).await.ok()
     }
 
-    /// Counts bytes that the node of that number sent by its own budget.
+    /// Charges the link for bytes that `node` has sent, paced by its own budget.
     pub fn count(&self, node: u64, bytes: u64) {
         self.link(NodeId(node)).gate().bucket.spend(bytes);
     }
 
-    /// Whether a calendar stands for the link at any hour: then bulk keeps to small windows.
+    /// Whether the link has a cap at any hour. Bulk transfers then use small flow-control windows.
     pub fn is_thin(&self, node: NodeId) -> bool {
         self.link(node).calendar != Calendar::UNLIMITED
     }
@@ -167,12 +167,12 @@ impl Bandwidth {
         self.link(node).calendar.clone()
     }
 
-    /// The minute of the day that calendars go by, now.
+    /// Returns the current minute of the day, in the calendars' time zone.
     pub fn minute(&self) -> plantao_node_store::chunks::calendar::DayMinute {
         self.0.zone.minute(self.0.clock.now())
     }
 
-    /// Bytes a second that chunks lately took over the link while any was under way; `None` before the first ones.
+    /// Returns the link's recent throughput in bytes per second of busy time, or `None` before the first transfers.
     pub fn measured(&self, node: NodeId) -> Option<u64> {
         let (bytes, time) = self.link(node).gate().measured;
         let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
@@ -202,14 +202,14 @@ impl Gate {
         self.under_way += 1;
     }
 
-    /// `None`: it passes. Else how long to wait before it is worth another look.
+    /// Lets the transfer pass and returns `None`, or returns how long to wait before the next attempt.
     fn try_enter(&mut self, rank: Rank, bytes: u64, cap: Cap, now: Instant) -> Option<Duration> {
         let rate = cap.bytes_per_second();
         self.bucket.set_rate(rate, now);
         if rate.is_some() {
             // A capped link carries one chunk at a time, so that an awaited chunk never finds much data ahead of it.
             let is_next = self.waiting.first() == Some(&rank);
-            // A closed link takes not even what was saved up.
+            // While the cap is zero, not even the saved-up burst may pass.
             if !is_next || self.under_way > 0 || rate == Some(0) {
                 return Some(LOOK_EVERY);
             }
@@ -233,7 +233,7 @@ impl Gate {
     }
 }
 
-/// Takes a place off the list when its owner passed or gave up.
+/// Removes a transfer from the queue when the transfer passes or is cancelled.
 struct Waiter<'a> {
     link: &'a Link,
     rank: Rank,
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_waited_for_passes_a_closed_link_and_the_others_pass_in_order() {
+    async fn awaited_transfers_pass_a_closed_link_and_the_others_pass_in_order() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("cofre = 22:00-23:00 none, else unlimited", &clock);
         let (told, mut order) = mpsc::channel(8);
@@ -309,13 +309,13 @@ mod tests {
                 drop(pass);
             })
         });
-        // All wait.
+        // Wait until all four transfers are queued.
         while links.link(VAULT).gate().waiting.len() < 4 {
             tokio::task::yield_now().await;
         }
         drop(links.pass(VAULT, 1 << 20, Lane::Awaited, at(0)).await);
         assert!(order.try_recv().is_err(), "the link is closed to what can wait");
-        // A cap instead of the closed hour, so that they pass one by one.
+        // Replace the zero cap with a finite rate, so that the transfers pass one by one.
         let link = links.link(VAULT);
         link.gate().bucket.set_rate(Some(1_000_000), Instant::now());
         let mut passed = Vec::new();
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_waiter_that_gives_up_leaves_no_trace_and_the_hour_opens_the_link() {
+    async fn a_cancelled_waiter_leaves_the_queue_and_the_calendar_reopens_the_link() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("cofre = 22:00-23:00 none, else unlimited", &clock);
         let gave_up = tokio::time::timeout(Duration::from_millis(50), links.pass(VAULT, 9, Lane::Fresh, at(0))).await;
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_is_that_of_busy_time() {
+    fn the_rate_is_measured_over_busy_time_only() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("else unlimited", &clock);
         assert_eq!(links.measured(UNIT), None);

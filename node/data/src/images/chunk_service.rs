@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 /// Chunks in flight at once, for all peers together: at most 64 MiB of memory. A peer sends eight at a time.
 const UNDER_WAY_MAX: usize = 64;
 
-/// Serves one node.
+/// Serves this node's chunks to its peers.
 #[derive(Clone)]
 pub struct PeerChunkService {
     gate: Gate,
@@ -26,7 +26,6 @@ pub struct PeerChunkService {
 }
 
 impl PeerChunkService {
-    /// On the chunks of this node.
     pub fn new(gate: Gate, chunks: LocalChunks, clock: SharedClock, bandwidth: Bandwidth) -> Self {
         Self { gate, chunks, clock, bandwidth, under_way: Arc::new(Semaphore::new(UNDER_WAY_MAX)) }
     }

@@ -16,9 +16,9 @@ use plantao_domain::images::{
 use plantao_domain::{ChunkId, NodeId, StoreIncarnation, UploadId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The place of the thumbnail among the chunks.
+/// The thumbnail's position among the chunks of an upload.
 pub(super) const THUMBNAIL: u32 = u32::MAX;
-/// Chunks of one upload that wait in memory.
+/// Limit on the chunks of one upload that are buffered in memory.
 pub(super) const MEMORY_CHUNKS_MAX: usize = 6;
 
 /// A node that is to hold the image.
@@ -27,20 +27,20 @@ pub(super) struct Site {
     pub(super) name: String,
     pub(super) is_off_site: bool,
     pub(super) is_local: bool,
-    /// Behind a link that is capped: it fetches its copies by itself, unless somebody waits for them.
+    /// The node is behind a capped link. It fetches its copies itself, unless a client waits for them.
     pub(super) is_thin: bool,
 }
 
 struct Target {
     site: Site,
     incarnation: Option<StoreIncarnation>,
-    /// By place, the deletion epoch of the receipt.
+    /// For each chunk position that the node holds, the deletion epoch of its receipt.
     held: BTreeMap<u32, u64>,
-    /// Said to lie there, by the notes of an earlier try: to be verified before it is sent.
+    /// Positions that the node holds according to the notes of an earlier attempt. They are verified before they are sent again.
     maybe: BTreeSet<u32>,
     under_way: BTreeSet<u32>,
     failing: bool,
-    /// Parts of which the log has the receipt.
+    /// Parts whose receipt is in the log.
     told: BTreeSet<u32>,
 }
 
@@ -48,7 +48,7 @@ struct Target {
 pub(super) struct Job {
     pub(super) place: u32,
     pub(super) id: ChunkId,
-    /// `None`: no longer in memory.
+    /// `None` if the bytes are no longer in memory.
     pub(super) bytes: Option<Bytes>,
 }
 
@@ -58,7 +58,7 @@ pub(super) struct Copies {
     entries: BTreeMap<u32, ChunkEntry>,
     memory: BTreeMap<u32, Bytes>,
     targets: BTreeMap<NodeId, Target>,
-    /// Whether off-site nodes are fed now: because there is no second site otherwise, or because nobody waits any more.
+    /// Whether chunks are also sent to off-site nodes, because no other second site exists or the client no longer waits.
     off_site_too: bool,
 }
 
@@ -71,7 +71,7 @@ impl Copies {
         copies
     }
 
-    /// A chunk has its place. `false` if another one is there already.
+    /// Records the chunk at position `place`. Returns `false` if a different chunk is already there.
     pub(super) fn add(&mut self, place: u32, entry: ChunkEntry, bytes: Option<Bytes>) -> bool {
         if let Some(before) = self.entries.get(&place) {
             return *before == entry;
@@ -106,7 +106,7 @@ impl Copies {
         target.site.is_local || !target.site.is_off_site || self.off_site_too
     }
 
-    /// What to send to a node next; it is under way from then on. Nothing while the node is not fed.
+    /// Returns the next chunk to send to a node, and marks it as in flight. Returns `None` while the node is not being fed.
     pub(super) fn next(&mut self, node: NodeId) -> Option<Job> {
         let target = self.targets.get(&node)?;
         if !self.is_fed(target) {
@@ -122,7 +122,7 @@ impl Copies {
         Some(Job { place, id, bytes })
     }
 
-    /// What to ask a node about: places that it is said to have.
+    /// Returns up to `limit` chunks that the node claims to have and that are not verified yet.
     pub(super) fn to_verify(&self, node: NodeId, limit: usize) -> Vec<(u32, ChunkId)> {
         let Some(target) = self.targets.get(&node) else { return Vec::new() };
         if !self.is_fed(target) {
@@ -132,7 +132,7 @@ impl Copies {
         target.maybe.iter().filter_map(|place| Some((*place, entries.get(place)?.chunk))).take(limit).collect()
     }
 
-    /// What a node answered about a place that it was said to have.
+    /// Records the result of verifying a chunk that the node claimed to have.
     pub(super) fn verified(&mut self, node: NodeId, place: u32, receipt: Option<ChunkReceipt>) {
         if let Some(target) = self.targets.get_mut(&node) {
             target.maybe.remove(&place);
@@ -142,13 +142,12 @@ impl Copies {
         }
     }
 
-    /// A node gave a receipt.
     pub(super) fn record_receipt(&mut self, node: NodeId, place: u32, receipt: ChunkReceipt) {
         let Some(target) = self.targets.get_mut(&node) else { return };
         target.under_way.remove(&place);
         target.failing = false;
         if target.incarnation != Some(receipt.incarnation) {
-            // Another directory: what the one before held is gone.
+            // The node has a new chunk directory, so the chunks in its former directory are gone.
             target.incarnation = Some(receipt.incarnation);
             target.held.clear();
             target.told.clear();
@@ -157,7 +156,7 @@ impl Copies {
         self.forget_bytes();
     }
 
-    /// A node did not take a chunk.
+    /// Records that sending a chunk to a node failed.
     pub(super) fn failed(&mut self, node: NodeId, place: u32) {
         if let Some(target) = self.targets.get_mut(&node) {
             target.under_way.remove(&place);
@@ -165,7 +164,7 @@ impl Copies {
         self.mark(node, true);
     }
 
-    /// Whether a node can be reached, as far as is known.
+    /// Marks a node as failing or as reachable again.
     pub(super) fn mark(&mut self, node: NodeId, failing: bool) {
         if let Some(target) = self.targets.get_mut(&node) {
             target.failing = failing;
@@ -174,7 +173,7 @@ impl Copies {
         self.forget_bytes();
     }
 
-    /// Feeds off-site nodes if nobody else is a second site.
+    /// Starts feeding off-site nodes if the other working nodes are not on two sites.
     fn look_for_second_site(&mut self) {
         let usable = |target: &&Target| !target.site.is_off_site && !target.failing;
         let sites: BTreeSet<&str> =
@@ -184,8 +183,8 @@ impl Copies {
         }
     }
 
-    /// Nobody waits for the acknowledgement any more: every node gets its copy.
-    /// Those behind a thin link fetch what they still lack by themselves: they know which image is the newest.
+    /// Starts feeding every node, once the client no longer waits for the acknowledgement. Nodes behind a capped link are
+    /// dropped: they fetch their missing chunks themselves, because they know which image is the newest.
     pub(super) fn feed_all(&mut self) {
         let places = self.entries.len();
         self.targets.retain(|_, target| !target.site.is_thin || target.held.len() == places);
@@ -201,7 +200,7 @@ impl Copies {
         });
     }
 
-    /// Other nodes are to hold it; those that stay keep what they have.
+    /// Replaces the set of target nodes. Nodes that remain keep their progress.
     pub(super) fn place_again(&mut self, sites: BTreeMap<NodeId, Site>) {
         self.targets.retain(|node, _| sites.contains_key(node));
         for (node, site) in sites {
@@ -210,7 +209,7 @@ impl Copies {
         self.look_for_second_site();
     }
 
-    /// Nodes that hold all that came so far, this one first.
+    /// Returns the nodes that hold, or claim to hold, the chunk at `place`. This node comes first.
     pub(super) fn holders_of(&self, place: u32) -> Vec<NodeId> {
         let mut holders: Vec<(bool, NodeId)> = self
             .targets
@@ -222,7 +221,7 @@ impl Copies {
         holders.into_iter().map(|(_, node)| node).collect()
     }
 
-    /// Whether every chunk that came is durable here, or somewhere where this node is to hold none.
+    /// Whether every received chunk is durable on this node. If this node is not a target, any target will do.
     pub(super) fn is_durable_here(&self) -> bool {
         let local = self.targets.values().find(|target| target.site.is_local);
         self.entries.keys().all(|place| match local {
@@ -231,7 +230,7 @@ impl Copies {
         })
     }
 
-    /// The fewest sites that a chunk is durable on.
+    /// Returns the smallest number of sites on which any chunk is durable.
     pub(super) fn sites(&self) -> u32 {
         let of = |place: &u32| {
             let holders = self.targets.values().filter(|target| target.held.contains_key(place));
@@ -241,23 +240,23 @@ impl Copies {
         self.entries.keys().map(of).min().map_or(0, |sites| u32::try_from(sites).unwrap_or(u32::MAX))
     }
 
-    /// Whether the off-site copy is what it waits for.
+    /// Whether the upload is waiting for an off-site copy as its second site.
     pub(super) fn waits_for_off_site(&self) -> bool {
         let off_site = self.targets.values().any(|target| target.site.is_off_site);
         self.off_site_too && off_site && !self.entries.is_empty() && self.sites() < SITES_MIN
     }
 
-    /// Nodes that do not take what they are given.
+    /// Returns the nodes that currently fail to accept chunks.
     pub(super) fn failing(&self) -> BTreeSet<NodeId> {
         self.targets.iter().filter(|(_, target)| target.failing).map(|(node, _)| *node).collect()
     }
 
-    /// Whether every node has everything.
+    /// Whether every target node holds every received chunk.
     pub(super) fn is_complete(&self) -> bool {
         self.targets.values().all(|target| self.entries.keys().all(|place| target.held.contains_key(place)))
     }
 
-    /// The manifest, once all `chunks` are there.
+    /// Returns the parts of the manifest. Call it once all chunks are there.
     pub(super) fn parts(&self) -> Vec<ManifestPart> {
         let mut parts: BTreeMap<u32, Vec<ChunkEntry>> = BTreeMap::new();
         for (place, entry) in &self.entries {
@@ -266,7 +265,7 @@ impl Copies {
         parts.into_iter().map(|(part, chunks)| ManifestPart { part, chunks }).collect()
     }
 
-    /// Receipts of those nodes that have all of a part, for each part.
+    /// Returns a receipt for each part and each node that holds the whole part.
     pub(super) fn receipts(&self) -> Vec<Receipt> {
         let mut receipts = Vec::new();
         for ManifestPart { part, chunks } in self.parts() {
@@ -304,7 +303,7 @@ impl Copies {
         }
     }
 
-    /// The network did not count receipts: every copy is verified again where it lies.
+    /// Discards all receipts after the cluster has rejected some. Every copy is then verified again on its node.
     pub(super) fn invalidate_receipts(&mut self) {
         for target in self.targets.values_mut() {
             let held = std::mem::take(&mut target.held);
@@ -329,12 +328,12 @@ impl Target {
     }
 }
 
-/// The part of the manifest that a place belongs to.
+/// Returns the part of the manifest that contains the chunk at `place`.
 fn part_of(place: u32) -> u32 {
     if place == THUMBNAIL {
         return PART_OF_THUMBNAIL;
     }
-    // 512 fits.
+    // The conversion cannot fail, because the limit is 512.
     place / u32::try_from(PART_CHUNKS_MAX).unwrap_or(512)
 }
 
@@ -408,13 +407,13 @@ mod tests {
         assert_eq!(copies.receipts().len(), 1);
         assert_eq!(send(&mut copies, VAULT, 0), 1);
         assert!(!copies.waits_for_off_site() && copies.sites() == 2 && copies.memory.is_empty());
-        // It comes back: the chunk goes there too, from a disk.
+        // When the unit returns, it gets the chunk too, read from a disk.
         let job = copies.next(OTHER).unwrap();
         assert!(job.bytes.is_none());
         assert_eq!(copies.holders_of(0), [UNIT, VAULT]);
     }
 
-    // A receipt speaks of one directory; the smallest epoch of its chunks is what may be said for all.
+    // A part's receipt covers one chunk directory, and carries the smallest deletion epoch of the part's chunks.
     #[test]
     fn a_receipt_of_a_part_is_no_better_than_its_worst_chunk() {
         let mut copies = copies();
@@ -447,7 +446,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_is_bounded_by_what_others_take() {
+    fn buffered_chunks_are_bounded_until_other_nodes_accept_them() {
         let mut copies = copies();
         for place in 0..u32::try_from(MEMORY_CHUNKS_MAX).unwrap() {
             copies.add(place, entry(u8::try_from(place).unwrap()), Some(Bytes::from_static(b"x")));

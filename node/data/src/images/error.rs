@@ -9,84 +9,83 @@ use plantao_node_store::chunks::content_type::describe;
 /// Why an upload or a read failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Rights, form, keys, the log: as everything else.
+    /// An error that any request can have: permissions, validation, keys or the log.
     #[error(transparent)]
     Request(#[from] requests::Error),
-    /// Chunks are missing before this one.
+    /// A chunk arrived while earlier chunks are still missing.
     #[error("{}", text!("code-CHUNK_OUT_OF_ORDER.detail", sequence, next))]
     Gap {
-        /// What came.
+        /// The number of the chunk that arrived.
         sequence: u32,
-        /// What is missing.
+        /// The number of the first missing chunk.
         next: u32,
     },
-    /// Not a whole chunk.
+    /// A chunk has the wrong length.
     #[error("{}", text!("code-CHUNK_LENGTH.detail", sequence, bytes, expected))]
     ChunkLength {
         sequence: u32,
-        /// What came.
+        /// The length that arrived.
         bytes: usize,
-        /// What its place says; 0 beyond the end.
+        /// The length that the chunk's position requires; 0 beyond the end of the file.
         expected: usize,
     },
-    /// It was sent before, with another content.
+    /// The chunk was sent before, with different content.
     #[error("{}", text!("code-OTHER_BYTES.detail", sequence))]
     OtherBytes { sequence: u32 },
-    /// It begins like something else.
+    /// The file's first bytes do not match its declared type.
     #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
     OtherType {
-        /// What was declared.
         declared: ContentType,
-        /// What it is; `None` for nothing that is taken.
+        /// The detected type; `None` if it is not an accepted type.
         found: Option<ContentType>,
     },
-    /// As a document, a photograph of a patient would escape its consent.
+    /// A document is a photograph. As a document, a photograph of a patient would bypass the consent check.
     #[error("{}", Phrase("code-FILE_IS_PICTURE"))]
     Photograph,
-    /// Not the bytes that were meant.
+    /// The file's SHA-256 differs from the declared digest.
     #[error("{}", Phrase("code-OTHER_DIGEST"))]
     OtherDigest,
-    /// Not the size that was declared.
+    /// The size given at the end of the upload differs from the declared size.
     #[error("{}", text!("code-OTHER_SIZE.detail", said, declared))]
     OtherSize {
-        /// What the end says.
+        /// The size given at the end.
         said: u64,
-        /// What the beginning said.
+        /// The size declared at the beginning.
         declared: u64,
     },
-    /// The end came before the last chunk.
+    /// The client finished the upload before it sent the last chunk.
     #[error("{}", text!("code-UPLOAD_INCOMPLETE.detail", next, chunks))]
     Incomplete {
-        /// Chunks that came.
+        /// The number of chunks received.
         next: u32,
-        /// How many there are.
+        /// The total number of chunks.
         chunks: u32,
     },
     /// Another call for the same upload took over.
     #[error("{}", Phrase("code-UPLOAD_TAKEN_OVER"))]
     Superseded,
-    /// This node keeps no chunks now.
+    /// This node currently has no usable chunk directory.
     #[error("{}", Phrase("code-CANNOT_STORE_IMAGES"))]
     NoStore,
-    /// The disk of chunks is full here.
+    /// The disk of this node's chunk directory is full.
     #[error("{}", Phrase("code-CHUNK_DISK_FULL"))]
     Full,
-    /// More images are on their way in or out than this node takes.
+    /// This node is at its limit of concurrent uploads or reads.
     #[error("{}", Phrase("code-TOO_MANY_TRANSFERS"))]
     Busy,
     /// No node that has a part of the image answers with good bytes.
     #[error("{}", Phrase("code-NO_GOOD_COPY"))]
     NoCopy,
-    /// A restore has left a part of the image on the backup. Asking again does not help.
+    /// A restore has left a part of the image on the backup. A retry does not help.
     #[error("{}", Phrase("code-NOT_RESTORED"))]
     NotRestored,
-    /// Reading it is blocked.
+    /// The rules block reading the image.
     #[error("{0}")]
     Blocked(Rejection),
-    /// The network would refuse it.
+    /// The cluster would reject the request.
     #[error("{0}")]
     Refused(Rejection),
-    /// There is no such variant of it.
+    /// The image has no thumbnail.
     #[error("{}", Phrase("code-NO_THUMBNAIL"))]
     NoThumbnail,
 }
@@ -97,22 +96,20 @@ impl From<ViewFault> for Error {
     }
 }
 
-/// What a caller can do, which decides the gRPC status.
+/// How the caller should react to an error, which decides the gRPC status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Class {
-    /// Send something else.
+    /// Correct the request.
     Invalid,
-    /// Look where the upload is, then go on there.
+    /// Query the upload's status, and resume from there.
     Resume,
-    /// Ask another node, or this one later.
+    /// Retry on another node, or on this node later.
     Unavailable,
-    /// Ask this node again after a pause.
+    /// Retry on this node after a pause.
     Busy,
-    /// Do not ask again until an operator has acted.
+    /// Do not retry until an operator has acted.
     NeedsOperator,
-    /// Not allowed.
     Denied,
-    /// There is none.
     NotFound,
 }
 
@@ -140,7 +137,7 @@ impl Error {
         }
     }
 
-    /// What a caller can do; `None` where the request layer's error says it.
+    /// Returns how the caller should react, or `None` if the wrapped request error decides that.
     pub const fn class(&self) -> Option<Class> {
         Some(match self {
             Self::Request(_) => return None,

@@ -19,25 +19,25 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Repair tries again sooner, if the chunk is still wanted.
+/// How long a refused put is reported. Repair retries sooner than this if the chunk is still wanted.
 const REFUSAL_COUNTS_FOR: Duration = Duration::from_secs(15 * 60);
 
 /// Where and when a chunk became durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ChunkReceipt {
-    /// In which directory, which was registered.
+    /// The registered directory that stored the chunk.
     pub incarnation: StoreIncarnation,
     /// `images::gc_epoch` of the node's state, read before the bytes were verified.
     pub gc_epoch: u64,
 }
 
-/// Why a chunk was not kept here.
+/// Why this node did not store a chunk.
 #[derive(Debug, thiserror::Error)]
 pub enum KeepError {
-    /// There is no directory, or it is not (or not yet) the registered one of this node.
+    /// The node has no chunk directory, or its directory is not the registered one.
     #[error("this node has no registered chunk directory")]
     NoStore,
-    /// The directory did not take it.
+    /// The directory failed to store the chunk.
     #[error("the chunk directory did not take the chunk")]
     Put(#[source] PutError),
     /// The state cannot be read.
@@ -60,7 +60,7 @@ struct Inner {
 pub struct LocalChunks(Arc<Inner>);
 
 impl LocalChunks {
-    /// The node serves everything else while it has no directory.
+    /// Creates the handle without a directory. Until the directory is open, the node serves everything except chunks.
     pub fn new(node: NodeId, state: Arc<dyn StateStore>) -> Self {
         let (store, missing, notes, refused_at) = Default::default();
         Self(Arc::new(Inner { node, store, missing, state, notes, refused_at }))
@@ -70,7 +70,7 @@ impl LocalChunks {
         self.0.store.get_or_init(|| store)
     }
 
-    /// The directory, also while it is missing.
+    /// Returns the opened directory, even while it is missing from the disk.
     pub(super) fn opened(&self) -> Option<&ChunkStore> {
         self.0.store.get()
     }
@@ -93,17 +93,16 @@ impl LocalChunks {
         self.opened().filter(|_| self.missing().is_none())
     }
 
-    /// The rows.
     pub fn state(&self) -> &Arc<dyn StateStore> {
         &self.0.state
     }
 
-    /// What is known of open uploads.
+    /// Returns the notes on the chunks of open uploads.
     pub fn notes(&self) -> &Notes {
         &self.0.notes
     }
 
-    /// The directory's incarnation, if the state says that it counts.
+    /// Returns the directory's incarnation, if the state has it as this node's registered directory.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -114,17 +113,17 @@ impl LocalChunks {
         Ok(row.filter(|row| row.incarnation == here).map(|_| here))
     }
 
-    /// Whether the disk of the directory has at least so many bytes free.
+    /// Whether the directory's disk has at least `bytes` free.
     pub(super) fn has_free(&self, bytes: u64) -> bool {
         self.store().and_then(|store| free_bytes(store.directory().path())).is_some_and(|free| free >= bytes)
     }
 
-    /// Whether the directory has refused the last chunk, and did so lately.
+    /// Whether the directory's last put was refused, and recently.
     pub fn has_refused(&self) -> bool {
         self.refused_at().is_some_and(|at| at.elapsed() < REFUSAL_COUNTS_FOR)
     }
 
-    /// The cause of the refusal has ended.
+    /// Clears the refusal once its cause has ended.
     pub fn forget_refusal(&self) {
         *self.refused_at() = None;
     }
@@ -133,10 +132,10 @@ impl LocalChunks {
         self.0.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes a chunk durable here; `of` is the upload that it belongs to, and its number in it.
+    /// Stores a chunk durably on this node. `of` is the chunk's upload and its sequence number in that upload.
     ///
     /// # Errors
-    /// See [`KeepError`]; trying again is harmless.
+    /// See [`KeepError`]. A retry is harmless.
     pub async fn put(
         &self,
         id: ChunkId,
@@ -153,7 +152,7 @@ impl LocalChunks {
         }
         let kept = kept.map_err(KeepError::Put)?;
         if kept.incarnation != incarnation {
-            // Renewed meanwhile: the new one is not registered yet.
+            // The directory was recreated meanwhile, and the new one is not registered yet.
             return Err(KeepError::NoStore);
         }
         if let Some((upload, sequence)) = of {
@@ -162,10 +161,10 @@ impl LocalChunks {
         Ok(ChunkReceipt { incarnation, gc_epoch })
     }
 
-    /// Which of these chunks are here and good, each read and synced as by a put, with one receipt for those that are.
+    /// Reads and syncs each chunk as a put would. Returns which chunks are present and good, and one receipt for all good ones.
     ///
     /// # Errors
-    /// There is no directory that counts, or the state cannot be read.
+    /// The node has no registered directory, or the state cannot be read.
     pub async fn verify(&self, ids: &[ChunkId]) -> Result<(Vec<bool>, ChunkReceipt), KeepError> {
         let gc_epoch = images::gc_epoch(&*self.0.state).map_err(KeepError::State)?;
         let (Some(incarnation), Some(store)) = (self.registered().map_err(KeepError::State)?, self.store()) else {
@@ -173,7 +172,7 @@ impl LocalChunks {
         };
         let mut good = Vec::with_capacity(ids.len());
         for id in ids {
-            // A put of what was read is what gives a receipt: it notes it under the chunk's lock, and it syncs the name.
+            // Only a put justifies a receipt, because a put is recorded under the chunk's lock and syncs the file name.
             let kept = match store.get(*id).await {
                 Ok(bytes) => store.put(*id, bytes).await.is_ok_and(|kept| kept.incarnation == incarnation),
                 Err(_) => false,
@@ -183,10 +182,10 @@ impl LocalChunks {
         Ok((good, ChunkReceipt { incarnation, gc_epoch }))
     }
 
-    /// What this node holds, with ages as of `now`; `None` where there is no directory that can be looked at.
+    /// Summarizes the chunks that this node holds, with ages as of `now`. Returns `None` if there is no readable directory.
     pub async fn held(&self, now: ClusterTime) -> Option<HeldReport> {
         let store = self.store()?.clone();
-        // Before the look: what was to be held by then was held.
+        // The index is read before the directory, so the report covers every chunk that had to be held at that index.
         let applied_index = self.0.state.meta().applied.map_or(0, |entry| entry.index);
         let look = move || {
             let directory = store.directory();
@@ -206,8 +205,8 @@ impl LocalChunks {
         plantao_node_base::work::blocking(look).await.ok().flatten()
     }
 
-    /// At most `limit` copies of one partition, or of all, in the order of their ids, after `after`, with ages as of `now`;
-    /// `None` where there is no directory.
+    /// Lists up to `limit` chunks of one partition, or of all, in id order after `after`, with ages as of `now`. Returns `None`
+    /// if there is no directory.
     pub fn list(
         &self,
         partition: Option<u8>,
@@ -225,15 +224,15 @@ impl LocalChunks {
         Some(listed.collect())
     }
 
-    /// A chunk's bytes, verified; `None` where there is no good copy here.
+    /// Reads and verifies a chunk. Returns `None` if this node has no good copy.
     ///
     /// # Errors
-    /// The system could not be asked, which says nothing about the copy.
+    /// The operating system failed to do the read, so the state of the copy is unknown.
     pub async fn get(&self, id: ChunkId) -> Result<Option<Bytes>, GetError> {
         self.get_with(id, Bytes::from).await
     }
 
-    /// As [`Self::get`], and what `with` makes of the bytes, on the thread that read them.
+    /// As [`Self::get`], and also calls `with` on the bytes, on the thread that read them.
     ///
     /// # Errors
     /// As [`Self::get`].

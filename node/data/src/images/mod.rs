@@ -62,25 +62,23 @@ use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
-/// Uploads that this node remembers: about 100 KiB each without the chunks that are under way.
+/// Limit on upload sessions in memory. Each takes about 100 KiB, plus its chunks in flight.
 const SESSIONS_MAX: usize = 128;
-/// Calls that bring chunks at once: each has up to seven chunks in memory.
+/// Limit on concurrent calls that upload chunks. Each has up to seven chunks in memory.
 const INTAKES_MAX: usize = 12;
-/// Images that are given at once: each has up to six chunks in memory.
+/// Limit on concurrent image reads. Each has up to six chunks in memory.
 const READERS_MAX: usize = 16;
-/// An upload that nobody comes back for is forgotten here; its intent and its chunks stay.
+/// An upload's session is dropped after this idle time. Its intent and its chunks stay.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
 
 /// The components that [`Images`] uses.
 pub struct Parts {
-    /// Rights, keys, the log.
+    /// Provides permission checks, keys and the log.
     pub requests: Requests,
-    /// This node's own name.
     pub identity: Identity,
-    /// This node's chunks.
     pub chunks: LocalChunks,
-    /// Those of others.
+    /// The client for other nodes' chunks.
     pub peers: ChunkPeers,
     pub entropy: SharedEntropy,
     pub thumbnailer: Thumbnailer,
@@ -111,23 +109,21 @@ impl Images {
         Self(Arc::new(inner), requests)
     }
 
-    /// The same images as one call sees them: with the waiting files, if `requests` sees a forecast.
+    /// Returns a handle for one call. If `requests` reads from a forecast, the handle also sees the files in the outbox.
     #[must_use]
     pub fn seeing(&self, requests: Requests) -> Self {
         Self(Arc::clone(&self.0), requests)
     }
 
-    /// Rights, keys, the log.
     pub fn requests(&self) -> &Requests {
         &self.1
     }
 
-    /// This node's chunks.
     pub fn chunks(&self) -> &LocalChunks {
         &self.0.parts.chunks
     }
 
-    /// Those of others.
+    /// Returns the client for other nodes' chunks.
     pub fn peers(&self) -> &ChunkPeers {
         &self.0.parts.peers
     }
@@ -156,8 +152,8 @@ impl Images {
         self.sessions().get(&upload).filter(|session| !session.stop.is_cancelled()).cloned()
     }
 
-    /// Keeps a session, or gives the one that was first. Where there are too many, one that only brings further copies
-    /// makes room, because repair brings those too.
+    /// Inserts a session, or returns the upload's existing session. At the limit, a session whose image is already committed is
+    /// evicted, because repair can make its remaining copies.
     fn insert_session(&self, session: Arc<Session>) -> Result<(Arc<Session>, bool), Error> {
         let mut sessions = self.sessions();
         if let Some(first) = sessions.get(&session.upload).filter(|first| !first.stop.is_cancelled()) {
@@ -183,7 +179,7 @@ impl Images {
         }
     }
 
-    /// Forgets uploads that nobody comes back for, and tells the metrics; for as long as the node runs.
+    /// Drops idle upload sessions and updates the metrics, until the node stops.
     pub async fn tend(self) {
         loop {
             let idle: Vec<Arc<Session>> =
@@ -194,7 +190,7 @@ impl Images {
             let store = self.chunks().store().cloned();
             let uploads = self.sessions().len();
             let figures = match store {
-                // Walks the list of what is held.
+                // `figures` walks the index of all held chunks, so it runs on a blocking thread.
                 Some(store) => plantao_node_base::work::blocking(move || store.directory().figures()).await.ok(),
                 None => None,
             };
@@ -204,7 +200,7 @@ impl Images {
     }
 }
 
-/// The type as the directory of chunks names it.
+/// Converts a media type to the chunk store's content type.
 pub const fn content_type(media_type: MediaType) -> ContentType {
     match media_type {
         MediaType::Jpeg => ContentType::Jpeg,

@@ -6,7 +6,7 @@ use plantao_domain::{ChunkId, UploadId};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Uploads that are remembered; the one that began first goes first. Twice as many as a node takes at once.
+/// Limit on remembered uploads: twice a node's limit on sessions. The oldest upload is evicted first.
 const UPLOADS_MAX: usize = 256;
 /// Chunks of the largest image.
 pub const NOTES_MAX: usize = 2_048;
@@ -16,9 +16,7 @@ pub const NOTES_MAX: usize = 2_048;
 pub struct Note {
     /// Number of the chunk, from 0.
     pub sequence: u32,
-    /// Its id.
     pub chunk: ChunkId,
-    /// Bytes of its file.
     pub stored_bytes: u32,
 }
 
@@ -37,7 +35,7 @@ impl Notes {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A chunk of an upload is here. A later one of the same number takes its place.
+    /// Records that this node has a chunk of an upload. A later note with the same sequence number replaces it.
     pub fn note(&self, upload: UploadId, note: Note) {
         if usize::try_from(note.sequence).map_or(true, |sequence| sequence >= NOTES_MAX) {
             return;
@@ -54,7 +52,7 @@ impl Notes {
         inner.uploads.entry(upload).or_default().insert(note.sequence, (note.chunk, note.stored_bytes));
     }
 
-    /// What is known of an upload, in order.
+    /// Returns the notes of an upload, in sequence order.
     pub fn of(&self, upload: UploadId) -> Vec<Note> {
         let inner = self.inner();
         let notes = inner.uploads.get(&upload).into_iter().flatten();
@@ -67,7 +65,7 @@ impl Notes {
             .collect()
     }
 
-    /// The upload ended.
+    /// Drops the notes of an upload that has ended.
     pub fn forget(&self, upload: UploadId) {
         let mut inner = self.inner();
         if inner.uploads.remove(&upload).is_some() {
@@ -97,7 +95,7 @@ mod tests {
             notes.note(upload(1), note(sequence, 7));
         }
         notes.note(upload(1), note(1, 8));
-        // No image has so many chunks.
+        // No image has this many chunks, so the note is ignored.
         notes.note(upload(1), note(2_048, 7));
         assert_eq!(notes.of(upload(1)), [note(0, 7), note(1, 8), note(2, 7)]);
         for n in 2..=256 {

@@ -15,9 +15,9 @@ use tonic::transport::Channel;
 pub(super) use plantao_proto::peer::v1::PeerHeader;
 pub(super) type Client = plantao_proto::peer::v1::chunk_service_client::ChunkServiceClient<Channel>;
 
-/// Ids of one question.
+/// Limit on the chunk ids in one request.
 pub const HAVE_MAX: usize = 512;
-/// Entries of one list.
+/// Limit on the entries in one list response.
 pub const LIST_MAX: usize = 4_096;
 
 /// A peer sent a malformed message.
@@ -25,68 +25,65 @@ pub const LIST_MAX: usize = 4_096;
 #[error("{0} is invalid")]
 pub struct Malformed(pub(crate) &'static str);
 
-/// Why a node did not keep or give a chunk.
+/// Why a node did not store or return a chunk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum Refusal {
-    /// It has no directory that counts.
+    /// The node has no registered chunk directory.
     #[error("it has no registered chunk directory")]
     NoStore,
-    /// No space for chunks.
+    /// The node has no disk space for chunks.
     #[error("its disk is full")]
     Full,
-    /// Its disk failed.
+    /// The node's disk failed.
     #[error("its disk failed")]
     Stopped,
-    /// The bytes do not have that id.
+    /// The bytes do not match the chunk id.
     #[error("the bytes did not arrive as they were sent")]
     NotTheId,
-    /// No good copy there.
+    /// The node has no good copy.
     #[error("it has no good copy")]
     Missing,
-    /// It could not look just now.
+    /// The node could not check its disk just now.
     #[error("it could not check")]
     Unsure,
-    /// Too much at once, or something that this version does not know.
+    /// The node is overloaded, or gave a reason that this version does not know.
     #[error("it is overloaded")]
     Busy,
 }
 
-/// What a node holds, by the first byte of the chunks' ids.
+/// A summary of a node's chunks, partitioned by the first byte of their ids.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HeldReport {
-    /// Its directory.
+    /// The incarnation of the node's chunk directory.
     pub incarnation: StoreIncarnation,
-    /// The disk below.
+    /// The disk that holds the directory.
     pub disk: DiskId,
-    /// Up to which log index it had applied.
+    /// The node's applied log index.
     pub applied_index: u64,
-    /// One for each first byte, and since when the oldest check was.
+    /// One summary for each value of the first byte.
     pub partitions: Vec<HeldPartition>,
-    /// Copies that were found bad since its start.
+    /// Bad copies found since the node started.
     pub bad: u64,
 }
 
-/// What a node holds of one partition.
+/// A summary of a node's chunks in one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HeldPartition {
-    /// How many chunks.
     pub count: u64,
-    /// Bytes of their files.
+    /// Total stored size of the chunks.
     pub bytes: u64,
-    /// Digest of their ids.
+    /// Digest of the set of chunk ids.
     pub digest: SetDigest,
-    /// Since the oldest of their checks; zero without copies.
+    /// Time since the least recently verified chunk was verified; zero if there are no chunks.
     pub oldest_check_age: Duration,
 }
 
 /// A copy of a chunk, as another node lists it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ListedChunk {
-    /// The chunk.
     pub id: ChunkId,
-    /// Bytes of its file.
     pub stored_bytes: u32,
-    /// Since it was last compared with its id.
+    /// Time since the chunk was last verified against its id.
     pub check_age: Duration,
 }
 
@@ -153,7 +150,7 @@ fn refusal(value: i32) -> Refusal {
         Ok(wire::ChunkRefusal::NotTheId) => Refusal::NotTheId,
         Ok(wire::ChunkRefusal::Missing) => Refusal::Missing,
         Ok(wire::ChunkRefusal::Unsure) => Refusal::Unsure,
-        // A later version's reason: it did not do it, and may do it later.
+        // A reason from a later version counts as busy: the peer did not act, and a retry may succeed.
         Ok(wire::ChunkRefusal::Busy | wire::ChunkRefusal::Unspecified) | Err(_) => Refusal::Busy,
     }
 }
@@ -356,7 +353,7 @@ pub(super) fn list_request(
     }
 }
 
-/// Partition, after which id, how many.
+/// A list request: the partition, the id to start after, and the limit.
 pub(crate) type ListQuestion = (Option<u8>, Option<ChunkId>, usize);
 
 pub(crate) fn list_question(request: &wire::ListHeldRequest) -> Result<ListQuestion, Malformed> {
@@ -369,7 +366,7 @@ pub(crate) fn list_question(request: &wire::ListHeldRequest) -> Result<ListQuest
     Ok((partition, after, limit))
 }
 
-/// The page that such a question asks for, of a list that gives what comes after an id.
+/// Returns the requested page of chunks. `list` must return the chunks that follow a given id.
 pub(crate) fn page(
     partition: Option<u8>,
     after: Option<ChunkId>,
@@ -377,7 +374,7 @@ pub(crate) fn page(
     list: impl Fn(Option<&ChunkId>, usize) -> Vec<HeldChunk>,
 ) -> Vec<HeldChunk> {
     let Some(partition) = partition else { return list(after.as_ref(), limit) };
-    // The last id of the partition before: what comes after it begins with this byte or a later one.
+    // Start after the highest possible id of the previous partition.
     let before = partition.checked_sub(1).map(|byte| {
         let mut id = [0xff; 32];
         id[0] = byte;
@@ -440,9 +437,9 @@ pub(super) fn notes(response: wire::UploadNotesResponse) -> Result<Vec<Note>, Ma
 mod tests {
     use super::*;
 
-    // A peer may send anything: what is not as it must be is refused, and nothing panics.
+    // A peer may send anything. Malformed responses must be rejected without a panic.
     #[test]
-    fn answers_that_are_not_as_they_must_be_are_refused() {
+    fn malformed_responses_are_rejected() {
         assert!(put(wire::PutChunkResponse { result: None }).is_err());
         let short = wire::ChunkReceipt { store_incarnation: Bytes::from_static(b"short"), gc_epoch: 0 };
         let short = wire::put_chunk_response::Result::Receipt(short);
@@ -471,7 +468,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_sent_is_what_arrives() {
+    fn messages_survive_a_round_trip() {
         let receipt = ChunkReceipt { incarnation: StoreIncarnation::from_bytes([3; 16]), gc_epoch: 9 };
         assert_eq!(put(wire_put(Ok(receipt))).unwrap(), Ok(receipt));
         for refusal in [

@@ -26,46 +26,42 @@ use tonic::{Code, Request, Response, Status};
 /// Chunks under way to one node, and as many from it: enough to fill a link of 1 Gbit/s over 30 ms, and at most
 /// 8 MiB of memory each way.
 const UNDER_WAY_MAX: usize = 8;
-/// For a chunk on its way: eight of them share a line of 1 Mbit/s for 70 s. A peer that is gone is noticed by the
-/// connection's keep-alive long before.
+/// Timeout for one chunk transfer. Eight chunks that share a link of 1 Mbit/s take 70 s. The connection's keep-alive detects a
+/// dead peer long before.
 const CHUNK_TIME_MAX: Duration = Duration::from_secs(120);
-/// For one that waits for its turn over there, too: a chunk alone takes 131 s at 64 kbit/s.
+/// Timeout for a transfer that also waits for the peer's bandwidth cap. One chunk alone takes 131 s at 64 kbit/s.
 const LATER_TIME_MAX: Duration = Duration::from_secs(300);
-/// For a question that reads no chunk.
+/// Timeout for a request that reads no chunk.
 const QUESTION_TIME_MAX: Duration = Duration::from_secs(5);
-/// For one that reads up to [`CHALLENGE_CHUNKS_MAX`] chunks from a disk.
+/// Timeout for a request that reads up to [`CHALLENGE_CHUNKS_MAX`] chunks from a disk.
 const READ_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// Why a node did not do what it was asked.
+/// Why a request to another node's `ChunkService` failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PeerError {
-    /// It is no member, its address is none, or it does not answer.
+    /// The node is not a member, has an invalid address, or does not answer.
     #[error("{}", text!("request-peer-unreachable", node))]
     Unreachable { node: NodeId },
-    /// It answered: no.
+    /// The node answered with a refusal.
     #[error("node {node} refused")]
     Refused {
         node: NodeId,
         #[source]
         refusal: Refusal,
     },
-    /// It lets this node in no more, or does not know the call.
+    /// The node no longer admits this node, or does not implement the call.
     #[error("node {node} does not serve this node")]
     Denied { node: NodeId },
-    /// Its answer is not one.
+    /// The node's response is malformed.
     #[error("the answer of node {node} cannot be used")]
     Malformed {
         node: NodeId,
         #[source]
         source: Malformed,
     },
-    /// The bytes that it sent are not the chunk: rot there, or on the way.
+    /// The received bytes do not match the chunk id. They were corrupted on the node or in transit.
     #[error("node {node} sent other bytes than chunk {id}")]
-    OtherBytes {
-        node: NodeId,
-        /// The chunk.
-        id: ChunkId,
-    },
+    OtherBytes { node: NodeId, id: ChunkId },
 }
 
 type Permits = Arc<Mutex<BTreeMap<(NodeId, bool), Arc<Semaphore>>>>;
@@ -76,13 +72,13 @@ pub struct ChunkPeers {
     us: Affiliation,
     consensus: Consensus,
     channels: PeerChannels,
-    /// By node, for puts and for gets; at most two for each member.
+    /// One semaphore for puts and one for gets per node, so at most two for each member.
     permits: Permits,
     bandwidth: Bandwidth,
 }
 
 impl ChunkPeers {
-    /// Calls made by `us`. `bandwidth` says over which links little may be under way.
+    /// Creates a client that calls as `us`. `bandwidth` says which links are capped, and so may have little data in flight.
     pub fn new(us: Affiliation, consensus: Consensus, channels: PeerChannels, bandwidth: Bandwidth) -> Self {
         Self { us, consensus, channels, permits: Arc::default(), bandwidth }
     }
@@ -92,13 +88,11 @@ impl ChunkPeers {
         &self.bandwidth
     }
 
-    /// This node.
     pub fn us(&self) -> NodeId {
         NodeId(self.us.node)
     }
 
-    /// Whether the last calls to a node were answered, as far as this node knows: `true` for one that it knows nothing
-    /// of.
+    /// Whether the last calls to a node were answered. Returns `true` for a node about which nothing is known.
     pub fn is_reachable(&self, node: NodeId) -> bool {
         let now = std::time::Instant::now();
         let links = self.consensus.reachability().links(&[], now);
@@ -124,8 +118,8 @@ impl ChunkPeers {
         Ok((client, self.us.header(node.0)))
     }
 
-    /// Gives a chunk to a node to keep; `of` is the upload that it belongs to. At most [`UNDER_WAY_MAX`] at once to one
-    /// node, others wait. A call that is given up may still be done there, which harms nothing.
+    /// Stores a chunk on another node; `of` is the chunk's upload. At most [`UNDER_WAY_MAX`] puts to one node run at once, and
+    /// others wait. A cancelled call may still take effect on the node, which is harmless.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -144,7 +138,7 @@ impl ChunkPeers {
         kept.map_err(|refusal| PeerError::Refused { node, refusal })
     }
 
-    /// A chunk of a node, verified, for somebody who waits for it. Cancel safe.
+    /// Fetches and verifies a chunk for a waiting client. Cancel safe.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -171,7 +165,7 @@ impl ChunkPeers {
         if chunk_id(&sealed) == id { Ok(sealed) } else { Err(PeerError::OtherBytes { node, id }) }
     }
 
-    /// Bytes of the files of these chunks, as the node believes; `None` for those that it has not. At most [`HAVE_MAX`].
+    /// Returns each chunk's stored size as the node reports it, or `None` if it lacks the chunk. Takes at most [`HAVE_MAX`] ids.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -183,8 +177,8 @@ impl ChunkPeers {
         peer_wire::have(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
-    /// Which of these chunks lie there and are good, each read there, and a receipt for those that are. At most
-    /// [`CHALLENGE_CHUNKS_MAX`].
+    /// Makes the node read and verify these chunks. Returns which are good, and a receipt for the good ones. Takes at most
+    /// [`CHALLENGE_CHUNKS_MAX`] ids.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -196,8 +190,8 @@ impl ChunkPeers {
         peer_wire::verified(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
-    /// Proofs that a node has these chunks (`chunks::challenge`), to be compared with one's own. At most
-    /// [`CHALLENGE_CHUNKS_MAX`].
+    /// Requests proofs that a node has these chunks (`chunks::challenge`). The caller must compare them with the correct proofs.
+    /// Takes at most [`CHALLENGE_CHUNKS_MAX`] ids.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -214,7 +208,7 @@ impl ChunkPeers {
         peer_wire::challenged(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
-    /// What a node says that it holds.
+    /// Requests a node's summary of the chunks that it holds.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -242,7 +236,7 @@ impl ChunkPeers {
         peer_wire::listed(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
-    /// Which chunks of an open upload a node was given.
+    /// Requests the list of chunks that a node has received for an open upload.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -255,7 +249,7 @@ impl ChunkPeers {
     }
 }
 
-/// One call, with a deadline that both sides know.
+/// Makes one call, with a deadline that both sides know.
 async fn call<M, T, F>(
     node: NodeId,
     patience: Duration,

@@ -7,9 +7,9 @@ use plantao_domain::{ImageId, NodeId, Outcome, Rejection, View, ViewFault, layou
 use plantao_node_store::chunks::placement::{CANDIDATES_MAX, Candidate, Rules, place};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The nodes for an image, in ascending order. Units that are `away` are passed over if there are as many copies without
-/// them; an off-site node never is, because its copy may come later. Where the rules cannot be kept, all nodes: whether
-/// they are enough is for the rules of the network to say.
+/// Returns the nodes for an image, in ascending order. Units that are `away` are skipped if that costs no copy. An off-site node
+/// is never skipped, because its copy may come later. If the placement rules cannot be met, returns all nodes, and the cluster's
+/// rules decide whether they are enough.
 ///
 /// # Errors
 /// The state cannot be read.
@@ -37,7 +37,7 @@ pub(super) fn choose_nodes(
     Ok(if reachable.len() >= wanted.len() { reachable } else { wanted })
 }
 
-/// As [`choose_nodes`], for a file that `holder` takes or has already. A unit then has its own images when it is cut off.
+/// As [`choose_nodes`], for a file that `holder` is receiving or already has. A unit then has its own images when it is cut off.
 ///
 /// # Errors
 /// The state cannot be read.
@@ -53,7 +53,7 @@ pub(super) fn choose_nodes_with(
     let (sites, media) = variety(&holders, nodes.iter());
     let is_leaving = layout::leaving(view)?.contains_key(&holder);
     nodes.push(holder);
-    // It replaces a unit, unless that costs a site or the second medium.
+    // The holder replaces a unit, unless that would lose a site or the second medium.
     let is_spare = |unit: &NodeId| {
         let left = variety(&holders, nodes.iter().filter(|node| *node != unit));
         *unit != holder && holders.get(unit).is_some_and(|it| !it.off_site) && left.0 >= sites && left.1 >= media
@@ -65,8 +65,8 @@ pub(super) fn choose_nodes_with(
     Ok(nodes)
 }
 
-/// The nodes of `placement` that still count, and further ones until the image has its copies. No node loses a copy, because the
-/// new ones have none yet, and because a unit may have taken the image.
+/// Returns the nodes of `placement` that are still registered, plus further nodes until the image has enough copies. No node
+/// loses its copy, because the new nodes have none yet, and because the node may be the unit that took the image.
 ///
 /// # Errors
 /// The state cannot be read.
@@ -93,7 +93,7 @@ pub(super) fn complete(view: &dyn View, image: ImageId, placement: &[NodeId]) ->
     Ok(nodes)
 }
 
-/// How many sites these nodes have, and how many media as far as the rules ask.
+/// Counts the distinct sites and media of these nodes. The media count is capped at the number that the rules require.
 fn variety<'a>(holders: &BTreeMap<NodeId, Holder>, nodes: impl Iterator<Item = &'a NodeId>) -> (usize, usize) {
     let (sites, media): (BTreeSet<_>, BTreeSet<_>) =
         nodes.filter_map(|node| holders.get(node)).map(|it| (&it.site, &it.medium)).unzip();
@@ -108,7 +108,7 @@ pub(super) fn is_refused(outcome: &Outcome) -> bool {
 }
 
 fn places(image: ImageId, candidates: &[Candidate]) -> Vec<NodeId> {
-    // A network without an off-site node keeps images as well as it can, and each report says so.
+    // A cluster without an off-site node still places images as well as it can, and each report shows the missing off-site copy.
     let off_site_min = usize::from(candidates.iter().any(|candidate| candidate.is_off_site));
     let rules = Rules { off_site_min, ..Rules::default() };
     let mut nodes = place(image.as_bytes(), candidates, &rules)
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_network_without_an_off_site_node_is_placed_as_well_as_it_can_be() {
+    fn a_cluster_without_an_off_site_node_still_gets_a_placement() {
         let image = ImageId::from_bytes([7; 16]);
         let units: Vec<Candidate> = (1..=2).map(|node| candidate(node, false)).collect();
         assert_eq!(places(image, &units), [NodeId(1), NodeId(2)]);
@@ -169,7 +169,7 @@ mod tests {
         // The off-site copy may come later; it is never given up for a third one nearby.
         let chosen = choose_nodes(&four, image, |node| *node == NodeId(4)).unwrap();
         assert!(chosen.len() == 3 && chosen.contains(&NodeId(4)), "{chosen:?}");
-        // Without it there would be fewer copies: it is waited for.
+        // Skipping the absent node would leave fewer copies, so it stays in the placement.
         let three = with(&[(1, true), (2, true), (4, false)]);
         for away in [1, 2, 4].map(NodeId) {
             assert_eq!(choose_nodes(&three, image, |node| *node == away).unwrap(), [1, 2, 4].map(NodeId));
@@ -203,7 +203,7 @@ mod tests {
     /// 2026-11-23T12:00:00Z.
     const NOW: i64 = 1_795_435_200_000;
 
-    /// What a node makes of the log: each request has a number.
+    /// Applies a command as a node would. `number` identifies the request.
     fn decide(rows: &mut Rows, number: u8, role: Role, command: Command) -> Outcome {
         let envelope = Envelope {
             request_id: RequestId::from_bytes([number; 16]),
@@ -219,7 +219,7 @@ mod tests {
         applied.outcome
     }
 
-    /// A clinic with one patient, whose images three nodes take.
+    /// A clinic with one patient, and three nodes that store images.
     fn clinic() -> Rows {
         let (sealed, unit) = (|| Sealed(vec![1]), UnitId::from_bytes([1; 16]));
         let key = |n: u8| WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: sealed() };
@@ -287,7 +287,7 @@ mod tests {
         Command::OpenUpload { upload: upload(1), image, placement: placement.to_vec(), lease_ms: 60_000 }
     }
 
-    /// Node 2 joined anew, as node 4, and the node that takes the upload has not applied that yet.
+    /// Node 2 has rejoined as node 4, and the node that receives the upload has not applied that yet.
     #[test]
     fn an_upload_that_names_a_replaced_node_is_opened_with_its_successor_also_when_it_is_sent_again() {
         let image = ImageId::from_bytes([7; 16]);

@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout, timeout_at};
 
-/// After so long without an answer a further node is asked.
+/// After this long without a response, the read also asks the next node.
 const HEDGE_AFTER: Duration = Duration::from_millis(400);
 /// How long all nodes together may take for one chunk.
 const CHUNK_TIME_MAX: Duration = Duration::from_secs(30);
@@ -30,7 +30,7 @@ const CHUNK_TIME_MAX: Duration = Duration::from_secs(30);
 const TURN_TIME_MAX: Duration = Duration::from_secs(10);
 /// Chunks that are fetched ahead.
 const AHEAD: usize = 4;
-/// Of one message: what is sealed, framed and sent while it is in a core's cache.
+/// Size of one response message. It is small enough to stay in a core's cache while it is encrypted, framed and sent.
 const PIECE_BYTES: usize = 128 << 10;
 
 /// The variant of an image to read.
@@ -38,22 +38,21 @@ const PIECE_BYTES: usize = 128 << 10;
 pub enum Variant {
     /// The sender's bytes.
     Original,
-    /// The small picture.
     Thumbnail,
 }
 
 /// An open read: the image's metadata and the stream of its bytes.
 pub struct Reader {
     pub row: ImageRow,
-    /// What describes it.
+    /// The image's decrypted metadata.
     pub content: ImageContent,
-    /// Of the variant.
+    /// The content type of the requested variant.
     pub content_type: ContentType,
     /// Size of the whole variant.
     pub bytes: u64,
-    /// First byte that will come.
+    /// Offset of the first byte of the stream.
     pub offset: u64,
-    /// How many will come.
+    /// Number of bytes in the stream.
     pub length: u64,
     images: Images,
     source: Source,
@@ -70,21 +69,21 @@ enum Source {
         chunks: Vec<ChunkId>,
         holders: Vec<NodeId>,
     },
-    /// From this part of a waiting file on.
+    /// The variant is in a file in the outbox, starting at this part.
     Outbox {
         parts: Parts,
         first: u32,
     },
 }
 
-/// An image whose rights were checked, not yet noted as read.
+/// An image that the caller may read. The read is not in the audit trail yet.
 pub(super) struct Opened {
     pub(super) row: ImageRow,
     pub(super) key: Arc<DataKey>,
 }
 
 impl Images {
-    /// Checks rights and consent; gives what is needed to open an image.
+    /// Checks permissions and consent, and returns the image's row and key.
     pub(super) async fn readable(&self, actor: &Actor, id: ImageId) -> Result<Opened, Error> {
         if self.requests().keyring().is_sealed() {
             return Err(requests::Error::Sealed.into());
@@ -104,7 +103,7 @@ impl Images {
         Ok(content)
     }
 
-    /// What describes an image; noted before it is given.
+    /// Returns an image's metadata, after recording the read in the audit trail.
     ///
     /// # Errors
     /// See [`Error`].
@@ -115,7 +114,7 @@ impl Images {
         Ok((opened.row, content))
     }
 
-    /// Begins to read a range of an image; noted before anything is given. `length` 0 is all from `offset` on.
+    /// Audits the read, and then starts reading a range of an image. A `length` of 0 reads from `offset` to the end.
     ///
     /// # Errors
     /// See [`Error`].
@@ -130,7 +129,7 @@ impl Images {
         self.begin_read(actor, id, self.readable(actor, id).await?, variant, (offset, length)).await
     }
 
-    /// As [`Self::read`], of an original that the copy request with this number opens.
+    /// As [`Self::read`], for an original image that the patient's copy request with this number grants access to.
     ///
     /// # Errors
     /// See [`Error`].
@@ -164,7 +163,8 @@ impl Images {
         }
         let end = if length == 0 { bytes } else { offset.saturating_add(length).min(bytes) };
         let slices: Vec<Slice> = slices(bytes, offset..end).collect();
-        // Before the note: a client retries an unreachable image for a minute, and none of those tries is a read.
+        // The first chunk is fetched before the audit entry is written: a client retries an unreachable image for a minute, and
+        // none of those attempts is a read.
         let first = match self.open_from(&source, row, slices.first().map_or(0, |slice| slice.chunk)).await {
             Err(Error::NoCopy) if rows::awaits_images(&**self.requests().state())? => return Err(Error::NotRestored),
             first => first?,
@@ -188,7 +188,7 @@ impl Images {
         })
     }
 
-    /// With the size of the variant.
+    /// Locates a variant in the chunk stores, and returns its size too.
     fn in_stores(&self, Opened { row, key }: &Opened, variant: Variant) -> Result<(Source, u64), Error> {
         let (chunks, bytes) = match variant {
             Variant::Original => (self.manifest(row)?, row.bytes),
@@ -202,7 +202,7 @@ impl Images {
         Ok((Source::Stores { key: Arc::clone(key), chunks, holders: self.holders_of(row)? }, bytes))
     }
 
-    /// A file that was delivered a moment ago is found in the stores at the next try.
+    /// Locates a variant in the outbox. If the file was delivered a moment ago, the client's retry finds it in the chunk stores.
     fn in_outbox(&self, id: ImageId, variant: Variant) -> Result<(Source, u64), Error> {
         let waiting = self.requests().waiting_file(id).ok_or(Error::NoCopy)?;
         let file = waiting.entry.file().ok_or(Error::NoCopy)?;
@@ -229,7 +229,7 @@ impl Images {
         Ok(chunks.flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
     }
 
-    /// The upload that brought an image.
+    /// Returns the upload that created an image.
     pub(super) fn upload_of(&self, row: &ImageRow) -> Result<UploadRow, Error> {
         let upload = rows::upload(&**self.requests().state(), row.upload)?;
         Ok(upload.ok_or(requests::Error::Damaged)?)
@@ -266,10 +266,10 @@ impl Images {
         nodes
     }
 
-    /// A chunk, verified, from the first of these nodes that has a good copy. Cancel safe.
+    /// Fetches and verifies a chunk from the first of these nodes that has a good copy. Cancel safe.
     ///
     /// # Errors
-    /// None of them gave one in time.
+    /// No node returned a good copy in time.
     pub(super) async fn fetch(&self, id: ChunkId, holders: &[NodeId]) -> Result<Bytes, Error> {
         if holders.contains(&self.node())
             && let Ok(Some(bytes)) = self.chunks().get(id).await
@@ -304,7 +304,7 @@ impl Images {
         }
     }
 
-    /// A chunk from another node than this one; a copy that should be here, and was not, is put back.
+    /// Fetches a chunk from another node. If this node should hold the chunk, it also stores it again.
     async fn fetch_and_heal(&self, id: ChunkId, holders: &[NodeId], is_held_here: bool) -> Result<Bytes, Error> {
         let others: Vec<NodeId> = holders.iter().copied().filter(|node| *node != self.node()).collect();
         let bytes = self.fetch(id, &others).await?;
@@ -320,7 +320,7 @@ impl Images {
         Ok(bytes)
     }
 
-    /// A chunk's plaintext.
+    /// Fetches and decrypts a chunk.
     pub(super) async fn open(
         &self,
         owner: KeyOwner,
@@ -349,7 +349,7 @@ impl Images {
 }
 
 impl Reader {
-    /// The bytes, in order, at most 128 KiB each. An error ends it.
+    /// Streams the bytes in order, in pieces of at most 128 KiB. An error ends the stream.
     pub fn into_stream(self) -> impl Stream<Item = Result<Bytes, Error>> + Send + 'static {
         let Self { row, images, source, slices, first, permit, .. } = self;
         let (shared, mut first) = (Arc::new((images, source, row)), Some(first));
@@ -372,7 +372,7 @@ impl Reader {
             })
             .buffered(AHEAD)
             .map(move |piece: Result<Bytes, Error>| {
-                // Held for as long as the stream lives.
+                // The stream holds the permit until it is dropped.
                 let _ = &permit;
                 piece
             })

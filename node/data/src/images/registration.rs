@@ -21,9 +21,9 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-/// Between two looks at the directory. A put that meets a lost one fails before.
+/// Interval between checks of the directory. A put into a lost directory fails even before the next check.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// After a failure, for instance while there is no leader.
+/// Pause after a failed attempt, for instance while there is no leader.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// Everything that opens and registers the chunk directory.
@@ -36,7 +36,7 @@ pub struct Registration {
     /// The settings name the path, so it lies outside the data directory.
     pub is_configured: bool,
     pub workers: usize,
-    /// What the configuration says the copies rest on.
+    /// The storage medium that the configuration declares.
     pub medium: String,
     pub clock: SharedClock,
     pub entropy: SharedEntropy,
@@ -71,7 +71,7 @@ impl Registration {
         drop(blocking(move || this.is_present().then(|| this.open_directory())).await);
     }
 
-    /// For as long as the node runs.
+    /// Keeps the directory open and registered until the node stops.
     pub async fn run(self) {
         let mut told = None;
         loop {
@@ -81,7 +81,7 @@ impl Registration {
                 continue;
             };
             let text = error_chain(&error);
-            // Waiting for a leader or for this node's own row is how every start begins.
+            // Every start begins with a wait for a leader or for this node's own row, so those errors are not logged.
             if !matches!(error, StepError::Propose(Error::Unavailable { .. } | Error::Busy | Error::Unknown))
                 && told.as_ref() != Some(&text)
             {
@@ -118,7 +118,7 @@ impl Registration {
         }
         let command = Command::RegisterStore { node, incarnation, disk, medium: self.medium.clone() };
         match propose_as_node(&self.requests, &self.identity, command).await?.outcome {
-            // Another directory has had its place meanwhile, so its receipts count no more. Repair verifies its chunks again.
+            // Another directory was registered since, so this one's receipts are void. Repair reverifies its chunks.
             Outcome::Rejected(Rejection::StoreRefused) if !plantao_domain::layout::is_removed(view, node)? => {
                 warn!("a former chunk directory has returned, and is registered anew");
                 self.on_disk(move |_| Ok(store.directory().disown()?)).await
@@ -131,12 +131,12 @@ impl Registration {
         }
     }
 
-    /// Whether the directory may be opened without a look at the rows. Blocks.
+    /// Whether the directory may be opened without checking the rows. Blocks.
     fn is_present(&self) -> bool {
         !self.is_configured || ChunkDirectory::is_meant(&self.options.path)
     }
 
-    /// Opens the directory, or reads it again if it was away. Blocks.
+    /// Opens the directory, or reads it again if it was missing. Blocks.
     fn open_directory(&self) -> Result<ChunkStore, StepError> {
         let store = match self.chunks.opened() {
             Some(store) => store,

@@ -21,20 +21,20 @@ use std::time::Duration;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout};
 
-/// How long the copies of an earlier try are looked at.
+/// Time limit for verifying the chunks of an earlier attempt.
 const RESUME_TIME_MAX: Duration = Duration::from_secs(15);
 
 /// When to search other nodes for chunks of the upload.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Look {
-    /// When the session begins.
+    /// Search only when the session begins.
     Once,
-    /// Now, too: the sender asks where to go on, or says that it sent all.
+    /// Search again now, because the client asks where to resume, or says that it has sent everything.
     Again,
 }
 
 impl Images {
-    /// The session of an upload, which begins with this call if there is none.
+    /// Returns the upload's session, and creates it if there is none.
     pub(super) async fn session(
         &self,
         upload: UploadId,
@@ -53,7 +53,7 @@ impl Images {
         Ok(session)
     }
 
-    /// A session that no other call finds yet, and that feeds nobody.
+    /// Creates a session that is not yet visible to other calls and sends no chunks yet.
     pub(super) async fn new_session(
         &self,
         upload: UploadId,
@@ -71,7 +71,7 @@ impl Images {
         Ok(Arc::new(Session::new(upload, row, key, cluster, declared, sites, is_fresh)?))
     }
 
-    /// Begins to bring what comes to the nodes that are to hold it, for as long as the session lives.
+    /// Starts sending the session's chunks to the nodes of its placement, for as long as the session lives.
     pub(super) fn feed(&self, session: &Arc<Session>) {
         for node in session.with_copies(Copies::nodes) {
             if node != self.node() && !self.peers().is_reachable(node) {
@@ -81,7 +81,7 @@ impl Images {
         }
     }
 
-    /// What came of an upload, once what an earlier try left was taken up. Cancel safe: a task of its own does it.
+    /// Recovers the chunks of an earlier attempt, and returns the session's intake. Cancel safe: a separate task does the work.
     pub(super) async fn resumed(&self, session: &Arc<Session>, look: Look) -> Result<OwnedMutexGuard<Intake>, Error> {
         let (images, session) = (self.clone(), Arc::clone(session));
         let resuming = work::spawn(async move {
@@ -95,8 +95,8 @@ impl Images {
         resuming.await.map_err(|_| Error::Busy)?
     }
 
-    /// Takes up what nodes were given in an earlier try, from the first chunk on without a gap, as far as good copies can
-    /// be read in the time.
+    /// Reuses the chunks that nodes received in an earlier attempt. It takes consecutive chunks, and stops at the first without a
+    /// good copy or at the time limit.
     async fn resume(&self, session: &Arc<Session>, intake: &mut Intake) {
         intake.is_resumed = true;
         let from = intake.next;
@@ -105,7 +105,7 @@ impl Images {
         let mut holders: BTreeMap<u32, BTreeSet<NodeId>> = BTreeMap::new();
         for (node, notes) in self.notes_of(session).await {
             for note in notes {
-                // Of two that differ the first stands: the bytes decide whether it is used.
+                // If two notes disagree, the first is kept. Verifying its bytes decides whether the chunk is used.
                 if *known.entry(note.sequence).or_insert(note.chunk) == note.chunk {
                     holders.entry(note.sequence).or_default().insert(node);
                 }
@@ -140,7 +140,7 @@ impl Images {
         }
     }
 
-    /// What this node and the others that are to hold an upload were given of it.
+    /// Collects the upload's notes from this node and from the other nodes of its placement.
     async fn notes_of(&self, session: &Session) -> Vec<(NodeId, Vec<super::Note>)> {
         let mut notes = vec![(self.node(), self.chunks().notes().of(session.upload))];
         let others = session.with_copies(Copies::nodes).into_iter().filter(|node| *node != self.node());

@@ -1,5 +1,5 @@
-//! The state of one upload on the node that receives it: the chunks received and sealed so far, and the tasks that send
-//! each chunk to its holders.
+//! The state of one upload on the node that receives it: the chunks received and encrypted so far, and the tasks that send each
+//! chunk to its holders.
 //!
 //! ```text
 //! take(sequence, bytes) ─► [intake, one call at a time] cut, hash, seal ─► copies ─┬► feeder of this node ─► directory
@@ -34,44 +34,43 @@ use tokio_util::sync::CancellationToken;
 
 /// Chunks of one upload under way to one node.
 const UNDER_WAY_MAX: usize = 4;
-/// Places that are verified in one question.
+/// Limit on the chunks that one request verifies.
 const VERIFY_MAX: usize = 16;
-/// Pauses after a node did not take a chunk double from here …
+/// First backoff after a node fails to accept a chunk. It doubles up to `PAUSE_MAX`.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
-/// … up to here.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// Kinds of a patient's documents that may be a picture, because they are a photographed paper.
+/// Kinds of a patient's documents that may be a picture, because staff photograph them from paper.
 const KINDS_OF_PAPERS: [&str; 3] = [KIND_OF_TERM, "report", "contract"];
 
 /// The part of the image that has arrived.
 pub(super) struct Intake {
-    /// `None` once all of it came, or after a refusal.
+    /// `None` once the whole file has arrived, or after a refusal.
     cutter: Option<Cutter>,
-    /// All of it, checked as far as it can be without the sender's last word.
+    /// Set once the whole file has arrived and passed the checks that do not need the client's finish call.
     pub(super) whole: Option<Whole>,
-    /// First chunk that did not come.
+    /// The first chunk that has not arrived.
     pub(super) next: u32,
-    /// Whether what nodes were given before was looked for.
+    /// Whether the session has searched for the chunks of an earlier attempt.
     pub(super) is_resumed: bool,
     /// The task that makes the thumbnail.
     pub(super) thumbnail: Option<work::TaskHandle<()>>,
 }
 
-/// Why this node's own directory takes nothing.
+/// Why this node's own directory accepts no chunks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum LocalFault {
     NoStore,
     Full,
 }
 
-/// One upload.
+/// The in-memory state of one upload.
 pub(super) struct Session {
     pub(super) upload: UploadId,
     pub(super) row: UploadRow,
     pub(super) key: Arc<DataKey>,
     cluster: ClusterId,
     pub(super) intake: Arc<tokio::sync::Mutex<Intake>>,
-    /// Counts the calls that took over.
+    /// Incremented whenever a new call takes over the upload.
     pub(super) turn: watch::Sender<u64>,
     copies: Mutex<Copies>,
     ticks: watch::Sender<u64>,
@@ -140,7 +139,7 @@ impl Session {
         done
     }
 
-    /// Waits until the copies are so, or the time is over, or the session; whether they are.
+    /// Waits until `is_so` holds for the copies, the deadline passes, or the session ends. Returns whether `is_so` holds.
     pub(super) async fn wait_until(&self, deadline: Instant, is_so: impl Fn(&Copies) -> bool) -> bool {
         let mut ticks = self.ticks.subscribe();
         loop {
@@ -165,7 +164,7 @@ impl Session {
         note(&mut self.times.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Somebody came for it.
+    /// Resets the session's idle time.
     pub(super) fn touch(&self) {
         self.note_time(|times| times.touched = Instant::now());
     }
@@ -182,7 +181,7 @@ impl Session {
         self.times().is_committed
     }
 
-    /// Whether `every` has passed since this last said so: the lease is then to be renewed.
+    /// Returns `true` at most once per `every`. The caller should then renew the upload's lease.
     pub(super) fn is_renewal_due(&self, every: Duration) -> bool {
         let due = self.times().renewed.elapsed() >= every;
         if due {
@@ -191,7 +190,7 @@ impl Session {
         due
     }
 
-    /// The same for looking for other nodes.
+    /// Returns `true` at most once per `every`. The caller should then look for replacement nodes.
     pub(super) fn is_placing_due(&self, every: Duration) -> bool {
         let due = self.times().replaced.elapsed() >= every;
         if due {
@@ -208,9 +207,8 @@ impl Session {
         *self.fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
     }
 
-    /// Takes a whole chunk; `false` if there was no room for it until the deadline. One that is here already is compared
-    /// and passed over. After an error that speaks of the content nothing is taken any more; the session is to be
-    /// dropped.
+    /// Accepts one whole chunk. Returns `false` if the buffer had no room for it by the deadline. A repeated chunk is compared
+    /// and skipped. After an error about the file's content, the session accepts nothing more and must be dropped.
     ///
     /// # Errors
     /// See [`Error`].
@@ -251,7 +249,7 @@ impl Session {
             return match self.fault() {
                 Some(LocalFault::Full) => Err(Error::Full),
                 Some(LocalFault::NoStore) => Err(Error::NoStore),
-                // The others are slow: what there is of them has it, and the sender comes again.
+                // The other nodes are slow to accept the buffered chunks. The client sends this chunk again in a later call.
                 None => Ok(false),
             };
         }
@@ -260,7 +258,7 @@ impl Session {
         Ok(true)
     }
 
-    /// A chunk that lies on some node already: hashed, and not sealed anew.
+    /// Reuses a chunk that some node already has. The chunk is hashed, but not encrypted again.
     pub(super) async fn take_up(
         &self,
         intake: &mut Intake,
@@ -273,7 +271,7 @@ impl Session {
         Ok(())
     }
 
-    /// Runs one chunk through the cutter, on a thread for such work.
+    /// Runs one chunk through the cutter, on a blocking thread.
     async fn cut(
         &self,
         intake: &mut Intake,
@@ -308,7 +306,7 @@ impl Session {
         intake.next = sequence + 1;
     }
 
-    /// A sealed chunk is to be brought to every node.
+    /// Queues an encrypted chunk for sending to every target node.
     pub(super) fn add(&self, place: u32, sealed: SealedChunk) {
         let SealedChunk { id, frame } = sealed;
         // At most 1 MiB and the frame.
@@ -322,15 +320,15 @@ impl Session {
     }
 }
 
-/// Whether a patient's document begins like a picture, and is no photographed paper. Scanners write TIFF and BMP,
-/// so those may be documents of any kind.
+/// Whether a patient's document starts like a photograph, although its kind is not one that staff photograph from paper. Scanners
+/// write TIFF and BMP, so those formats are allowed for every kind.
 pub(super) fn is_photograph_in_disguise(shelf: Shelf, kind: &str, first_chunk: &[u8]) -> bool {
     let is_picture =
         ContentType::sniff(first_chunk).is_some_and(|found| !matches!(found, ContentType::Tiff | ContentType::Bmp));
     shelf == Shelf::Documents && !KINDS_OF_PAPERS.contains(&kind) && is_picture
 }
 
-/// What an ingest error means for the sender of chunk `sequence`.
+/// Converts an ingest error into the error for the sender of chunk `sequence`.
 pub(super) fn refused(error: IngestError, sequence: u32) -> Error {
     match error {
         IngestError::OtherType { declared, found } => Error::OtherType { declared, found },
@@ -344,7 +342,7 @@ pub(super) fn refused(error: IngestError, sequence: u32) -> Error {
     }
 }
 
-/// What became of one chunk on its way.
+/// The result of sending one chunk to a node.
 enum Sent {
     Kept(u32, super::ChunkReceipt),
     Failed(u32, Option<LocalFault>),
@@ -387,7 +385,7 @@ async fn feed(session: Arc<Session>, images: Images, node: NodeId) {
                     pause = (pause * 2).min(PAUSE_MAX);
                     session.change(|copies| copies.failed(node, place));
                 }
-                // A panic: the place stays under way, and another node's copy has to do.
+                // The task panicked. Its chunk stays marked as in flight, and another node's copy has to suffice.
                 Err(_) => {}
             },
             () = sleep_until(not_before), if Instant::now() < not_before => {}
@@ -397,13 +395,13 @@ async fn feed(session: Arc<Session>, images: Images, node: NodeId) {
 }
 
 impl Session {
-    /// Without telling anybody: nothing that others wait for changes.
+    /// Takes the node's next job. It wakes no waiter, because nothing that other tasks wait for changes.
     fn look_for_job(&self, node: NodeId) -> Option<Job> {
         self.copies.lock().unwrap_or_else(PoisonError::into_inner).next(node)
     }
 }
 
-/// Asks a node about chunks that it is said to have, a few at a time.
+/// Makes a node verify the chunks that it claims to have, a few at a time.
 async fn verify(session: &Arc<Session>, images: &Images, node: NodeId, is_local: bool) {
     loop {
         let asked = session.with_copies(|copies| copies.to_verify(node, VERIFY_MAX));
@@ -447,7 +445,7 @@ async fn send(session: &Arc<Session>, images: &Images, node: NodeId, is_local: b
             Err(KeepError::State(_)) => Sent::Failed(place, None),
         };
     }
-    // After the commit nobody waits for it any more: it keeps to what the link may be used for.
+    // After the commit no client waits for the chunk, so the transfer obeys the link's cap.
     let lane = if session.is_committed() { Lane::Fresh } else { Lane::Awaited };
     let _pass = images.peers().bandwidth().pass(node, bytes.len() as u64, lane, images.requests().clock().now()).await;
     match images.peers().put(node, id, bytes, of).await {

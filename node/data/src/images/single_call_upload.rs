@@ -1,5 +1,5 @@
-//! Uploads an image that arrives in a single call. The node seals and writes the chunks while the upload's intent is
-//! still being committed.
+//! Uploads an image that arrives in a single call. The node encrypts and writes the chunks while the upload's intent is still
+//! being committed.
 //!
 //! ```text
 //! begin ─► would the rules take it, by the rows here? ─ yes ─► session ─► chunks, receipts ─┐
@@ -22,12 +22,12 @@ use std::sync::Arc;
 pub struct Announced {
     images: Images,
     upload: UploadId,
-    /// Goes on when the client hangs up.
+    /// The task that proposes the intent. It continues if the client disconnects.
     writing: work::TaskHandle<Result<Written, Error>>,
 }
 
 impl Announced {
-    /// The outcome and, if it was confirmed, where the upload is now.
+    /// Returns the intent's outcome and, if it was confirmed, the upload's progress.
     ///
     /// # Errors
     /// As [`Images::begin`].
@@ -58,7 +58,8 @@ impl Images {
         let writing = work::spawn(async move {
             let answer = images.announce(intent).await;
             if let Some(session) = session {
-                // Otherwise it is refused, in doubt, or opened by another call, with other places perhaps.
+                // The session is dropped if the intent was rejected, has an unknown outcome, or was opened by another call,
+                // perhaps with another placement.
                 let is_opened = matches!(&answer, Ok(answer) if is_opened(&answer.written.outcome));
                 if !is_opened || !matches!(images.insert_session(Arc::clone(&session)), Ok((_, true))) {
                     images.drop_session(&session);

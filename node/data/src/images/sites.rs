@@ -14,11 +14,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How often other nodes are looked for while a placed one does not take anything and somebody waits …
+/// Interval between searches for a replacement, while a placed node accepts no chunks and the client waits.
 const PLACE_EVERY: Duration = Duration::from_secs(3);
-/// … and when nobody does any more: a node that only starts again should keep its copies.
+/// Interval between searches for a replacement after the commit. It is longer: a node that only restarts should keep its copies.
 const TRAIL_PLACE_EVERY: Duration = Duration::from_secs(30);
-/// How long the node that took an image brings further copies; afterwards repair does.
+/// How long the node that received an image keeps sending the remaining copies. After that, repair makes them.
 const TRAIL_TIME_MAX: Duration = Duration::from_secs(15 * 60);
 
 impl Images {
@@ -38,8 +38,7 @@ impl Images {
         Ok(placement.iter().filter_map(site).collect())
     }
 
-    /// Waits until every chunk is durable on two sites. While a node does not take what it is given, others are looked
-    /// for.
+    /// Waits until every chunk is durable on two sites. While a node accepts no chunks, it searches for a replacement.
     pub(super) async fn wait_for_two_sites(&self, session: &Arc<Session>, deadline: Instant) -> bool {
         loop {
             let until = deadline.min(Instant::now() + PLACE_EVERY);
@@ -54,7 +53,7 @@ impl Images {
         }
     }
 
-    /// Proposes other nodes for those that take nothing, if there are any.
+    /// Proposes replacements for the nodes that accept no chunks, if replacements exist.
     async fn place_again(&self, session: &Arc<Session>, every: Duration) {
         let failing = session.with_copies(Copies::failing);
         if failing.is_empty() || !session.is_placing_due(every) {
@@ -71,7 +70,7 @@ impl Images {
         if nodes.iter().all(|node| before.contains(node)) {
             return;
         }
-        // An off-site node that cannot be reached now stays: its copy comes later, as that of any other image.
+        // An unreachable off-site node stays in the placement. It gets its copy later, as for any other image.
         if let Ok(sites) = self.sites_of(&before.iter().copied().collect::<Vec<_>>()) {
             nodes.extend(sites.into_iter().filter(|(_, site)| site.is_off_site).map(|(node, _)| node));
         }
@@ -85,7 +84,7 @@ impl Images {
         }
     }
 
-    /// From now on these nodes are brought what comes, and no others.
+    /// Makes these nodes the only targets for the session's chunks.
     pub(super) fn bring_to(&self, session: &Arc<Session>, nodes: &[NodeId]) {
         let Ok(sites) = self.sites_of(nodes) else { return };
         let before = session.with_copies(Copies::nodes);
@@ -97,7 +96,7 @@ impl Images {
     }
 }
 
-/// Brings the further copies of a committed image, and tells the log of each.
+/// Sends the remaining copies of a committed image, and records their receipts in the log.
 pub(super) async fn replicate_remaining(images: Images, session: Arc<Session>) {
     let deadline = Instant::now() + TRAIL_TIME_MAX;
     session.change(Copies::feed_all);

@@ -1,5 +1,5 @@
-//! Makes the thumbnail of a new image. It runs beside the upload, reads the upload's chunks, and seals the result as
-//! one more chunk. `chunks::thumbnail` does the decoding and scaling.
+//! Makes the thumbnail of a new image. It runs beside the upload, reads the upload's chunks, and encrypts the result as one more
+//! chunk. `chunks::thumbnail` does the decoding and scaling.
 
 use super::copies::THUMBNAIL;
 use super::session::{Intake, Session};
@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 pub(super) const THUMBNAIL_TIME_MAX: Duration = Duration::from_secs(8);
 
 impl Images {
-    /// Begins to make the thumbnail once all of the image came.
+    /// Starts making the thumbnail once the whole image has arrived.
     pub(super) fn derive_thumbnail(&self, session: &Arc<Session>, intake: &mut Intake) {
         let small = session.row.bytes <= SOURCE_BYTES_MAX as u64;
         let decodes = self.thumbnailer().decodes(content_type(session.row.media_type));
@@ -34,15 +34,15 @@ impl Images {
     }
 }
 
-/// Waits for the small picture of an upload that has one coming.
+/// Waits for the upload's thumbnail task, if it has one.
 pub(super) async fn settle_thumbnail(intake: &mut Intake) {
     if let Some(task) = intake.thumbnail.take() {
-        // Without it the image is as good.
+        // A failure is ignored, because the thumbnail is optional.
         let _ = task.await;
     }
 }
 
-/// Reads the image back and makes it small. `None` whatever stands against it: an image without one is as good.
+/// Reads the image back and scales it down. Returns `None` on any failure, because the thumbnail is optional.
 async fn make_thumbnail(images: &Images, session: &Arc<Session>) -> Option<SealedChunk> {
     let deadline = Instant::now() + THUMBNAIL_TIME_MAX;
     let (cluster, owner) = (images.requests().keyring().cluster(), session.row.owner());

@@ -32,29 +32,29 @@ use tokio::time::{Instant, timeout};
 
 /// How long an intent lives without progress.
 const LEASE_MS: u32 = 15 * 60 * 1_000;
-/// Progress renews it this often.
+/// An upload that makes progress renews its lease at this interval.
 const RENEW_EVERY: Duration = Duration::from_secs(3 * 60);
 /// How long one call accepts chunks; below the server's limit of 30 s. A client with more chunks continues in another
 /// call.
 pub const CALL_TIME_MAX: Duration = Duration::from_secs(20);
-/// How long a finish waits for the second site before it says that it waits.
+/// How long a finish call waits for the second site before it responds with `Waiting`.
 const FINISH_TIME_MAX: Duration = Duration::from_secs(15);
-/// How long a beginning waits for that.
+/// How long a begin call waits for the search for an earlier attempt's chunks.
 const BEGIN_TIME_MAX: Duration = Duration::from_secs(3);
-/// How often nodes are chosen again for an upload: each time members changed in the moment between.
+/// Limit on how often an upload's nodes are chosen again because the membership changed before the intent was applied.
 const CHOSEN_AGAIN_MAX: u32 = 3;
 /// How long a call waits for its turn.
 pub(super) const TURN_TIME_MAX: Duration = Duration::from_secs(10);
-/// How long a call waits at its end until what came is durable: with [`CALL_TIME_MAX`] still below the server's limit.
+/// A call's final wait for its chunks to become durable. With [`CALL_TIME_MAX`], it is below the server's limit.
 const SETTLE_TIME_MAX: Duration = Duration::from_secs(8);
 
 /// The client's description of a new image. The content is plaintext here, in memory, and nowhere else.
 pub struct Begin {
-    /// This try.
+    /// The id of this upload attempt.
     pub upload: UploadId,
-    /// All but the sealed content.
+    /// The image's fields that are not encrypted.
     pub image: NewImage,
-    /// What gets sealed.
+    /// The metadata that the node encrypts.
     pub content: ImageContent,
 }
 
@@ -62,39 +62,38 @@ pub struct Begin {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct UploadView {
     pub upload: UploadId,
-    /// What it becomes.
+    /// The image that the upload creates.
     pub image: ImageId,
-    /// In its life.
     pub state: UploadState,
-    /// Chunks of the whole.
+    /// The total number of chunks.
     pub chunks: u32,
-    /// First to send.
+    /// The next chunk that the client must send.
     pub next: u32,
-    /// When it ends without progress.
+    /// When the upload expires unless it makes progress.
     pub lease_until: ClusterTime,
-    /// Sites on which all that came is durable.
+    /// The number of sites on which all received chunks are durable.
     pub sites: u32,
-    /// Whether only the off-site copy makes it safe.
+    /// Whether the upload needs the off-site copy as its second site.
     pub waits_for_off_site: bool,
 }
 
 /// The result of finishing an upload.
 pub enum Finished {
-    /// The image is there.
+    /// The image is committed.
     Committed {
-        /// Of the commit.
+        /// The outcome of the commit.
         written: Written,
         id: ImageId,
-        /// Its row, as applied here.
+        /// The image's row, as applied on this node.
         row: Box<ImageRow>,
-        /// Of what describes it the digest only: this is no read.
+        /// The metadata with only the digest set, because finishing an upload is not an audited read.
         content: ImageContent,
-        /// What this reflects.
+        /// The applied state that this response reflects.
         reading: Reading,
     },
-    /// Not safe yet; nothing is promised.
+    /// The image is not on two sites yet, so it is not acknowledged.
     Waiting(UploadView),
-    /// It never will be, as it is.
+    /// The rules rejected the image, and a retry will not change that.
     Rejected(Rejection),
 }
 
@@ -102,7 +101,7 @@ pub enum Finished {
 pub struct Taking {
     images: Images,
     session: Arc<Session>,
-    /// Away while a chunk is taken.
+    /// `None` while a chunk is being processed.
     intake: Option<OwnedMutexGuard<Intake>>,
     turn: watch::Receiver<u64>,
     _permit: OwnedSemaphorePermit,
@@ -110,14 +109,14 @@ pub struct Taking {
 }
 
 impl Taking {
-    /// Takes a chunk; `false` if this call's time was over before there was room for it.
+    /// Accepts a chunk. Returns `false` if the call's deadline passed before the buffer had room for it.
     ///
     /// # Errors
-    /// See [`Error`]; after one that speaks of the content the call is over.
+    /// See [`Error`]. After an error about the file's content, the call is over.
     pub async fn take(&mut self, sequence: u32, data: Bytes) -> Result<bool, Error> {
         let Some(mut intake) = self.intake.take() else { return Err(Error::Superseded) };
         let (images, session, deadline) = (self.images.clone(), Arc::clone(&self.session), self.deadline);
-        // A task of its own: a client that hangs up must not leave the hash behind the chunks.
+        // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the chunks.
         let taking = work::spawn(async move {
             let bytes = data.len();
             let taken = session.take(&mut intake, sequence, data, deadline).await;
@@ -141,22 +140,22 @@ impl Taking {
         Arc::clone(&self.session)
     }
 
-    /// Until when this call takes chunks.
+    /// Returns the time until which this call accepts chunks.
     pub fn deadline(&self) -> Instant {
         self.deadline
     }
 
-    /// Ends when a later call takes over. Cancel safe.
+    /// Completes when a later call takes over the upload. Cancel safe.
     pub async fn superseded(&mut self) {
         if self.turn.changed().await.is_err() {
             std::future::pending::<()>().await;
         }
     }
 
-    /// Waits until all that came is durable here, then says where the upload is.
+    /// Waits until all received chunks are durable on this node, and then returns the upload's progress.
     ///
     /// # Errors
-    /// It is not, because of this node's directory.
+    /// This node's directory failed to store the chunks.
     pub async fn settle(self) -> Result<UploadView, Error> {
         let deadline = Instant::now() + SETTLE_TIME_MAX;
         let durable = self.session.wait_until(deadline, Copies::is_durable_here).await;
@@ -175,7 +174,7 @@ pub(super) struct Answer {
     pub(super) moved_to: Option<Vec<NodeId>>,
 }
 
-/// A refusal that was found out by reading at the read index is an outcome as well.
+/// Turns a rejection that a linearizable read has found, without a log entry, into an ordinary outcome.
 fn decided(written: Result<Written, Error>) -> Result<Written, Error> {
     match written {
         Err(Error::Request(requests::Error::Rejected(rejection, index))) => {
@@ -199,7 +198,7 @@ fn view(session: &Session, next: u32) -> UploadView {
     }
 }
 
-/// Of an upload that takes nothing any more.
+/// Returns the progress of an upload that accepts no more chunks.
 fn ended_view(upload: UploadId, row: &UploadRow) -> UploadView {
     let chunks = u32::try_from(chunk_count(row.bytes)).unwrap_or(u32::MAX);
     let is_committed = matches!(row.state, UploadState::Committed(_));
@@ -216,7 +215,7 @@ fn ended_view(upload: UploadId, row: &UploadRow) -> UploadView {
 }
 
 impl Images {
-    /// Announces an image; gives the outcome and, if it was confirmed, where the upload is now.
+    /// Proposes an upload's intent. Returns the outcome and, if it was confirmed, the upload's progress.
     ///
     /// # Errors
     /// As [`crate::requests::Requests::write`].
@@ -234,7 +233,7 @@ impl Images {
         Ok((written, view))
     }
 
-    /// The request to open an upload: what describes the image is sealed, and its places are chosen.
+    /// Builds the request that opens an upload. It encrypts the image's metadata and chooses its nodes.
     pub(super) async fn intent(
         &self,
         caller: &Caller,
@@ -267,13 +266,14 @@ impl Images {
         let mut placement =
             placement::choose_nodes_with(&**self.requests().state(), (image, self.node()), unreachable)?;
         if placement.is_empty() {
-            // No store counts yet: the network says so, and this is in the trail.
+            // No directory is registered yet. The log will reject this placement, and the audit trail records the rejection.
             placement.push(self.node());
         }
         Ok(placement)
     }
 
-    /// Proposes an intent, if there is one. If the log refuses its nodes, others are chosen by rows that know as much as the log.
+    /// Proposes the intent, unless building it failed. If the log rejects its placement, this node applies the log up to that
+    /// entry and chooses again.
     pub(super) async fn announce(&self, intent: Result<Envelope, Error>) -> Result<Answer, Error> {
         let intent = match intent {
             Ok(intent) => intent,
@@ -295,7 +295,7 @@ impl Images {
             self.requests().wait_applied(written.index).await?;
             *placement = self.choose_nodes(image.image)?;
             let chosen = placement.clone();
-            // The caller's request has its answer, the refusal. Another one is harmless, because an upload is opened once.
+            // The client's request id keeps its rejection. A new request is harmless, because an upload opens only once.
             let (now, entropy) = (requests.consensus().time(), &*self.0.parts.entropy);
             let request = node_envelope(self.node(), actor, command.clone(), now, entropy);
             if placement::is_refused(&requests.dry_run(&request)?.outcome) {
@@ -307,7 +307,7 @@ impl Images {
         Ok(Answer { written, moved_to })
     }
 
-    /// Where an upload is after its intent was answered so.
+    /// Returns the upload's progress after its intent had the outcome `written`, or `None` if the intent was rejected.
     pub(super) async fn opened(&self, upload: UploadId, written: &Written) -> Result<Option<UploadView>, Error> {
         let Outcome::Confirmed { changed, .. } = written.outcome else { return Ok(None) };
         self.requests().wait_applied(written.index).await?;
@@ -316,16 +316,16 @@ impl Images {
             return Ok(Some(ended_view(upload, &row)));
         }
         let session = self.session(upload, row, changed).await?;
-        // Looking for what an earlier try left may take long: its sender asks for the status then.
+        // The search for an earlier attempt's chunks may take long. After a timeout, the client can query the status.
         let resumed = timeout(BEGIN_TIME_MAX, self.resumed(&session, Look::Once)).await;
         let next = resumed.ok().transpose()?.map_or(0, |intake| intake.next);
         Ok(Some(view(&session, next)))
     }
 
-    /// Where an upload is.
+    /// Returns an upload's progress.
     ///
     /// # Errors
-    /// It is not known, or the caller may not send it.
+    /// The upload is unknown, or the caller may not send it.
     pub async fn upload_status(&self, actor: &Actor, upload: UploadId) -> Result<UploadView, Error> {
         let row = self.sendable(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
@@ -336,10 +336,10 @@ impl Images {
         Ok(view(&session, next))
     }
 
-    /// The right to bring chunks of an upload; a call before this one ends.
+    /// Gives this call the right to send an upload's chunks, and supersedes any earlier call.
     ///
     /// # Errors
-    /// It is not known or not open, the caller may not send it, or too many are under way.
+    /// The upload is unknown or not open, the caller may not send it, or too many uploads are in progress.
     pub async fn take(&self, actor: &Actor, upload: UploadId) -> Result<Taking, Error> {
         let row = self.sendable(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
@@ -354,7 +354,7 @@ impl Images {
         Ok(Taking { turn, ..self.taking(session, intake, permit) })
     }
 
-    /// From now on, for as long as a call may take.
+    /// Creates a `Taking` whose deadline is `CALL_TIME_MAX` from now.
     pub(super) fn taking(
         &self,
         session: Arc<Session>,
@@ -365,7 +365,7 @@ impl Images {
         Taking { images: self.clone(), session, intake: Some(intake), turn, _permit: permit, deadline }
     }
 
-    /// Checks the whole, and commits once it is safe.
+    /// Checks the whole file, and commits the image once it is on two sites.
     ///
     /// # Errors
     /// The content is not what was announced, chunks are missing, or it is not known whether the commit takes effect.
@@ -432,7 +432,7 @@ impl Images {
         }
     }
 
-    /// Gives an upload up.
+    /// Abandons an upload.
     ///
     /// # Errors
     /// As [`crate::requests::Requests::write`].
@@ -456,14 +456,14 @@ impl Images {
         Ok(written)
     }
 
-    /// The row of an upload that the caller may do this to.
+    /// Returns an upload's row, after checking that the actor may perform `action` on it.
     async fn sendable(&self, actor: &Actor, upload: UploadId, action: Action) -> Result<UploadRow, Error> {
         let row = self.upload_row(upload).await?;
         self.requests().may_with_upload(actor, action, &row).await?;
         Ok(row)
     }
 
-    /// The row as it is here; an upload that is not known is looked up once more at the read index.
+    /// Reads an upload's row locally. If the row is missing, reads it again at the leader's read index.
     async fn upload_row(&self, upload: UploadId) -> Result<UploadRow, Error> {
         if let Some(row) = rows::upload(&**self.requests().state(), upload)? {
             return Ok(row);
@@ -505,7 +505,7 @@ impl Images {
     pub(super) async fn keep_alive(&self, session: &Arc<Session>) {
         session.touch();
         if session.is_renewal_due(RENEW_EVERY) {
-            // Harmless when it fails: the next progress tries again, and a commit renews what is over.
+            // A failure is harmless: the next chunk retries, and a commit renews an expired lease.
             let command = Command::RenewIntent { upload: session.upload, lease_ms: LEASE_MS };
             if let Err(error) = self.propose(command).await {
                 tracing::debug!(%error, "a lease was not renewed");
@@ -513,7 +513,7 @@ impl Images {
         }
     }
 
-    /// Proposes the commit, with the receipts that there are; the manifest comes with it if it is small.
+    /// Proposes the commit with the available receipts. A small manifest goes in the same command.
     async fn commit(
         &self,
         session: &Arc<Session>,

@@ -20,48 +20,45 @@ use tokio::time::timeout;
 /// How long a verification waits for its turn.
 const TURN_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// What a node has of an image, the thumbnail included.
+/// One node's copy of an image, including the thumbnail.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CopyReport {
     pub node: NodeId,
-    /// Where it stands.
     pub site: String,
-    /// In which country.
     pub country: String,
-    /// What its copies rest on.
+    /// The node's storage medium.
     pub medium: String,
-    /// Whether it is off-site.
     pub is_off_site: bool,
-    /// Whether the image is placed there.
+    /// Whether the node is in the image's placement.
     pub is_placed: bool,
-    /// Whether each part has a receipt of it that counts.
+    /// Whether the node has a valid receipt for every part.
     pub has_receipt: bool,
-    /// Chunks that it should have.
+    /// The number of chunks that the node should have.
     pub chunks: u32,
-    /// Those that it proved to have.
+    /// The number of chunks that the node proved to have.
     pub good: u32,
-    /// Those that it has not, or not as they should be.
+    /// The number of chunks that are missing or corrupt on the node.
     pub bad: u32,
-    /// Those about which it could not be asked.
+    /// The number of chunks that could not be checked.
     pub unknown: u32,
 }
 
 /// The result of verifying an image.
 pub struct Verified {
     pub row: ImageRow,
-    /// What describes it.
+    /// The image's decrypted metadata.
     pub content: ImageContent,
-    /// Every chunk was read and the SHA-256 is that of the sender.
+    /// Whether every chunk was read, and the SHA-256 matches the uploader's.
     pub is_whole: bool,
-    /// Of each node that should have it or says so.
+    /// One report for each node that should have the image, or has a receipt for it.
     pub copies: Vec<CopyReport>,
 }
 
 impl Images {
-    /// Reads all of an image and asks every node for proofs. Noted as a read before it begins.
+    /// Reads the whole image and asks every holder for proofs. The audit trail records a read first.
     ///
     /// # Errors
-    /// See [`Error`]; a chunk that nobody gives is no error but makes it not whole.
+    /// See [`Error`]. A chunk that no node returns is not an error, but sets `is_whole` to `false`.
     pub async fn verify(&self, actor: &Actor, id: ImageId) -> Result<Verified, Error> {
         let opened = self.readable(actor, id).await?;
         let waiting = Arc::clone(&self.0.readers).acquire_owned();
@@ -113,7 +110,7 @@ impl Images {
         let all: Vec<(ChunkId, bool)> =
             original.into_iter().map(|id| (id, true)).chain(small.into_iter().map(|id| (id, false))).collect();
         for batch in all.chunks(CHALLENGE_CHUNKS_MAX) {
-            // Asked before this node reads: what a read heals must not count as having been there.
+            // The holders are challenged before this node reads, so that a copy which the read heals does not count as present.
             let ids: Vec<ChunkId> = batch.iter().map(|(id, _)| *id).collect();
             let answers = self.challenge_all(&nonce, &ids, copies).await;
             let mut expected: BTreeMap<ChunkId, [u8; 32]> = BTreeMap::new();

@@ -11,29 +11,29 @@ use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 
-/// Holders that are asked at once, each for one batch at a time: a disk reads best in one go.
+/// Holders that are challenged at once. Each gets one batch at a time, because a disk is fastest without competing reads.
 const HOLDERS_AT_ONCE: usize = 16;
-/// Chunks that are fetched at once to decide.
+/// Chunks that are fetched at once to compute their correct proofs.
 const FETCHED_AT_ONCE: usize = 4;
 
 /// How a challenge went for one node.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) struct Challenged {
-    /// Chunks that it was asked for.
+    /// The number of chunks that the node was asked to prove.
     pub(super) asked: u32,
-    /// Chunks that it proved to have.
+    /// The number of chunks that the node proved to have.
     pub(super) proved: u32,
-    /// Chunks that it owns up to not having, though it listed them.
+    /// Chunks that the node listed, but then admitted to not having.
     pub(super) missing: BTreeSet<ChunkId>,
-    /// Chunks for which its proof is wrong.
+    /// Chunks for which the node's proof is wrong.
     pub(super) refuted: BTreeSet<ChunkId>,
-    /// Chunks about which nothing was learned.
+    /// The number of chunks for which the challenge gave no result.
     pub(super) unanswered: u32,
 }
 
 type Answers = BTreeMap<ChunkId, BTreeMap<NodeId, Possession>>;
 
-/// Asks each node for its chunks. `told` hears how many answers came so far.
+/// Challenges each node for its chunks. The callback `told` receives the number of answers so far.
 pub(super) async fn challenge(
     witness: &Arc<dyn CopySource>,
     nonce: [u8; 32],
@@ -75,13 +75,13 @@ pub(super) async fn challenge(
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ReferenceProof {
     Proof([u8; 32]),
-    /// Nobody who claims to have it could give its bytes.
+    /// No node that claims the chunk could return its bytes.
     NoBytes,
-    /// It could not be found out.
+    /// The correct proof could not be determined.
     Unknown,
 }
 
-/// The true proof of each chunk.
+/// Determines the correct proof of each chunk.
 async fn truths(
     witness: &Arc<dyn CopySource>,
     nonce: [u8; 32],
@@ -109,7 +109,7 @@ async fn truths(
     truths
 }
 
-/// The proof that two or more made and nobody contradicts.
+/// Returns the proof on which at least two nodes agree, if no node contradicts it.
 fn agreed(of: &BTreeMap<NodeId, Possession>) -> Option<[u8; 32]> {
     let mut proofs = of.values().filter_map(|possession| match possession {
         Possession::Proof(proof) => Some(*proof),

@@ -19,11 +19,10 @@ use tokio::task::JoinSet;
 /// The objects whose copies to list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CopiesOf {
-    /// One image.
     Image(ImageId),
-    /// The images of a patient by the time they were taken, beyond a place, so many.
+    /// A page of a patient's images in the order they were taken: the patient, a cursor and a limit.
     Patient(PatientId, Option<ImageCursor>, usize),
-    /// All images by id, after one, so many.
+    /// A page of all images in id order: the id to start after, and a limit.
     Images(Option<ImageId>, usize),
     /// The replicated state.
     State,
@@ -33,51 +32,47 @@ pub enum CopiesOf {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CopyOf {
     pub place: Place,
-    /// The node's name.
     pub name: String,
-    /// Where it stands.
     pub site: String,
-    /// In which country.
     pub country: String,
-    /// What it had to say.
+    /// How the node responded.
     pub answer: Answer,
-    /// Chunks that it should have; 0 for the state.
+    /// The number of chunks that the node should have; 0 for the state.
     pub chunks: u32,
-    /// Chunks that it has.
+    /// The number of those chunks that the node has.
     pub held: u32,
-    /// Each was checked at most so long ago.
+    /// Upper bound on the time since each chunk was last verified.
     pub check_age: Duration,
 }
 
 /// An object with its copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ObjectCopies {
-    /// Which image; `None` for the state.
+    /// The image's id; `None` if the object is the replicated state.
     pub image: Option<ImageId>,
-    /// Its size; 0 for the state.
+    /// The image's size; 0 for the state.
     pub bytes: u64,
-    /// One for each node that should have it.
+    /// One entry for each node that should have the object.
     pub copies: Vec<CopyOf>,
-    /// What those that are whole come to.
+    /// The 3-2-1 counts of the complete copies.
     pub safety: Safety,
-    /// Copies that are not whole.
+    /// The number of incomplete copies.
     pub errors: u32,
-    /// The sum of it.
     pub verdict: Verdict,
 }
 
 /// One page of objects with their copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CopiesPage {
-    /// Log index of the expectation.
+    /// The log index of the rows that say which copies should exist.
     pub applied_index: u64,
-    /// In the order asked for.
+    /// The objects, in the requested order.
     pub objects: Vec<ObjectCopies>,
     /// Where the next page begins; `None` at the end.
     pub next: Option<ImageCursor>,
 }
 
-/// An image that is looked at.
+/// An image whose copies are to be listed.
 struct Wanted {
     id: ImageId,
     bytes: u64,
@@ -120,7 +115,7 @@ fn find(view: &dyn View, of: CopiesOf) -> Result<Found, ViewFault> {
     Ok((found, next))
 }
 
-/// What a node says of some chunks.
+/// One node's report on the requested chunks.
 struct HeldChunks {
     answer: Answer,
     held: Option<HeldReport>,
@@ -160,7 +155,7 @@ pub(super) async fn read(prover: &Prover, of: CopiesOf) -> Result<CopiesPage, Pr
     };
     let looked = plantao_node_base::work::blocking(look).await.map_err(|_| ProveError::CutOff)?;
     let (applied_index, facts, (wanted, next)) = looked?;
-    // For disks that nodes declare, and for the state itself.
+    // The state evidence is needed for the state's own copies, and also for the disks that nodes declare.
     let states = prover.evidence.compare(&members).await;
     if of == CopiesOf::State {
         return Ok(CopiesPage { applied_index, objects: vec![of_state(&facts, &states)], next: None });

@@ -10,19 +10,19 @@ use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX, Possessi
 /// The queries that a proof sends to nodes. [`ClusterCopySource`] asks the real nodes; tests use a source that lies.
 #[tonic::async_trait]
 pub trait CopySource: Send + Sync {
-    /// What it says that it holds.
+    /// Returns the node's summary of the chunks that it holds.
     async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError>;
-    /// The chunks of one partition, in order of their ids, after `after`, a page of them; empty at the end.
+    /// Returns a page of one partition's chunks, in id order after `after`. The page is empty at the end.
     async fn list(&self, node: NodeId, partition: u8, after: Option<ChunkId>) -> Result<Vec<ListedChunk>, PeerError>;
-    /// Proofs that it has these chunks, at most [`CHALLENGE_CHUNKS_MAX`].
+    /// Returns the node's proofs that it has these chunks. Takes at most [`CHALLENGE_CHUNKS_MAX`] ids.
     async fn challenge(&self, node: NodeId, nonce: &[u8; 32], ids: &[ChunkId]) -> Result<Vec<Possession>, PeerError>;
-    /// The bytes of a chunk; they have its id.
+    /// Returns a chunk's bytes, verified against its id.
     async fn get(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError>;
-    /// Bytes of the files of these chunks, as it believes.
+    /// Returns the stored size that the node reports for each chunk.
     async fn have(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError>;
 }
 
-/// Queries the local directory and the other nodes of the network. Cheap to clone.
+/// Queries the local directory and the other nodes of the cluster. Cheap to clone.
 #[derive(Clone)]
 pub struct ClusterCopySource {
     own: LocalChunks,
@@ -31,7 +31,6 @@ pub struct ClusterCopySource {
 }
 
 impl ClusterCopySource {
-    /// This node's chunks and the way to the others.
     pub fn new(own: LocalChunks, peers: ChunkPeers, clock: SharedClock) -> Self {
         Self { own, peers, clock }
     }

@@ -14,11 +14,11 @@ use tokio::time::sleep;
 
 pub mod convert;
 
-/// For one question.
+/// Timeout for one request to a node.
 const QUESTION_TIME_MAX: Duration = Duration::from_secs(5);
-/// How long nodes are asked again until all were seen at one index.
+/// Time limit for polling the nodes until each has reported a log index that this node also reported.
 const COMPARE_TIME_MAX: Duration = Duration::from_secs(5);
-/// Between two rounds.
+/// Pause between two rounds of polling.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// A node's report on its replicated state.
@@ -26,19 +26,18 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub struct StateEvidence {
     /// Log index of the digests.
     pub applied_index: u64,
-    /// Of all rows.
+    /// Digest of all rows.
     pub content: [u8; 32],
-    /// Of all entries.
+    /// Chained digest of all applied entries.
     pub chain: [u8; 32],
-    /// How many rows.
     pub rows: u64,
-    /// The disk below the data directory, as found.
+    /// The detected disk of the data directory.
     pub disk: DiskId,
-    /// As the node declares it.
+    /// The storage medium that the node declares.
     pub medium: String,
-    /// It declares that this disk counts as one of its own.
+    /// Whether the node declares that its disk counts as a separate disk.
     pub simulated: bool,
-    /// Since all rows were read and compared with the digest.
+    /// Time since all rows were last read and compared with the digest.
     pub check_age: Duration,
 }
 
@@ -58,7 +57,7 @@ impl OwnEvidence {
         Self { state, data_dir: Arc::new(data_dir), medium: medium.into(), simulated, started }
     }
 
-    /// As it is now; `None` if the directory cannot be looked at.
+    /// Returns the current evidence, or `None` if the data directory cannot be inspected.
     pub fn now(&self) -> Option<StateEvidence> {
         let disk = disk_identity::disk_of(&self.data_dir).ok()?;
         let meta = self.state.meta();
@@ -87,9 +86,9 @@ pub struct EvidencePeers {
 /// The result of comparing the states of all nodes.
 #[derive(Default)]
 pub(super) struct States {
-    /// The last answer of each.
+    /// The last response of each node.
     pub(super) last: BTreeMap<NodeId, StateEvidence>,
-    /// Nodes whose state is that of this node at one index.
+    /// Nodes whose digests equal this node's at the same log index.
     pub(super) agree: BTreeSet<NodeId>,
 }
 
@@ -104,16 +103,16 @@ impl DigestsByIndex {
         self.0.entry(told.applied_index).or_default().insert(node, (told.content, told.chain, told.rows));
     }
 
-    /// Whether two nodes said the same; `None` if they were never heard at one index.
+    /// Whether two nodes reported the same digests; `None` if they never reported the same log index.
     fn compare(&self, a: NodeId, b: NodeId) -> Option<bool> {
         let common = self.0.values().filter_map(|of| Some(of.get(&a)? == of.get(&b)?));
-        // One difference is enough.
+        // A difference at any common index counts as disagreement.
         common.reduce(|all, one| all && one)
     }
 }
 
 impl EvidencePeers {
-    /// Calls made by `us`.
+    /// Creates a client that calls as `us`.
     pub fn new(own: OwnEvidence, us: Affiliation, consensus: Consensus, channels: PeerChannels) -> Self {
         Self { own, us, consensus, channels }
     }
@@ -133,7 +132,7 @@ impl EvidencePeers {
         convert::ask(channel, self.us.header(node.0), QUESTION_TIME_MAX).await
     }
 
-    /// Asks these nodes until each that answers was heard at an index at which this node was heard too, or time is up.
+    /// Polls these nodes until each one that answers has reported a log index that this node also reported, or the time is up.
     pub(super) async fn compare(&self, nodes: &BTreeSet<NodeId>) -> States {
         let us = NodeId(self.us.node);
         let deadline = Instant::now() + COMPARE_TIME_MAX;
@@ -163,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn states_are_compared_at_one_index_only() {
+    fn states_are_compared_only_at_the_same_log_index() {
         let told = |applied_index, content| StateEvidence {
             applied_index,
             content: [content; 32],

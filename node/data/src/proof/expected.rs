@@ -9,26 +9,26 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Rows that are read at a time.
 const ROWS_MAX: usize = rows::PAGE_ROWS_MAX;
 
-/// What one node should hold.
+/// The chunks that one node should hold.
 pub(super) struct ExpectedOf {
-    /// Chunks, each once.
+    /// The number of distinct chunks.
     pub(super) chunks: u64,
-    /// Bytes of their files.
+    /// Total stored size of the chunks.
     pub(super) bytes: u64,
-    /// Of their ids, by the first byte.
+    /// A set digest of the chunk ids for each value of their first byte.
     pub(super) digests: Box<[SetDigest]>,
-    /// Some of them.
+    /// A random sample of the chunks, for the challenge.
     pub(super) sample: Sample,
 }
 
-/// Images that are placed alike.
+/// Totals of the images that have the same placement.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(super) struct Amount {
     pub(super) images: u64,
     pub(super) bytes: u64,
 }
 
-/// What a file is, and where it should be.
+/// The kind of a file, and the nodes that should hold it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Placed {
     pub(super) is_backup: bool,
@@ -41,16 +41,16 @@ impl Placed {
     }
 }
 
-/// What all nodes should hold.
+/// The chunks and files that all nodes should hold.
 #[derive(Default)]
 pub(super) struct Expected {
     pub(super) nodes: BTreeMap<NodeId, ExpectedOf>,
-    /// By the nodes that they are placed on.
+    /// Totals of the files, grouped by placement.
     pub(super) placements: BTreeMap<Placed, Amount>,
 }
 
 impl Expected {
-    /// Reads it. `told` hears of the chunks that were passed.
+    /// Computes the expectation from the rows. The callback `told` receives the number of chunks scanned so far.
     pub(super) fn read(
         view: &dyn View,
         seed: [u8; 32],
@@ -106,7 +106,7 @@ pub(super) fn of_partition(view: &dyn View, node: NodeId, partition: u8) -> Resu
 
 /// The consequences of one chunk that a node lacks.
 pub(super) struct Gap {
-    /// Whether it gave a receipt for it once, with the directory that it has now.
+    /// Whether the node's current directory once gave a receipt for the chunk.
     pub(super) lost: bool,
     /// The images that are placed on the node and name the chunk, with their placements.
     pub(super) images: Vec<(ImageId, Placed, u64)>,

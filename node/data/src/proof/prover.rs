@@ -21,20 +21,20 @@ use tokio::task::JoinSet;
 /// The parameters of a proof.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Options {
-    /// Chunks that each holder must prove to have.
+    /// The number of chunks that each holder must prove to have.
     pub challenge_chunks: usize,
-    /// Older checks are errors.
+    /// A copy that was last verified longer ago than this counts as an error.
     pub check_age_max: Duration,
 }
 
 /// The current phase of a proof.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
-    /// What should be held is read; counted in chunks.
+    /// The prover reads which chunks each node should hold. Progress counts chunks.
     Expected,
-    /// Nodes say what they hold; counted in nodes.
+    /// The nodes report which chunks they hold. Progress counts nodes.
     Held,
-    /// Chunks are challenged; counted in chunks.
+    /// The prover challenges the holders. Progress counts chunks.
     Challenge,
 }
 
@@ -42,19 +42,19 @@ pub enum Step {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Progress {
     pub step: Step,
-    /// How much of it.
+    /// Items done in the current phase.
     pub done: u64,
-    /// Of how much; 0 if that is not known.
+    /// Total items of the current phase; 0 if unknown.
     pub total: u64,
 }
 
-/// Why there is no report.
+/// Why a proof produced no report.
 #[derive(Debug, thiserror::Error)]
 pub enum ProveError {
     /// The rows cannot be read.
     #[error("the node's database cannot be read")]
     State(#[from] ViewFault),
-    /// The node stops.
+    /// The node is shutting down.
     #[error("the work was interrupted")]
     CutOff,
 }
@@ -66,14 +66,14 @@ pub(super) struct KnownNode {
     pub(super) store: Option<StoreRow>,
 }
 
-/// What the rows say about the nodes, before any of them is asked.
+/// The facts that the rows give about the nodes, before any node is asked.
 #[derive(Clone, Default)]
 pub struct Facts {
     pub(super) nodes: BTreeMap<NodeId, KnownNode>,
 }
 
 impl Facts {
-    /// Nodes that are `members`, or have a store that was not retired.
+    /// Reads the facts of the nodes that are `members`, or have a store that was not retired.
     pub(super) fn read(state: &dyn StateStore, members: &BTreeSet<NodeId>) -> Result<Self, ViewFault> {
         let mut nodes = BTreeMap::new();
         for (node, row) in rows::every_node(state)? {
@@ -85,7 +85,7 @@ impl Facts {
         Ok(Self { nodes })
     }
 
-    /// Where a node's copies of images lie. `held` is what it found itself; without it, what it registered.
+    /// Returns the disk of a node's image copies. It is the disk reported in `held`, or else the registered disk.
     pub(super) fn place(&self, node: NodeId, held: Option<&HeldReport>, state: Option<&StateEvidence>) -> Place {
         let known = self.nodes.get(&node);
         let store = known.and_then(|known| known.store.as_ref());
@@ -124,7 +124,7 @@ pub(super) struct ImageProver {
 struct HolderInventory {
     held: Option<HeldReport>,
     answer: Option<Answer>,
-    /// Chunks that it should have and does not list.
+    /// Chunks that the node should have and does not list.
     missing: BTreeSet<ChunkId>,
     challenged: Challenged,
     lost: u64,
@@ -132,7 +132,6 @@ struct HolderInventory {
 }
 
 impl Prover {
-    /// On the state of this node.
     pub fn new(state: Arc<dyn StateStore>, witness: Arc<dyn CopySource>, evidence: EvidencePeers) -> Self {
         Self { examiner: ImageProver { state, witness, absent: BTreeSet::new() }, evidence }
     }
@@ -144,10 +143,10 @@ impl Prover {
         self
     }
 
-    /// Looks at everything. `seed` is fresh; `told` hears how far it is.
+    /// Checks all copies and builds the report. `seed` must be fresh randomness. The callback `told` receives the progress.
     ///
     /// # Errors
-    /// See [`ProveError`]. A node that does not answer is no error but a finding.
+    /// See [`ProveError`]. A node that does not answer is a finding, not an error.
     pub async fn prove(
         &self,
         options: Options,
@@ -178,7 +177,7 @@ impl ImageProver {
         linearizable: bool,
         told: impl Fn(Progress) + Clone + Send + Sync + 'static,
     ) -> Result<Report, ProveError> {
-        // Before the nodes are asked: what is expected here was to be held by then.
+        // The expectation is read before the nodes are asked, so every expected chunk was due before they answer.
         let (facts, expected, applied_index) = self.expected(options, seed, members.clone(), told.clone()).await?;
         let mut heard = self.inventories(&facts, &expected, &told).await?;
         self.challenge(expected_samples(&expected, &heard), &mut heard, seed, &told).await;
@@ -222,7 +221,7 @@ impl ImageProver {
         plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::CutOff)?
     }
 
-    /// What each node with something to hold says, and what it does not list.
+    /// Collects the report of each node that should hold chunks, and finds the expected chunks that it does not list.
     async fn inventories(
         &self,
         facts: &Facts,
@@ -262,7 +261,7 @@ impl ImageProver {
         Ok(heard)
     }
 
-    /// Lists the partitions in which a node holds something else than it should. More than that is no fault.
+    /// Lists the partitions in which a node's chunks differ from the expected ones. Extra chunks are not a fault.
     async fn compare(
         &self,
         node: NodeId,
@@ -286,7 +285,7 @@ impl ImageProver {
                     for chunk in &page {
                         missing.remove(&chunk.id);
                     }
-                    // A list that does not go on is at its end, whatever it says.
+                    // A page that does not advance ends the list, so a faulty node cannot cause an endless loop.
                     match page.last() {
                         Some(last) if after.is_none_or(|before| last.id > before) => after = Some(last.id),
                         _ => break,
@@ -318,7 +317,7 @@ impl ImageProver {
         }
     }
 
-    /// What is missing where, by image; and the findings of it.
+    /// Groups the missing chunks by image and node, and records the findings for them.
     async fn gaps(
         &self,
         heard: &mut BTreeMap<NodeId, HolderInventory>,
@@ -360,7 +359,7 @@ struct IncompleteImage {
     without: BTreeSet<NodeId>,
 }
 
-/// The sample of each node that answered, less what it does not list.
+/// Returns the sample of each node that answered, without the chunks that the node does not list.
 fn expected_samples(expected: &Expected, heard: &BTreeMap<NodeId, HolderInventory>) -> BTreeMap<NodeId, Vec<ChunkId>> {
     let asked = heard.iter().filter(|(_, heard)| heard.answer == Some(Answer::Answered));
     asked
@@ -428,7 +427,7 @@ fn holders(
     holders
 }
 
-/// Images, and the files of backups: by placement, and those with gaps one by one.
+/// Builds the reports for images and backup files. Complete files are counted by placement, and incomplete files one by one.
 fn files(
     expected: &Expected,
     short: &BTreeMap<ImageId, IncompleteImage>,
@@ -453,7 +452,7 @@ fn files(
     reports
 }
 
-/// The replicated state is one object, whole on each node that agrees.
+/// Builds the report for the replicated state. It counts as one object, with a copy on each node whose digests agree.
 fn state_copies(facts: &Facts, states: &States) -> ObjectsReport {
     let mut report = ObjectsReport::new("state");
     let places: Vec<Place> = state_places(facts, states);
@@ -462,7 +461,7 @@ fn state_copies(facts: &Facts, states: &States) -> ObjectsReport {
     report
 }
 
-/// Where copies of the state lie that agree with this node's.
+/// Returns the disks of the nodes whose state agrees with this node's.
 pub(super) fn state_places(facts: &Facts, states: &States) -> Vec<Place> {
     let agreeing = states.last.iter().filter(|(node, _)| states.agree.contains(node));
     agreeing

@@ -83,20 +83,20 @@ fn rows_of_images() -> Changes {
     changes
 }
 
-/// What a node has, and whether it is honest about it.
+/// A fake node's chunks, and the ways in which it lies about them.
 #[derive(Clone)]
 struct FakeNode {
     here: BTreeMap<ChunkId, Vec<u8>>,
     disk: u8,
     age: Duration,
     silent: bool,
-    /// Says that it holds what it has not, and makes proofs up.
+    /// Chunks that the node lists without having them. It makes up their proofs.
     claims: BTreeSet<ChunkId>,
-    /// Lists what it has and finds it rotten when it is to prove it.
+    /// Chunks that the node lists, but finds corrupt when it is challenged.
     rotten: BTreeSet<ChunkId>,
-    /// Lists what it has and answers no challenge.
+    /// The node lists its chunks but answers no challenge.
     proves_nothing: bool,
-    /// Which directory it tells of.
+    /// The directory incarnation that the node reports.
     incarnation: StoreIncarnation,
 }
 
@@ -131,7 +131,7 @@ impl CopySource for Testimony {
         let told = self.of(node)?;
         let all: BTreeSet<ChunkId> = told.here.keys().chain(&told.claims).copied().collect();
         let page = all.into_iter().filter(|id| partition_of(id) == partition && after.is_none_or(|after| *id > after));
-        // One at a time: pages must join.
+        // Each page has one chunk, so the prover must join the pages.
         Ok(page.take(1).map(|id| ListedChunk { id, stored_bytes: 200, check_age: told.age }).collect())
     }
 
@@ -164,12 +164,12 @@ struct World {
     examiner: ImageProver,
     testimony: Arc<Testimony>,
     simulated: bool,
-    /// Nodes whose state is another one.
+    /// Nodes whose replicated state differs.
     strays: BTreeSet<NodeId>,
 }
 
 impl World {
-    /// All images on all nodes.
+    /// Creates a cluster in which every node has every image.
     fn new() -> Self {
         let home = tempfile::tempdir().unwrap();
         let (state, _) = StatePlace::new(home.path(), EngineKind::Fjall).open();
@@ -228,7 +228,7 @@ fn kinds(report: &Report) -> Vec<(FindingKind, u64)> {
 }
 
 #[tokio::test]
-async fn what_all_nodes_have_and_prove_holds() {
+async fn the_proof_holds_if_all_nodes_have_and_prove_their_chunks() {
     let world = World::new();
     let report = world.examine().await;
     assert_eq!((report.verdict(), report.findings_total, report.applied_index), (Verdict::Holds, 0, 7));
@@ -240,13 +240,13 @@ async fn what_all_nodes_have_and_prove_holds() {
     let images = &report.objects[0];
     assert_eq!((images.kind, images.objects, images.bytes), ("images", 40, 40 * 94));
     assert_eq!(images.least, super::super::safety::Safety { copies: 3, media: 2, off_site: 1 });
-    // More than it should is no fault.
+    // An extra chunk is not a fault.
     world.told(2, |told| drop(told.here.insert(chunk_id(b"orphan"), b"orphan".to_vec())));
     assert_eq!(world.examine().await.verdict(), Verdict::Holds);
 }
 
 #[tokio::test]
-async fn one_disk_for_two_nodes_holds_only_where_it_is_declared() {
+async fn two_nodes_on_one_disk_pass_only_if_declared_as_simulated() {
     let mut world = World::new();
     world.told(2, |told| told.disk = 1);
     let report = world.examine().await;
@@ -257,7 +257,7 @@ async fn one_disk_for_two_nodes_holds_only_where_it_is_declared() {
 }
 
 #[tokio::test]
-async fn what_is_missing_is_named_and_told_from_what_was_never_given() {
+async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
     let world = World::new();
     let (first, last) = (chunk_id(&bytes_of(1)), chunk_id(&bytes_of(IMAGES)));
     world.told(3, |told| {
@@ -276,7 +276,7 @@ async fn what_is_missing_is_named_and_told_from_what_was_never_given() {
 }
 
 #[tokio::test]
-async fn a_node_that_reports_what_it_has_not_is_caught_and_counts_for_nothing() {
+async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     let world = World::new();
     world.told(2, |told| {
         told.claims = std::mem::take(&mut told.here).into_keys().collect();
@@ -288,7 +288,7 @@ async fn a_node_that_reports_what_it_has_not_is_caught_and_counts_for_nothing() 
     assert_eq!(report.objects[0].without_three, 40);
     assert_eq!(report.verdict(), Verdict::DoesNotHold);
     assert!(report.holders.iter().filter(|holder| holder.place.node.0 != 2).all(|holder| holder.proved == 10));
-    // Also where two of three lie alike, and where nobody else is there to contradict.
+    // The lie is also caught if two of three nodes lie alike, and if no other node answers.
     world.told(1, |told| told.claims = std::mem::take(&mut told.here).into_keys().collect());
     let report = world.examine().await;
     assert_eq!(report.holders.iter().map(|holder| holder.proved).collect::<Vec<_>>(), [0, 0, 10]);
@@ -298,7 +298,7 @@ async fn a_node_that_reports_what_it_has_not_is_caught_and_counts_for_nothing() 
 }
 
 #[tokio::test]
-async fn rot_that_a_challenge_meets_an_overdue_check_and_silence_are_errors() {
+async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
     let world = World::new();
     world.told(1, |told| told.rotten = told.here.keys().copied().collect());
     let report = world.examine().await;
@@ -319,8 +319,8 @@ async fn rot_that_a_challenge_meets_an_overdue_check_and_silence_are_errors() {
 }
 
 #[tokio::test]
-async fn another_directory_another_state_and_no_proof_are_errors() {
-    // A directory that is not the registered one: its files may be an old copy of it.
+async fn an_unregistered_directory_a_diverged_state_and_a_missing_proof_are_errors() {
+    // An unregistered directory may be an outdated copy of the registered one.
     let world = World::new();
     world.told(2, |told| told.incarnation = incarnation(9));
     let report = world.examine().await;

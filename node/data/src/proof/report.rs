@@ -4,89 +4,80 @@ use super::safety::{Place, Safety, Verdict};
 use plantao_domain::{ChunkId, ImageId, NodeId};
 use std::time::Duration;
 
-/// Findings that a report names; all are counted.
+/// Limit on the findings that a report lists. The report counts all findings.
 pub(super) const FINDINGS_MAX: usize = 1_000;
 
 /// How a node responded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Answer {
-    /// It answered.
     Answered,
-    /// It did not.
+    /// The node did not answer.
     Silent,
-    /// It has no chunk directory, or not the registered one.
+    /// The node has no chunk directory, or not the registered one.
     NoStore,
-    /// It could not prove what it said.
+    /// The node could not prove that it has the chunks that it listed.
     Refuted,
 }
 
 /// The kind of a finding.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum FindingKind {
-    /// A node has not what it gave a receipt for.
+    /// A node lacks a chunk that it gave a receipt for.
     Lost,
-    /// A node was never given what it should hold.
+    /// A node has not yet received a chunk that it should hold.
     Awaited,
-    /// A node could not prove to have what it says it has.
+    /// A node could not prove that it has a chunk that it listed.
     Refuted,
-    /// A check is overdue.
+    /// A node's verification of its copies is overdue.
     Overdue,
-    /// A node did not answer, or not all.
+    /// A node did not answer some or all requests.
     Silent,
-    /// A node has no chunk directory that counts.
+    /// A node has no registered chunk directory.
     NoStore,
     /// The state of a node differs, or could not be compared.
     State,
 }
 
-/// One thing that is wrong.
+/// One problem that a proof has found.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Finding {
     pub kind: FindingKind,
     pub node: NodeId,
-    /// With which image.
     pub image: Option<ImageId>,
-    /// With which chunk.
     pub chunk: Option<ChunkId>,
 }
 
 /// A node that should hold copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HolderReport {
-    /// Where its copies lie.
+    /// The disk that holds the node's copies.
     pub place: Place,
     pub name: String,
-    /// Where it stands.
     pub site: String,
-    /// In which country.
     pub country: String,
-    /// What it had to say of images.
+    /// How the node responded to the requests about its chunks.
     pub answer: Answer,
-    /// What it should hold.
     pub expected_chunks: u64,
-    /// Bytes of that.
     pub expected_bytes: u64,
-    /// Of that, what it has not although it gave a receipt for it.
+    /// Expected chunks that the node lacks although it gave a receipt for them.
     pub lost_chunks: u64,
-    /// And what it was never given.
+    /// Expected chunks that the node has never received.
     pub awaited_chunks: u64,
-    /// What it holds.
     pub held_chunks: u64,
-    /// Bytes of that.
     pub held_bytes: u64,
-    /// Since the oldest check.
+    /// Time since the least recently verified chunk was verified.
     pub check_age: Duration,
-    /// Bad copies since its start.
+    /// Bad copies found since the node started.
     pub bad: u64,
-    /// Chunks that it was asked to prove.
+    /// The number of chunks that the node was asked to prove.
     pub challenged: u32,
-    /// Chunks that it proved.
+    /// The number of chunks that the node proved.
     pub proved: u32,
-    /// Up to which index it had applied the log; `None` if it did not answer.
+    /// The node's applied log index; `None` if it did not answer.
     pub applied_index: Option<u64>,
-    /// Since all rows of its state were read.
+    /// Time since the node last verified all rows of its state.
     pub state_check_age: Duration,
-    /// Whether its state is that of this node at one index.
+    /// Whether the node's digests equal this node's at the same log index.
     pub state_agrees: bool,
 }
 
@@ -96,11 +87,11 @@ pub struct ObjectsReport {
     /// `images`, `state` or `backups`.
     pub kind: &'static str,
     pub objects: u64,
-    /// Their size; 0 where that is not known.
+    /// Total size of the objects; 0 if unknown.
     pub bytes: u64,
-    /// Of all objects the fewest, as nodes declare their disks.
+    /// The lowest 3-2-1 counts of any object, with the disks as nodes declare them.
     pub least: Safety,
-    /// The same, as disks were found.
+    /// The lowest 3-2-1 counts of any object, with the disks as detected.
     pub least_found: Safety,
     /// Objects with fewer than three copies.
     pub without_three: u64,
@@ -111,7 +102,7 @@ pub struct ObjectsReport {
 }
 
 impl ObjectsReport {
-    /// Nothing yet.
+    /// Creates a report without objects.
     pub(super) fn new(kind: &'static str) -> Self {
         let most = Safety { copies: u32::MAX, media: u32::MAX, off_site: u32::MAX };
         Self {
@@ -126,7 +117,7 @@ impl ObjectsReport {
         }
     }
 
-    /// Takes in `objects` objects whose copies lie at these places.
+    /// Adds `objects` objects whose copies are on these disks.
     pub(super) fn add<'a>(&mut self, objects: u64, bytes: u64, places: impl Iterator<Item = &'a Place> + Clone) {
         if objects == 0 {
             return;
@@ -141,7 +132,7 @@ impl ObjectsReport {
         self.without_one += if safety.one() { 0 } else { objects };
     }
 
-    /// What they come to with so many errors. What is not there lacks nothing.
+    /// Returns the verdict for these objects, given the number of errors. A report without objects lacks no copies.
     pub fn verdict(&self, errors: u64) -> Verdict {
         Verdict::of(self.least_found, self.least, errors)
     }
@@ -150,22 +141,22 @@ impl ObjectsReport {
 /// The result of a proof, whether or not 3-2-1 holds.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Report {
-    /// Log index that the expectation is of.
+    /// The log index of the rows that say which copies should exist.
     pub applied_index: u64,
-    /// Whether a majority confirmed that nothing newer was acknowledged when it began.
+    /// Whether a majority confirmed at the start of the proof that no newer write had been acknowledged.
     pub linearizable: bool,
     /// Nodes that should hold copies.
     pub holders: Vec<HolderReport>,
     /// Images, the state, and the files of backups if there are any.
     pub objects: Vec<ObjectsReport>,
-    /// What is wrong: the first [`FINDINGS_MAX`].
+    /// The first [`FINDINGS_MAX`] findings.
     pub findings: Vec<Finding>,
-    /// How many there are.
+    /// The number of all findings, including those that are not listed.
     pub findings_total: u64,
 }
 
 impl Report {
-    /// 3, 2, 1 and 0.
+    /// Judges the whole report: three copies, two media, one copy off-site and zero errors.
     pub fn verdict(&self) -> Verdict {
         let verdicts = self.objects.iter().map(|objects| objects.verdict(self.findings_total));
         verdicts.max().unwrap_or(Verdict::DoesNotHold)

@@ -3,35 +3,35 @@
 use plantao_domain::{DiskId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Copies that are wanted.
+/// The required number of copies.
 const COPIES: u32 = 3;
-/// Kinds of media that are wanted.
+/// The required number of kinds of media.
 const MEDIA: u32 = 2;
-/// Copies off-site that are wanted.
+/// The required number of off-site copies.
 const OFF_SITE: u32 = 1;
 
-/// Where a copy lies.
+/// The node and disk that hold a copy.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Place {
     pub node: NodeId,
-    /// The disk below, as the node found it.
+    /// The disk, as the node detected it.
     pub disk: DiskId,
-    /// The node declares that this disk counts as one of its own, whatever was found.
+    /// Whether the node declares that its disk counts as a separate disk, regardless of the detected one.
     pub simulated: bool,
-    /// What the disk is, as declared.
+    /// The kind of medium that the node declares.
     pub medium: String,
-    /// Whether the node can open nothing, and stands elsewhere.
+    /// Whether the node is at another site and cannot decrypt any data.
     pub off_site: bool,
 }
 
-/// How many copies an object has.
+/// The 3-2-1 counts of an object's copies.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct Safety {
-    /// Distinct disks.
+    /// The number of distinct disks.
     pub copies: u32,
-    /// Kinds of these disks.
+    /// The number of kinds of media among those disks.
     pub media: u32,
-    /// Of these disks, those that are off-site.
+    /// The number of those disks that are off-site.
     pub off_site: u32,
 }
 
@@ -42,7 +42,7 @@ enum Disk {
 }
 
 impl Safety {
-    /// Of copies at these places; with `declared`, disks that nodes declare are taken for real.
+    /// Counts the copies at these places. If `declared` is set, simulated disks count as real, separate disks.
     pub fn of<'a>(places: impl IntoIterator<Item = &'a Place>, declared: bool) -> Self {
         let mut disks: BTreeMap<Disk, &Place> = BTreeMap::new();
         for place in places {
@@ -51,7 +51,7 @@ impl Safety {
                 false => Disk::Found(place.disk),
             };
             let first = disks.entry(disk).or_insert(place);
-            // A disk that is declared twice, once off-site, stands in one place only: the nearer one.
+            // If a unit and an off-site node report the same disk, the disk does not count as off-site.
             if first.off_site && !place.off_site {
                 *first = place;
             }
@@ -69,22 +69,22 @@ impl Safety {
         self.copies >= COPIES
     }
 
-    /// Whether they are on two media.
+    /// Whether the copies are on two kinds of media.
     pub fn two(self) -> bool {
         self.media >= MEDIA
     }
 
-    /// Whether one is off-site.
+    /// Whether one copy is off-site.
     pub fn one(self) -> bool {
         self.off_site >= OFF_SITE
     }
 
-    /// All three.
+    /// Whether all three parts of the 3-2-1 rule hold.
     pub fn holds(self) -> bool {
         self.three() && self.two() && self.one()
     }
 
-    /// Of each the smaller.
+    /// Returns the minimum of each count.
     #[must_use]
     pub fn least(self, other: Self) -> Self {
         Self {
@@ -98,16 +98,16 @@ impl Safety {
 /// Whether the 3-2-1 rule holds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Verdict {
-    /// 3, 2, 1 and no error.
+    /// The rule holds, and there is no error.
     Holds,
-    /// Likewise, but only because nodes declare simulated media.
+    /// The rule holds only because nodes declare simulated media.
     HoldsSimulated,
-    /// Something is missing.
+    /// A copy or a medium is missing, or there is an error.
     DoesNotHold,
 }
 
 impl Verdict {
-    /// Of what was found, of what nodes declare, and of errors.
+    /// Derives the verdict from the counts for detected disks, the counts for declared disks, and the number of errors.
     pub fn of(found: Safety, declared: Safety, errors: u64) -> Self {
         if errors > 0 || !declared.holds() {
             Self::DoesNotHold
@@ -139,7 +139,7 @@ mod tests {
         assert_eq!(of(&three), (3, 2, 1));
         let shared = [place(1, 1, "ssd", false), place(2, 1, "hdd", false), place(3, 3, "hdd", true)];
         assert_eq!(of(&shared), (2, 2, 1));
-        // What is declared off-site but lies on a disk of the unit is not off-site.
+        // A copy that is declared off-site but is on a unit's disk is not off-site.
         let nearby = [place(1, 1, "ssd", false), place(2, 2, "hdd", false), place(3, 1, "tape", true)];
         assert_eq!(of(&nearby), (2, 2, 0));
         assert_eq!(of(&[three[2].clone(), three[2].clone()]), (1, 1, 1));
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_simulated_holds_by_that_name_only() {
+    fn simulated_media_give_only_the_simulated_verdict() {
         let mut places = vec![place(1, 1, "ssd", false), place(2, 1, "ssd", false), place(3, 1, "hdd", true)];
         let verdict =
             |places: &[Place], errors| Verdict::of(Safety::of(places, false), Safety::of(places, true), errors);
@@ -155,7 +155,7 @@ mod tests {
         places.iter_mut().for_each(|place| place.simulated = true);
         assert_eq!(verdict(&places, 0), Verdict::HoldsSimulated);
         assert_eq!(verdict(&places, 1), Verdict::DoesNotHold);
-        // One that does not declare it shares its disk still.
+        // A node that does not declare a simulated disk still counts with the shared, detected disk.
         places[1].simulated = false;
         assert_eq!(Safety::of(&places, true).copies, 3, "a declared disk and the one found below it are two");
         let real = [place(1, 1, "ssd", false), place(2, 2, "ssd", false), place(3, 3, "hdd", true)];

@@ -1,4 +1,4 @@
-//! The request layer, between the services and the log. It checks rights, seals and opens content, and records reads
+//! The request layer, between the services and the log. It checks permissions, encrypts and decrypts content, and records reads
 //! for the audit trail.
 //!
 //! ```text
@@ -6,7 +6,7 @@
 //!        a unit that is cut off: Draft ─► forecast ─► outbox (`outbox`)
 //! read:  rights ─► read index or staleness ─► rows ─► note in the journal (synced) ─► open ─► answer
 //! ```
-//! Content is opened only here. No service writes a row, and none reads sealed bytes.
+//! Content is decrypted only here. No service writes a row, and none reads encrypted bytes.
 
 pub mod clinic;
 pub mod imports;
@@ -55,21 +55,17 @@ pub const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// The components that the request layer uses.
 pub struct Parts {
-    /// This node's number.
     pub node: NodeId,
-    /// Raft.
     pub consensus: Consensus,
-    /// The way to the leader.
+    /// Forwards proposals to the leader.
     pub forwarder: Forwarder,
-    /// The rows.
     pub state: Arc<dyn StateStore>,
-    /// Keys.
     pub keyring: Arc<Keyring>,
-    /// Notes of reads.
+    /// Records reads until they reach the audit trail.
     pub journal: Journal,
     pub clock: SharedClock,
     pub entropy: SharedEntropy,
-    /// Requests under way at once.
+    /// Limit on concurrent requests.
     pub requests_max: usize,
     /// See [`PeopleSettings`].
     pub treats_within: Duration,
@@ -110,12 +106,11 @@ impl Requests {
         self.0.parts.node
     }
 
-    /// The rows that the network has decided. A read for a caller uses [`Requests::view`].
+    /// Returns the committed state, without provisional work. A read for a caller uses [`Requests::view`].
     pub fn state(&self) -> &Arc<dyn StateStore> {
         &self.0.parts.state
     }
 
-    /// Raft.
     pub fn consensus(&self) -> &Consensus {
         &self.0.parts.consensus
     }
@@ -125,7 +120,6 @@ impl Requests {
         &self.0.parts.journal
     }
 
-    /// Keys.
     pub fn keyring(&self) -> &Arc<Keyring> {
         &self.0.parts.keyring
     }
@@ -134,7 +128,8 @@ impl Requests {
         &self.0.parts.clock
     }
 
-    /// Who asks, and what the answer will reflect, once this node is fresh enough for it.
+    /// Waits until this node is fresh enough for `consistency`. Returns the caller's actor, and the log position that the
+    /// response will reflect.
     ///
     /// # Errors
     /// As [`Requests::settle`] and [`Requests::caller`].
@@ -147,7 +142,7 @@ impl Requests {
         self.0.permits.try_acquire().map_err(|_| Error::Busy)
     }
 
-    /// Who calls, as the rules see it. A unit that a certificate names must be registered, unless it is the whole network.
+    /// Returns the actor for a certificate's identity. If the certificate is limited to one unit, that unit must be registered.
     ///
     /// # Errors
     /// The unit is not known on this node.
@@ -163,13 +158,13 @@ impl Requests {
         Ok(Actor { id, role: role_of(*kind).ok_or(Error::Denied)?, unit, through: None })
     }
 
-    /// Who calls, if he may run the network: switch over, let nodes in.
+    /// Returns the actor if it may administer the cluster, for example to switch over or to admit nodes.
     ///
     /// # Errors
     /// [`Error::Denied`] for everybody else.
     pub fn operator(&self, identity: &Identity) -> Result<Actor, Error> {
         let actor = self.actor(identity).map_err(|error| match error {
-            // A unit's manager on a node that does not know the unit yet: no right follows from it here.
+            // The caller is a manager of a unit that this node does not know yet, which gives no operator permission.
             Error::UnknownUnit => Error::Denied,
             other => other,
         })?;
@@ -179,7 +174,7 @@ impl Requests {
         }
     }
 
-    /// What operators want of the lead, as this node's rows have it.
+    /// Returns the operators' leadership policy, as this node's rows have it.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -187,12 +182,12 @@ impl Requests {
         Ok(rows::lead_policy(&*self.0.parts.state)?)
     }
 
-    /// Whom the staff calls.
+    /// Returns the support contact that staff should call.
     pub fn contact(&self) -> Result<String, Error> {
         Ok(rows::mail(&*self.0.parts.state)?.contact)
     }
 
-    /// The format level of the network, as this node's rows have it: at most what it is by now.
+    /// Returns the cluster's format level as this node's rows have it. The real level may already be higher.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -200,7 +195,7 @@ impl Requests {
         Ok(plantao_domain::upgrade::level(&*self.0.parts.state)?)
     }
 
-    /// All nodes that ever came, as they described themselves then.
+    /// Returns every node that ever joined, as it described itself at that time.
     ///
     /// # Errors
     /// The state cannot be read.

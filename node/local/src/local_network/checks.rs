@@ -10,30 +10,30 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 
-/// 1900-01-01T00:00:00Z, the first instant that an agenda knows.
+/// 1900-01-01T00:00:00Z, the earliest time that an agenda accepts.
 const FIRST_MS: i64 = -2_208_988_800_000;
-/// The end of the year 9999, the last one.
+/// The end of the year 9999, the latest time that an agenda accepts.
 const LAST_MS: i64 = 253_402_300_799_000;
 
-/// What became of the acknowledged writes of a load, on one node.
+/// The result of looking for a load's acknowledged writes on one node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct AcknowledgedReport {
-    /// Acknowledged bookings.
+    /// The number of acknowledged bookings.
     pub bookings: u64,
-    /// Acknowledged records.
+    /// The number of acknowledged records.
     pub records: u64,
-    /// There, as they were sent: slot for slot, byte for byte.
+    /// Acknowledged writes that are stored exactly as they were sent.
     pub found: u64,
-    /// Not there: **lost**.
+    /// Acknowledged writes that are not stored, and so were **lost**.
     pub missing: u64,
-    /// There, and not as they were sent.
+    /// Acknowledged writes that are stored, but differ from what was sent.
     pub different: u64,
-    /// There, though nobody was told so and no write is undecided.
+    /// Stored objects that belong to neither an acknowledged write nor a write with an unknown outcome.
     pub unexpected: u64,
 }
 
 impl AcknowledgedReport {
-    /// Whether everything acknowledged is there and nothing else.
+    /// Whether some writes were acknowledged, all of them are stored intact, and nothing unexpected is stored.
     pub fn holds(&self) -> bool {
         self.bookings + self.records > 0
             && self.found == self.bookings + self.records
@@ -41,7 +41,7 @@ impl AcknowledgedReport {
     }
 }
 
-/// Looks for each acknowledged write through `cluster`: give it [`Cluster::only`] of the node to prove.
+/// Looks for each acknowledged write through `cluster`. To check one node, pass [`Cluster::only`] of that node.
 pub async fn look_for(cluster: &Cluster, stage: &Stage, ledger: &Ledger) -> Result<AcknowledgedReport, Error> {
     let mut report = AcknowledgedReport::default();
     let bookings = agenda_of(cluster, stage.unit()).await?;
@@ -97,27 +97,27 @@ async fn agenda_of(cluster: &Cluster, unit: Id) -> Result<Vec<v1::Appointment>, 
 /// The double bookings that a check found.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct OverlapReport {
-    /// Units whose agenda was read.
+    /// The number of units whose agenda was read.
     pub units: u64,
-    /// Bookings in them.
+    /// The number of bookings in those agendas.
     pub appointments: u64,
-    /// Pairs of one professional's bookings that share an instant.
+    /// The number of overlaps between bookings of the same professional.
     pub practitioners: u64,
-    /// Of one room's.
+    /// The number of overlaps between bookings of the same room.
     pub rooms: u64,
-    /// Of one patient's.
+    /// The number of overlaps between bookings of the same patient.
     pub patients: u64,
 }
 
 impl OverlapReport {
-    /// Whether nobody is booked twice, and there was something to look at.
+    /// Whether there were bookings to check, and nobody is booked twice.
     pub fn holds(&self) -> bool {
         self.appointments > 0 && (self.practitioners, self.rooms, self.patients) == (0, 0, 0)
     }
 }
 
-/// Reads the agendas of all units and looks for overlaps across them. An encaixe overlaps on purpose and is left out,
-/// except for its patient.
+/// Reads the agendas of all units and looks for overlaps across them. An encaixe (a deliberate overbooking) is checked only for
+/// its patient.
 pub async fn overlaps(cluster: &Cluster) -> Result<OverlapReport, Error> {
     let mut units = pin!(cluster.units(v1::ListUnitsRequest { read: Some(LINEARIZABLE), page: None }));
     let mut all = Vec::new();
@@ -148,7 +148,7 @@ fn count_overlaps(appointments: &[v1::Appointment]) -> OverlapReport {
     }
 }
 
-/// How many bookings of one resource begin before an earlier one of it has ended.
+/// Counts the bookings that begin before an earlier booking of the same resource has ended.
 fn pairs<'a>(
     appointments: impl Iterator<Item = &'a v1::Appointment>,
     resource: impl Fn(&v1::Appointment, &v1::Slot) -> Vec<u8>,
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn each_kind_of_double_booking_is_seen_and_neighbours_are_none() {
+    fn each_kind_of_double_booking_is_found_and_adjacent_bookings_are_not() {
         let first = appointment(0, 10, 1, 1, 1);
         let found = |second: v1::Appointment| {
             let found = count_overlaps(&[second, first.clone()]);
@@ -203,9 +203,9 @@ mod tests {
         assert_eq!(found(v1::Appointment { encaixe: true, ..appointment(0, 10, 1, 1, 1) }), (0, 0, 1));
     }
 
-    // A long booking hides behind a short one that ends earlier: the neighbour alone is not enough to look at.
+    // A short booking can lie between a long one and the one that overlaps it, so comparing neighbours is not enough.
     #[test]
-    fn an_overlap_with_other_than_the_neighbour_is_seen() {
+    fn overlap_between_non_adjacent_bookings_is_found() {
         let all = [appointment(0, 100, 1, 1, 1), appointment(5, 6, 2, 2, 2), appointment(50, 60, 1, 3, 3)];
         assert_eq!(count_overlaps(&all).practitioners, 1);
         let all = [appointment(0, 100, 1, 1, 1), appointment(10, 20, 1, 2, 2), appointment(30, 40, 1, 3, 3)];
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_to_look_at_is_no_proof() {
+    fn check_of_no_data_does_not_pass() {
         assert!(!OverlapReport::default().holds());
         assert!(!AcknowledgedReport::default().holds());
         let lost = AcknowledgedReport { records: 2, found: 1, missing: 1, ..AcknowledgedReport::default() };

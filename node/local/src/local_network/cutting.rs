@@ -1,4 +1,4 @@
-//! Cuts a node of a local network off, as the loss of its unit's internet does.
+//! Cuts a node of a local cluster off, as the loss of its unit's internet link would.
 //!
 //! A relay takes the node's peer address on 127.0.0.1, and the node listens behind it on 127.0.0.2. Neither the members'
 //! addresses nor any file changes, so the same directory also runs without relays.
@@ -10,22 +10,23 @@ use std::net::{Ipv4Addr, SocketAddr};
 const BEHIND_RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 impl LocalNetwork {
-    /// Puts a relay before each node that starts from now on. Call it while no node runs.
+    /// Puts a relay in front of each node that starts afterwards. Call this while no node runs.
     pub fn use_relays(&mut self) {
         self.links.get_or_insert_default();
     }
 
-    /// Cuts all links of a node. Programs and operators still reach it, as those inside its unit do.
+    /// Cuts all of a node's links to other nodes. Programs and operators still reach the node, as those inside its unit would.
     pub fn cut_off(&self, at: usize) -> Result<(), Error> {
         self.each_link(at, Links::cut)
     }
 
-    /// Mends all links of a node.
+    /// Restores all links of a node.
     pub fn reconnect(&self, at: usize) -> Result<(), Error> {
         self.each_link(at, Links::mend_between)
     }
 
-    /// An address for programs in the unit of node `from`. It leads to the public port of node `to` while their link works.
+    /// Returns an address through which programs in the unit of node `from` reach the public port of node `to`, while their link
+    /// works.
     pub fn public_from(&self, from: usize, to: usize) -> Result<SocketAddr, Error> {
         let links = self.links.as_ref().ok_or(Error::NoRelays)?;
         let (from, to) = self.nodes.get(from).zip(self.nodes.get(to)).ok_or(Error::NoSuchNode)?;
@@ -38,7 +39,7 @@ impl LocalNetwork {
         links.relay(route).map_err(Error::Relay)
     }
 
-    /// Lets everybody reach a further port on 127.0.0.1 that a node opens beside its peer port.
+    /// Makes another port that the node opens beside its peer port reachable on 127.0.0.1 for every caller.
     pub fn expose(&self, at: usize, port: u16) -> Result<(), Error> {
         let Some(links) = &self.links else { return Ok(()) };
         let route = Route {
@@ -50,7 +51,7 @@ impl LocalNetwork {
         links.relay(route).map(drop).map_err(Error::Relay)
     }
 
-    /// Starts the relay of a node if it needs one, and gives the setting that moves the node behind it.
+    /// Starts the node's relay if it needs one, and returns the setting that moves the node behind the relay.
     pub(super) fn move_behind_relay(&mut self, at: usize) -> Result<Option<String>, Error> {
         let Some(links) = &self.links else { return Ok(None) };
         let node = self.nodes.get_mut(at).ok_or(Error::NoSuchNode)?;

@@ -1,4 +1,4 @@
-//! Why a network on one computer could not be made or driven.
+//! Errors of a local cluster.
 
 use plantao_client_core::pki;
 use plantao_message::{Phrase, text};
@@ -7,22 +7,22 @@ use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 use std::time::Duration;
 
-/// Why a network on one computer could not be made or driven.
+/// The reason why a local cluster could not be created or controlled.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// A file or directory.
+    /// An operation on a file or directory failed.
     #[error("{}", text!("demo-cannot-use-path", what, path))]
     File {
-        /// What was tried.
+        /// The operation that failed.
         what: &'static str,
         path: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// Names of files go into configurations, which are text.
+    /// A path is not UTF-8, so it cannot be written into a configuration file.
     #[error("the path {} is not UTF-8", path.display())]
     PathNotText { path: PathBuf },
-    /// Something else is there.
+    /// The directory holds something other than a finished cluster.
     #[error("{}", text!("demo-directory-in-use", path))]
     NotANetwork { path: PathBuf },
     /// `network.json` was not written by this version.
@@ -32,19 +32,16 @@ pub enum Error {
         #[source]
         source: serde_json::Error,
     },
-    /// Certificates.
     #[error("cannot issue a certificate")]
     Pki(#[source] pki::Error),
-    /// A context.
     #[error("cannot write the contexts")]
     Contexts(#[source] plantao_client_core::config::Error),
-    /// Channels.
+    /// The client could not open its channels to the cluster.
     #[error("cannot talk to the cluster")]
     Open(#[source] plantao_client_core::connect::OpenError),
-    /// The operating system.
     #[error("no randomness for keys")]
     Randomness(#[source] getrandom::Error),
-    /// A position, name or number that no node has.
+    /// No node has this position, name or id.
     #[error("no such node in this cluster")]
     NoSuchNode,
     /// Every port that was tried is taken.
@@ -54,33 +51,31 @@ pub enum Error {
     Relay(#[source] io::Error),
     #[error("this cluster was started without relays, so its links cannot be cut")]
     NoRelays,
-    /// The program.
+    /// The `plantaod` process could not be started.
     #[error("{}", text!("demo-cannot-start", program))]
     Spawn {
         program: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// It ended instead of doing what it was started for.
+    /// A `plantaod` process exited instead of doing what it was started for.
     #[error("{}", text!("demo-command-failed", command, node, status, tail))]
     Ended {
         node: String,
-        /// `run`, `init` or `join`.
+        /// The subcommand: `run`, `init` or `join`.
         command: &'static str,
         status: ExitStatus,
-        /// The end of what it logged.
+        /// The end of the process's log.
         tail: String,
     },
-    /// It said something else than it should.
+    /// A `plantaod` process printed an unexpected line.
     #[error("`plantaod {command}` of {node} did not say what it should: {line:?}")]
     Said {
         node: String,
-        /// `run` or `join`.
+        /// The subcommand: `run` or `join`.
         command: &'static str,
-        /// What it said instead.
         line: String,
     },
-    /// Out of time.
     #[error("timed out after {} s waiting for: {what}", waited.as_secs())]
     TimedOut { what: String, waited: Duration },
     #[error("the cluster did not do as asked")]

@@ -1,15 +1,15 @@
-//! Notices nodes that *fall*: their process ends although nobody here stopped it.
+//! Detects nodes that *fall*, which means that their process exits although this crate did not stop it.
 
 use super::process::Running;
 use super::{Error, LocalNetwork};
 
 impl LocalNetwork {
-    /// Positions of the nodes that have fallen. They count as stopped from now on.
+    /// Returns the positions of the nodes that have exited unexpectedly. They count as stopped afterwards.
     pub fn fallen(&mut self) -> Vec<usize> {
         self.take_fallen().into_iter().map(|(at, _)| at).collect()
     }
 
-    /// The same, each with its exit status and the end of its log.
+    /// Returns the positions of the nodes that have exited unexpectedly, each with its exit status and the end of its log.
     pub async fn fallen_with_reasons(&mut self) -> Vec<(usize, Error)> {
         let mut reasons = Vec::new();
         for (at, mut process) in self.take_fallen() {
@@ -18,7 +18,8 @@ impl LocalNetwork {
         reasons
     }
 
-    /// Gives the position of the next node that falls. The future does not borrow the network, so it can race other work.
+    /// Returns the position of the next node that exits unexpectedly. The future does not borrow `self`, so it can race other
+    /// work.
     pub fn next_fall(&self) -> impl Future<Output = usize> + use<> {
         let mut last_fall = self.last_fall.subscribe();
         async move {
@@ -29,7 +30,7 @@ impl LocalNetwork {
         }
     }
 
-    /// The exit status and the end of the log of the node that [`Self::next_fall`] gave.
+    /// Returns the exit status and the end of the log of the node that [`Self::next_fall`] reported.
     pub async fn reason_of_fall(&mut self, at: usize) -> Error {
         match self.nodes.get_mut(at).and_then(|node| node.running.take()) {
             Some(mut process) => process.ended("run").await,

@@ -1,4 +1,4 @@
-//! What a network on one computer is made of, as files: nodes, ports, configurations, keys.
+//! The files of a local cluster: its nodes, ports, configurations and keys.
 
 use super::Error;
 use serde::{Deserialize, Serialize};
@@ -9,11 +9,11 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-/// Ports are taken from here: below those that Linux gives to outgoing connections, so that none of these can take the
-/// port of a node that is down for a moment.
+/// Nodes get ports below Linux's ephemeral range, so that no outgoing connection can take the port of a node that is briefly
+/// down.
 const PORTS: std::ops::Range<u16> = 20_000..32_000;
 
-/// Largest `network.json`.
+/// The size limit of `network.json`.
 const DESCRIPTION_BYTES_MAX: u64 = 64 << 10;
 
 /// Raft timers, as in `raft.timers`.
@@ -27,7 +27,7 @@ pub enum Timers {
 }
 
 impl Timers {
-    /// The word in configurations.
+    /// Returns the value as written in a configuration file.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Wan => "wan",
@@ -40,14 +40,14 @@ impl Timers {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Engine {
-    /// The default of units.
+    /// The default engine on units.
     Fjall,
-    /// The default off-site.
+    /// The default engine on the off-site node.
     Sled,
 }
 
 impl Engine {
-    /// The word in configurations.
+    /// Returns the value as written in a configuration file.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Fjall => "fjall",
@@ -60,24 +60,22 @@ impl Engine {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeSpec {
-    /// Name in the cluster; also of its directory.
+    /// The node's name in the cluster, and the name of its directory.
     pub name: String,
-    /// Where it stands.
+    /// The site at which the node stands.
     pub site: String,
-    /// What its copies rest on.
+    /// The storage medium that holds the node's copies.
     pub medium: String,
-    /// Of its state.
     pub engine: Engine,
-    /// Whether it may open content: it gets a root slot.
+    /// Whether the node may decrypt content, and so gets a root key slot.
     pub keyed: bool,
-    /// Whether it votes.
     pub voter: bool,
-    /// Whether it should lead when it can.
+    /// Whether the node should be the leader when it can.
     pub prefer_leader: bool,
 }
 
 impl NodeSpec {
-    /// A unit's node: keyed, voting, preferred as leader.
+    /// Describes a unit's node, which has the root key, votes, and is preferred as leader.
     pub fn unit(name: &str) -> Self {
         Self {
             name: name.to_owned(),
@@ -90,25 +88,24 @@ impl NodeSpec {
         }
     }
 
-    /// An off-site node: votes, opens nothing, leads last.
+    /// Describes an off-site node, which votes, has no root key, and leads only as a last resort.
     pub fn off_site(name: &str) -> Self {
         Self { medium: "hdd".to_owned(), engine: Engine::Sled, keyed: false, prefer_leader: false, ..Self::unit(name) }
     }
 }
 
-/// Where a node listens.
+/// The addresses on which a node listens.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Endpoints {
-    /// For programs.
+    /// The address for programs.
     pub public: SocketAddr,
-    /// For operators.
+    /// The address for operators.
     pub admin: SocketAddr,
-    /// For nodes.
+    /// The address for other nodes.
     pub peer: SocketAddr,
-    /// For Prometheus.
     pub metrics: SocketAddr,
-    /// Where other nodes call it: `peer`, or a relay that stands before it.
+    /// The address that other nodes call: `peer`, or a relay in front of it.
     pub called_at: SocketAddr,
 }
 
@@ -148,7 +145,7 @@ pub(super) fn pick_endpoints(count: usize, taken: &[u16]) -> Result<Vec<Endpoint
     Ok(ports.chunks_exact(4).map(four).collect())
 }
 
-/// Where a node's files are.
+/// The paths of a node's files.
 #[derive(Clone, Debug)]
 pub(super) struct NodeFiles {
     pub(super) directory: PathBuf,
@@ -174,7 +171,7 @@ impl NodeFiles {
         }
     }
 
-    /// Makes the directories, the keys and the configuration. The data directory is the node's own to make.
+    /// Creates the directories, the keys and the configuration. The node creates its data directory itself.
     pub(super) fn write(&self, spec: &NodeSpec, endpoints: &Endpoints, timers: Timers) -> Result<(), Error> {
         for directory in [&self.tls, &self.keys] {
             let made = DirBuilder::new().recursive(true).mode(0o700).create(directory);
@@ -282,13 +279,13 @@ fn write_key(path: &Path) -> Result<(), Error> {
     write_private(path, &*key)
 }
 
-/// A new file that only the owner reads.
+/// Writes a new file that only its owner can read.
 pub(super) fn write_private(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
     file.and_then(|mut file| file.write_all(bytes)).map_err(Error::file("write", path))
 }
 
-/// `network.json`.
+/// The content of `network.json`.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Description {
@@ -318,7 +315,7 @@ impl Description {
         }
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         let description: Self = serde_json::from_slice(&bytes).map_err(|source| Error::Description { path, source })?;
-        // Names become paths: a file that was tampered with must not lead out of the directory.
+        // Node names become paths, so a tampered file must not be able to point outside the directory.
         let plain = |node: &DescribedNode| node.spec.name.parse::<plantao_client_core::identity::Slug>().is_ok();
         if description.nodes.iter().all(plain) {
             Ok(description)
@@ -349,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn ports_differ_and_lie_below_those_of_outgoing_connections() {
+    fn ports_are_distinct_and_below_the_ephemeral_range() {
         let picked = pick_endpoints(3, &[]).unwrap();
         let mut all: Vec<u16> =
             picked.iter().flat_map(|at| [at.public, at.admin, at.peer, at.metrics]).map(|at| at.port()).collect();
@@ -357,7 +354,7 @@ mod tests {
         all.dedup();
         assert_eq!(all.len(), 12);
         assert!(all.iter().all(|port| PORTS.contains(port)));
-        // Nobody listens on these, and still they are somebody's.
+        // Ports in `taken` are avoided even though nobody listens on them.
         let taken: Vec<u16> = PORTS.collect();
         assert!(matches!(pick_endpoints(1, &taken), Err(Error::NoPorts)));
     }
@@ -379,7 +376,7 @@ mod tests {
     }
 
     #[test]
-    fn a_description_is_read_back_and_a_name_that_leads_elsewhere_is_refused() {
+    fn description_is_read_back_and_path_traversal_in_a_name_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         assert!(matches!(Description::read(dir.path()), Err(Error::NotANetwork { .. })));
         for (name, good) in [("centro", true), ("../x", false)] {

@@ -1,11 +1,11 @@
 //! Relays between nodes, which cut or delay a link without any privilege.
 //!
 //! ```text
-//! other nodes ─► relay, at the address that the network knows ─► the node's peer port
+//! other nodes ─► relay, at the address that the cluster knows ─► the node's peer port
 //! ```
-//! All nodes share one machine, so a relay tells who calls by the process that owns the other end of the connection
-//! (`/proc/net/tcp` gives the socket's inode, `/proc/<pid>/fd` its owner). Linux only, as the daemon is. A tunnel also
-//! runs over such connections, so a node whose links are all cut has no way around them.
+//! All nodes share one machine, so a relay identifies a caller by the process that owns the other end of the connection
+//! (`/proc/net/tcp` gives the socket's inode, `/proc/<pid>/fd` its owner). Linux only, as the daemon is. A tunnel also runs over
+//! such connections, so a node whose links are all cut has no way around them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read, Write};
@@ -15,19 +15,19 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 const PIECE_BYTES_MAX: usize = 64 << 10;
-/// Pieces that travel on a delayed link at once. A sender that is faster waits.
+/// The limit on buffers in flight on a delayed link. A faster sender blocks.
 const PIECES_UNDER_WAY_MAX: usize = 256;
 /// A cut link refuses a call only after this time. Nodes call again at once, and finding each caller costs milliseconds of CPU time.
 const REFUSAL_PAUSE: Duration = Duration::from_millis(200);
 
-/// Which nodes there are, which links are cut or slow, and what runs over them.
+/// The nodes' processes, the links that are cut or delayed, and the connections open on each link.
 #[derive(Debug, Default)]
 pub struct Links(Mutex<State>);
 
-/// What one relay connects.
+/// The two ends that one relay connects.
 #[derive(Clone, Debug)]
 pub struct Route {
-    /// The node at whose place every caller stands. `None`: the calling process decides.
+    /// The node to which every connection is attributed. If `None`, the calling process identifies the node.
     pub caller: Option<String>,
     /// The node that listens at `target`.
     pub callee: String,
@@ -35,7 +35,7 @@ pub struct Route {
     pub target: SocketAddr,
 }
 
-/// Two names in alphabetical order, because a link has no direction.
+/// Two node names in alphabetical order, because a link has no direction.
 type Link = [String; 2];
 
 #[derive(Debug, Default)]
@@ -43,13 +43,13 @@ struct State {
     processes: BTreeMap<String, u32>,
     cut: BTreeSet<Link>,
     delays: BTreeMap<Link, Duration>,
-    /// By the number of the connection.
+    /// The open connections, keyed by connection number.
     open: BTreeMap<u64, (Link, [TcpStream; 2])>,
     connections: u64,
 }
 
 impl Links {
-    /// Starts a relay that runs until the process ends, and gives its address.
+    /// Starts a relay that runs until the process ends, and returns its address.
     pub fn relay(self: &Arc<Self>, route: Route) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind(route.listen)?;
         let (address, links) = (listener.local_addr()?, Arc::clone(self));
@@ -63,24 +63,24 @@ impl Links {
         Ok(address)
     }
 
-    /// The process that is node `name` now.
+    /// Records that `process` is the current process of the node `name`.
     pub fn is(&self, name: &str, process: u32) {
         self.state().processes.insert(name.to_owned(), process);
     }
 
-    /// Cuts the link between two nodes, both ways, and what runs over it.
+    /// Cuts the link between two nodes in both directions, and closes its connections.
     pub fn cut(&self, a: &str, b: &str) {
         let mut state = self.state();
         state.cut.insert(link(a, b));
         state.close(&link(a, b));
     }
 
-    /// Mends the link between two nodes.
+    /// Restores the link between two nodes.
     pub fn mend_between(&self, a: &str, b: &str) {
         self.state().cut.remove(&link(a, b));
     }
 
-    /// Mends every link.
+    /// Restores every link.
     pub fn mend(&self) {
         self.state().cut.clear();
     }
@@ -92,7 +92,7 @@ impl Links {
         state.close(&link(a, b));
     }
 
-    /// Connections that run now between two nodes.
+    /// Counts the open connections between two nodes.
     pub fn open_between(&self, a: &str, b: &str) -> usize {
         let wanted = link(a, b);
         self.state().open.values().filter(|(link, _)| *link == wanted).count()
@@ -120,7 +120,7 @@ impl Links {
         Ok(())
     }
 
-    /// The node that made this connection; empty for any other program.
+    /// Returns the name of the node that made this connection, or an empty string for any other program.
     fn owner(&self, connection: &TcpStream) -> io::Result<String> {
         let inode = socket_inode(connection.peer_addr()?, connection.local_addr()?);
         let processes = self.state().processes.clone();
@@ -134,7 +134,7 @@ impl Links {
 }
 
 impl State {
-    /// Gives the connection's number and its delay in each direction, unless the link is cut.
+    /// Registers a connection, and returns its number and one-way delay. Returns `None` if the link is cut.
     fn admit(&mut self, link: Link, ends: [TcpStream; 2]) -> Option<(u64, Duration)> {
         if self.cut.contains(&link) {
             return None;
@@ -186,7 +186,7 @@ fn read_pieces(mut from: &TcpStream, mut pass_on: impl FnMut(&[u8]) -> bool) {
     }
 }
 
-/// It fails only if the connection is closed already.
+/// Closes a connection. That fails only if the connection is already closed.
 fn hang_up(end: &TcpStream) {
     let _ = end.shutdown(Shutdown::Both);
 }
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_cut_mended_and_delayed_for_the_process_that_calls() {
+    fn link_is_cut_restored_and_delayed_by_calling_process() {
         let server = TcpListener::bind("127.0.0.1:0").unwrap();
         let (listen, target) = ("127.0.0.1:0".parse().unwrap(), server.local_addr().unwrap());
         thread::spawn(move || {

@@ -19,22 +19,22 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 use tokio::task::{JoinHandle, JoinSet};
 
-/// 2100-01-01T00:00:00Z: no booking of a clinic's data is there.
+/// The load books from 2100-01-01T00:00:00Z on, where a clinic's data has no bookings.
 const AGENDA_START_MS: i64 = 4_102_444_800_000;
 const SLOT_MS: i64 = 15 * 60 * 1_000;
-/// Professionals, rooms and patients.
+/// The number of professionals, and likewise of rooms and of patients.
 const COLUMNS: usize = 4;
-/// How long a write is tried again under its request id: longer than every outage that is made here.
+/// A write is retried under its request id for this long, which exceeds every outage that the tests cause.
 const WRITE_LIFETIME: Duration = Duration::from_secs(300);
-/// Most writes of one load; bounds what is remembered.
+/// The limit on the writes of one load, which bounds the ledger's memory.
 const WRITES_MAX: u64 = 1_000_000;
 
 /// The mix of writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Work {
-    /// Pairs of bookings that want the same slot, and as many records: looks for what must never happen.
+    /// Pairs of bookings that compete for one slot, and as many records. This mix looks for safety violations.
     Contended,
-    /// Three bookings of free slots, then a record: an ordinary day, whose times can be compared.
+    /// Three bookings of free slots, then a record. This mix models an ordinary day, so its latencies can be compared.
     Ordinary,
 }
 
@@ -42,14 +42,14 @@ pub enum Work {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LoadOptions {
     pub work: Work,
-    /// A write begins each time this has passed.
+    /// The interval at which writes start.
     pub every: Duration,
-    /// Writes under way at once; when so many wait, none begins.
+    /// The limit on writes in flight. No write starts while the limit is reached.
     pub in_flight_max: usize,
 }
 
 impl Default for LoadOptions {
-    /// A contended write every 5 ms, 512 at once: more than two seconds of an outage.
+    /// Starts a contended write every 5 ms, with up to 512 in flight, which covers an outage of more than two seconds.
     fn default() -> Self {
         Self { work: Work::Contended, every: Duration::from_millis(5), in_flight_max: 512 }
     }
@@ -78,52 +78,49 @@ impl Stage {
 /// The kind of object that a write created.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Object {
-    /// A booking; its slot follows from the number.
+    /// A booking, whose slot is derived from the write's number.
     Booking,
-    /// A record; its document follows from the number.
+    /// A record, whose document is derived from the write's number.
     Record,
 }
 
 /// A write that was acknowledged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Acknowledged {
-    /// Of the object.
+    /// The id of the created object.
     pub id: Id,
-    /// What it is.
     pub object: Object,
-    /// Number of the write.
+    /// The write's number in the load.
     pub nth: u64,
-    /// Log index at which it was decided.
+    /// The log index of the write.
     pub index: u64,
-    /// When it was sent first.
+    /// The time of the first attempt.
     pub sent: Instant,
-    /// When the answer came.
+    /// The time of the acknowledgement.
     pub at: Instant,
-    /// How many tries it took.
     pub attempts: u32,
 }
 
-/// What became of all writes so far.
+/// The outcomes of all writes so far.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
-    /// Done.
     pub acknowledged: Vec<Acknowledged>,
-    /// Refused because the slot is taken.
+    /// The number of bookings refused because the slot was taken.
     pub refused: u64,
-    /// Objects of writes that nobody decided within their life: they may be there or not.
+    /// The objects of writes whose outcome was still unknown at their deadline. They may or may not be stored.
     pub undecided: Vec<Id>,
-    /// Refused for another reason, or not sent: a fault of the load or of the network.
+    /// The number of writes refused for another reason, or not sent. Each is a fault of the load or of the cluster.
     pub failed: u64,
-    /// The first of these.
+    /// The error of the first failed write.
     pub first_failure: Option<String>,
 }
 
-/// A time without any acknowledgement.
+/// A period without any acknowledgement.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Interruption {
-    /// The last one before.
+    /// The last acknowledgement before the gap.
     pub from: Instant,
-    /// The first one after.
+    /// The first acknowledgement after the gap.
     pub to: Instant,
 }
 
@@ -134,7 +131,7 @@ impl Interruption {
 }
 
 impl Ledger {
-    /// The longest time between two acknowledgements of which the second came after `since`. `None` without two.
+    /// Returns the longest gap between acknowledgements that ends after `since`, or `None` if there is no such gap.
     pub fn interruption(&self, since: Instant) -> Option<Interruption> {
         let mut times: Vec<Instant> = self.acknowledged.iter().map(|done| done.at).collect();
         times.sort_unstable();
@@ -157,12 +154,12 @@ struct Shared {
 
 impl Shared {
     fn with<T>(&self, look: impl FnOnce(&mut Ledger) -> T) -> T {
-        // Each change is one push or one addition: a panic elsewhere leaves it whole.
+        // A poisoned lock is harmless, because each change is a single push or addition.
         look(&mut self.ledger.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-/// A load that runs. Dropping it stops it at once.
+/// A running load. Dropping it stops it at once.
 #[derive(Debug)]
 pub struct Load {
     stage: Stage,
@@ -177,7 +174,7 @@ impl Drop for Load {
 }
 
 impl Load {
-    /// Registers what it works on and begins to send, by turns through each endpoint of `cluster`.
+    /// Registers the load's own data, and starts sending writes round-robin through the endpoints of `cluster`.
     pub async fn start(cluster: &Cluster, options: &LoadOptions) -> Result<Self, Error> {
         let stage = Box::pin(Stage::prepare(cluster, options.work)).await.map_err(Error::Call)?;
         let shared = Arc::new(Shared::default());
@@ -188,12 +185,11 @@ impl Load {
         Ok(Self { stage, shared, sending })
     }
 
-    /// What it works on.
     pub fn stage(&self) -> &Stage {
         &self.stage
     }
 
-    /// What became of all writes so far.
+    /// Returns the outcomes of all writes so far.
     pub fn ledger(&self) -> Ledger {
         self.shared.with(|ledger| ledger.clone())
     }
@@ -203,7 +199,7 @@ impl Load {
         self.shared.with(|ledger| ledger.acknowledged.len())
     }
 
-    /// Begins no write while it rests; those under way go on.
+    /// Pauses or resumes the load. Writes in flight continue during a pause.
     pub fn rest(&self, resting: bool) {
         self.shared.resting.store(resting, Ordering::Relaxed);
     }
@@ -217,7 +213,7 @@ impl Load {
         Ok(())
     }
 
-    /// Begins no further write and waits until each has an answer or is past its life.
+    /// Stops sending, and waits until every write has a response or has passed its deadline.
     pub async fn stop(mut self) -> Result<(Stage, Ledger), Error> {
         self.shared.stopping.store(true, Ordering::Relaxed);
         let waited = WRITE_LIFETIME + NETWORK_TIME_MAX;
@@ -264,7 +260,7 @@ async fn write(cluster: &Cluster, stage: &Stage, shared: &Shared, nth: u64) {
             ledger.acknowledged.push(Acknowledged { id, object, nth, index, sent, at, attempts });
         }
         Err(plantao_client_core::Error::Refused(refusal)) if refusal.held.is_some() => ledger.refused += 1,
-        // The client has tried under one request id for the whole life of the request.
+        // The client has retried under one request id until the request's deadline.
         Err(plantao_client_core::Error::Unknown { .. }) => ledger.undecided.push(id),
         Err(error) => {
             ledger.failed += 1;
@@ -330,7 +326,7 @@ impl Stage {
         if nth % 4 < bookings { Object::Booking } else { Object::Record }
     }
 
-    /// Number of the slot that the `nth` write books: where they contend, two neighbours book the same.
+    /// Returns the number of the slot that the `nth` write books. Under contention, two consecutive writes book the same slot.
     fn place(&self, nth: u64) -> u64 {
         match self.work {
             Work::Contended => nth / 4,
@@ -338,7 +334,7 @@ impl Stage {
         }
     }
 
-    /// Where the `nth` write books.
+    /// Returns the slot that the `nth` write books.
     pub(super) fn slot(&self, nth: u64) -> v1::Slot {
         let place = self.place(nth);
         let column = (place % COLUMNS as u64) as usize;
@@ -388,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn two_writes_want_one_slot_and_no_other_pair_touches_it() {
+    fn contended_load_books_each_slot_with_exactly_one_pair() {
         let stage = stage(Work::Contended);
         let mut seen = std::collections::BTreeSet::new();
         for nth in (0..4_000).step_by(4) {
@@ -401,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn on_an_ordinary_day_no_booking_meets_another() {
+    fn ordinary_load_has_no_overlapping_bookings() {
         let stage = stage(Work::Ordinary);
         let mut seen = std::collections::BTreeSet::new();
         for nth in (0..4_000).filter(|nth| stage.object(*nth) == Object::Booking) {
@@ -419,7 +415,7 @@ mod tests {
         let start = Instant::now();
         let mut ledger = Ledger::default();
         assert_eq!(ledger.interruption(start), None);
-        // Out of order, as answers come; the silence before the fault at 2,000 does not count.
+        // Acknowledgements arrive out of order. The gap before the fault at 2,000 ms does not count.
         for ms in [0, 1_500, 1_990, 2_003, 4_400, 4_410, 2_001] {
             ledger.acknowledged.push(Acknowledged {
                 id: Id::from_bytes([0; 16]),

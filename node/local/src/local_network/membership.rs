@@ -1,5 +1,4 @@
-//! How nodes become members, as an operator does it: an authority and identities, `init` for the first node, tokens and `join`
-//! for the others.
+//! Makes nodes members as an operator does: a CA and identities, `init` for the first node, and tokens and `join` for the others.
 
 use super::layout::{self, Endpoints, NodeFiles, NodeSpec};
 use super::node::Node;
@@ -14,8 +13,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Instant, SystemTime};
 
 impl LocalNetwork {
-    /// Makes a network without nodes in `directory`, which must be absent or empty: an authority and identities. What
-    /// [`Self::create`] does at once follows step by step with [`Self::prepare`], [`Self::admit`] and [`Self::start`].
+    /// Creates a cluster with a CA and identities but no nodes in `directory`, which must be absent or empty. The rest of
+    /// [`Self::create`] can follow step by step, with [`Self::prepare`], [`Self::admit`] and [`Self::start`].
     pub fn begin(directory: &Path, options: &NetworkOptions) -> Result<Self, Error> {
         let directory = prepare(directory)?;
         let authority =
@@ -35,7 +34,7 @@ impl LocalNetwork {
         Ok(network)
     }
 
-    /// Makes the directory, the keys and the configuration of a node that is no member yet; gives its position.
+    /// Creates the directory, keys and configuration of a node that is not a member yet, and returns its position.
     pub fn prepare(&mut self, spec: NodeSpec, endpoints: Endpoints) -> Result<usize, Error> {
         let files = NodeFiles::of(&self.directory, &spec.name);
         files.write(&spec, &endpoints, self.timers)?;
@@ -43,7 +42,7 @@ impl LocalNetwork {
         Ok(self.nodes.len() - 1)
     }
 
-    /// As [`Self::prepare`], on free ports of 127.0.0.1.
+    /// Like [`Self::prepare`], with free ports on 127.0.0.1.
     pub fn place(&mut self, spec: NodeSpec) -> Result<usize, Error> {
         let of = |at: &Endpoints| [at.public, at.admin, at.peer, at.metrics, at.called_at];
         let taken: Vec<u16> = self.nodes.iter().flat_map(|node| of(&node.endpoints)).map(|at| at.port()).collect();
@@ -51,8 +50,8 @@ impl LocalNetwork {
         self.prepare(spec, endpoints)
     }
 
-    /// Makes a prepared node a member, as an operator does: the first with `init`, any other with a token and `join`.
-    /// It has its certificate then, and is not started.
+    /// Makes a prepared node a member, as an operator does: the first with `init`, any other with a token and `join`. Afterwards
+    /// the node has its certificate, but is not started.
     pub async fn admit(&mut self, at: usize) -> Result<(), Error> {
         if at == 0 {
             return self.found().await;
@@ -61,7 +60,7 @@ impl LocalNetwork {
         let deadline = Instant::now() + NETWORK_TIME_MAX;
         let token = loop {
             match self.token(keyed, voter).await {
-                // The network is busy, or elects: a token that nobody has seen expires.
+                // The cluster is busy or electing a leader. A retry is safe, because a token that nobody received just expires.
                 Err(Error::Call(plantao_client_core::Error::Unavailable(_))) => {
                     pause_until(deadline, "a join token").await?;
                 }
@@ -81,7 +80,7 @@ impl LocalNetwork {
         self.issue_node(0, Identity::Node { cluster: self.cluster.clone(), id: 1 }, "node")?;
         let (cluster, recovery) = (self.cluster.to_string(), text(&recovery)?.to_owned());
         let mut arguments = vec!["--cluster", &cluster, "--recovery-file", &recovery];
-        // They decide about the format level of the network too.
+        // `init` needs the settings too, because they decide the cluster's format level.
         let settings = self.settings.clone();
         arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
         let program = self.program_of(0)?;
@@ -91,7 +90,7 @@ impl LocalNetwork {
         Ok(())
     }
 
-    /// A token for one node, from an operator; the first node must run.
+    /// Creates a join token for one node, as an operator. The first node must be running.
     pub async fn token(&self, keyed: bool, voter: bool) -> Result<String, Error> {
         let cluster = self.admins(|node| node.id == 1)?;
         let admin = cluster.admin_nodes().first().ok_or(Error::NoSuchNode)?;
@@ -99,13 +98,13 @@ impl LocalNetwork {
         Ok(admin.create_join_token(request).await.map_err(Error::Call)?.token)
     }
 
-    /// Spends a token for a prepared node and issues its certificate; gives what `join` said.
+    /// Spends a token for a prepared node and issues its certificate. Returns the output of `join`.
     ///
     /// # Errors
-    /// [`Error::Ended`] when the network refuses; the node stays prepared.
+    /// [`Error::Ended`] if the cluster refuses. The node stays prepared.
     pub async fn join(&mut self, at: usize, token: &str) -> Result<Vec<String>, Error> {
         let name: Slug = self.node_mut(at)?.spec.name.parse().map_err(|_| Error::NoSuchNode)?;
-        // That of an earlier try is as good.
+        // Reuse the certificate from an earlier attempt.
         if !self.nodes[at].files.tls.join("new.crt").exists() {
             self.issue_node(at, Identity::NewNode { cluster: self.cluster.clone(), name }, "new")?;
         }
@@ -148,13 +147,13 @@ impl LocalNetwork {
         Ok(said)
     }
 
-    /// A prepared node was joined by other hands, which gave it this number and its certificate.
+    /// Records that the caller joined a prepared node by other means, which gave the node this id and its certificate.
     pub fn joined(&mut self, at: usize, id: u64) -> Result<(), Error> {
         self.node_mut(at)?.id = id;
         Ok(())
     }
 
-    /// The root of trust of this network.
+    /// Loads this cluster's CA.
     pub fn authority(&self) -> Result<Authority, Error> {
         Authority::open(&self.directory.join("authority")).map_err(Error::Pki)
     }
@@ -185,7 +184,7 @@ impl LocalNetwork {
     }
 }
 
-/// Makes the directory, or takes an empty one; gives its absolute path.
+/// Creates the directory or accepts an empty one, and returns its absolute path.
 fn prepare(directory: &Path) -> Result<PathBuf, Error> {
     DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(Error::file("make", directory))?;
     let directory = fs::canonicalize(directory).map_err(Error::file("find", directory))?;

@@ -1,4 +1,4 @@
-//! One node of a network on one computer: what it is, where it is reached, where its files are.
+//! One node of a local cluster: its description, its addresses and its files.
 
 use super::layout::{Endpoints, NodeFiles, NodeSpec};
 use super::process::{self, Running};
@@ -11,14 +11,14 @@ pub struct Node {
     pub(super) id: u64,
     pub(super) endpoints: Endpoints,
     pub(super) files: NodeFiles,
-    /// Words before the program in each of its commands.
+    /// A wrapper command that precedes the program in each of the node's commands.
     pub(super) through: Vec<String>,
     pub(super) has_relay: bool,
     pub(super) running: Option<Running>,
 }
 
 impl Node {
-    /// Its Raft number.
+    /// Returns the node's Raft id.
     pub fn id(&self) -> u64 {
         self.id
     }
@@ -27,7 +27,6 @@ impl Node {
         &self.spec.name
     }
 
-    /// What it is.
     pub fn spec(&self) -> &NodeSpec {
         &self.spec
     }
@@ -42,47 +41,46 @@ impl Node {
         self.endpoints.admin.to_string()
     }
 
-    /// `host:port` for nodes, past any relay.
+    /// The `host:port` on which the node itself listens for peers, behind any relay.
     pub fn peer(&self) -> String {
         self.endpoints.peer.to_string()
     }
 
-    /// `host:port` of its metrics.
+    /// The `host:port` of the node's metrics.
     pub fn metrics(&self) -> String {
         self.endpoints.metrics.to_string()
     }
 
-    /// Its directory with configuration, certificates, keys, log and data.
+    /// The node's directory, with its configuration, certificates, keys, log and data.
     pub fn directory(&self) -> &Path {
         &self.files.directory
     }
 
-    /// Its data directory.
     pub fn data_dir(&self) -> &Path {
         &self.files.data
     }
 
-    /// Its directory with `node.crt`, `node.key` and `ca.crt`.
+    /// The directory with `node.crt`, `node.key` and `ca.crt`.
     pub fn tls_dir(&self) -> &Path {
         &self.files.tls
     }
 
-    /// Its configuration.
+    /// The node's configuration file.
     pub fn config(&self) -> &Path {
         &self.files.config
     }
 
-    /// Its log lines, of all its lives.
+    /// The node's log file, which covers all its runs.
     pub fn log(&self) -> &Path {
         &self.files.log
     }
 
-    /// Number of its process; `None` when it does not run.
+    /// Returns the process id, or `None` if the node is not running.
     pub fn pid(&self) -> Option<u32> {
         self.running.as_ref().and_then(Running::pid)
     }
 
-    /// Its resident memory in bytes now, as the operating system counts it; `None` when it does not run.
+    /// Returns the resident memory that the operating system reports, or `None` if the node is not running.
     pub fn resident_bytes(&self) -> Option<u64> {
         process::resident_bytes(self.pid()?)
     }

@@ -1,4 +1,4 @@
-//! Processes of `plantaod`: start, the line that says they are ready, signals, and how they end.
+//! Runs `plantaod` processes: starts them, reads their ready line, signals them, and reports how they exit.
 
 use super::layout::NodeFiles;
 use super::{Error, NODE_TIME_MAX};
@@ -14,20 +14,20 @@ use tokio::process::{Child, ChildStdout, Command};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-/// Names the process that started a node. Programs that do not know the variable ignore it.
+/// This variable holds the id of the process that started a node. Programs that do not know it ignore it.
 const OWNER_VARIABLE: &str = "PLANTAOD_OWNER";
 const OWNER_LOOK: Duration = Duration::from_millis(250);
 
-/// How much of a log's end an error shows.
+/// The number of bytes from the end of a log that an error shows.
 const TAIL_BYTES: u64 = 2 << 10;
 
-/// Most lines that are kept of what `init`, `join` or a stopping node says.
+/// The limit on output lines kept from `init`, `join` or a stopping node.
 const LINES_MAX: usize = 200;
 
-/// What a node says once it listens.
+/// The ready line that a node prints once it listens.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Ready {
-    /// Its Raft number.
+    /// The node's Raft id.
     pub node: u64,
     /// `host:port` for programs.
     pub public: String,
@@ -37,11 +37,11 @@ pub struct Ready {
     pub peer: String,
 }
 
-/// In a node of a local network: lets the process that started it see its sockets, by which a relay knows who calls. Any other
-/// node stays closed to other processes, and so does one of root, who sees those sockets anyway.
+/// In a node of a local cluster, lets the process that started it see its sockets, which a relay needs to identify callers. Does
+/// nothing in any other node, or under root, who sees those sockets anyway.
 ///
 /// # Errors
-/// The system refuses.
+/// The operating system refuses to make the process dumpable.
 pub fn open_to_owner() -> std::io::Result<()> {
     if std::env::var_os(OWNER_VARIABLE).is_some() && !rustix::process::geteuid().is_root() {
         rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::Dumpable)?;
@@ -49,11 +49,11 @@ pub fn open_to_owner() -> std::io::Result<()> {
     Ok(())
 }
 
-/// In a node of a local network: returns when the process that started it is gone. In any other node it never returns.
-/// The nodes have process groups of their own, so without this a `kill -9` of the demo would leave them running.
+/// In a node of a local cluster, returns when the process that started it has exited. In any other node, never returns. The nodes
+/// have their own process groups, so without this a `kill -9` of the demo would leave them running.
 pub async fn owner_ended() {
     let owner = std::env::var(OWNER_VARIABLE).ok().and_then(|pid| Pid::from_raw(pid.parse().ok()?));
-    // A wrapper may stand between the two.
+    // If a wrapper stands between the owner and this process, the parent id says nothing about the owner.
     if owner.is_none() || owner != getppid() {
         return std::future::pending().await;
     }
@@ -62,7 +62,7 @@ pub async fn owner_ended() {
     }
 }
 
-/// Reads `ready node=N public=ADDR admin=ADDR peer=ADDR`; further words are passed over.
+/// Parses `ready node=N public=ADDR admin=ADDR peer=ADDR`, and ignores any further words.
 pub fn parse_ready(line: &str) -> Option<Ready> {
     let mut words = line.split_ascii_whitespace();
     if words.next() != Some("ready") {
@@ -81,19 +81,19 @@ pub fn parse_ready(line: &str) -> Option<Ready> {
     Some(Ready { node: node?, public: public?, admin: admin?, peer: peer? })
 }
 
-/// How long the end of a killed process is waited for where nothing else can be done meanwhile.
+/// `Drop` blocks for at most this long while it waits for the killed process to exit.
 const DROP_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// A `plantaod run`. Dropping it kills the process and sees it gone, so that its directory can be removed.
+/// A `plantaod run` process. Dropping it kills the process and waits for its exit, so that its directory can be removed.
 #[derive(Debug)]
 pub(super) struct Running {
     node: String,
     log: PathBuf,
     child: Child,
-    /// `None` once it was handed to the reader that keeps the pipe empty.
+    /// The process's output. `None` once it has been handed to the task that drains the pipe.
     lines: Option<Lines<BufReader<ChildStdout>>>,
     started: Instant,
-    /// Dropped before the process is told to end, so that the reader of its output does not report that end.
+    /// Dropped before the process is stopped on purpose, so that the output reader does not report that exit as a crash.
     is_wanted: Option<oneshot::Receiver<()>>,
 }
 
@@ -101,7 +101,7 @@ pub(super) struct Running {
 #[derive(Clone, Debug)]
 pub(super) struct Program {
     pub(super) path: PathBuf,
-    /// Words before it that become it, as `ip netns exec NAME`; none: it is started itself.
+    /// A wrapper command that `exec`s the program, such as `ip netns exec NAME`. If empty, the program is started directly.
     pub(super) through: Vec<String>,
 }
 
@@ -123,9 +123,9 @@ fn command(program: &Program, files: &NodeFiles, command: &'static str) -> Resul
     let log = log.map_err(Error::file("open", &files.log))?;
     let mut process = program.command();
     process.arg(command).arg("--config").arg(&files.config);
-    // As the unit file has it.
+    // This matches the systemd unit file.
     process.env("MIMALLOC_PURGE_DELAY", "100");
-    // What the caller's own environment says is not meant for these nodes.
+    // `PLANTAO_` variables in the caller's environment are not meant for these nodes.
     for (name, _) in std::env::vars_os() {
         if name.to_str().is_some_and(|name| name.starts_with("PLANTAO_")) {
             process.env_remove(name);
@@ -135,7 +135,7 @@ fn command(program: &Program, files: &NodeFiles, command: &'static str) -> Resul
     process.env("LC_ALL", "C");
     process.env(OWNER_VARIABLE, std::process::id().to_string());
     process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log).kill_on_drop(true);
-    // A Ctrl-C at the terminal is for the caller alone, who stops the nodes in order.
+    // Use a separate process group, so that Ctrl-C reaches only the caller, which stops the nodes in order.
     process.process_group(0);
     Ok(process)
 }
@@ -156,12 +156,12 @@ impl Running {
         self.child.id()
     }
 
-    /// Whether it has not ended.
+    /// Whether the process is still running.
     pub(super) fn runs(&mut self) -> bool {
         matches!(self.child.try_wait(), Ok(None))
     }
 
-    /// Waits for the ready line; gives the time since the start. Calls `on_fall` if the process later ends by itself.
+    /// Waits for the ready line, and returns the time since the start. Calls `on_fall` if the process later exits by itself.
     pub(super) async fn ready(&mut self, on_fall: impl FnOnce() + Send + 'static) -> Result<Duration, Error> {
         let Some(mut lines) = self.lines.take() else { return Ok(Duration::ZERO) };
         let left = NODE_TIME_MAX.saturating_sub(self.started.elapsed());
@@ -179,7 +179,7 @@ impl Running {
         }
         let (wanted, is_wanted) = oneshot::channel();
         self.is_wanted = Some(is_wanted);
-        // Ends with the process. What it says later is in its log as well; an unread pipe would block it.
+        // Drain the pipe until the process exits, because a full pipe would block it. The later output is in its log as well.
         tokio::spawn(async move {
             while let Ok(Some(_)) = lines.next_line().await {}
             if !wanted.is_closed() {
@@ -221,7 +221,7 @@ impl Running {
         }
     }
 
-    /// To this process only. One that has ended and was waited for has no number any more.
+    /// Signals only this process. Once it has exited and been reaped, it has no process id to signal.
     fn signal(&mut self, signal: Signal) -> Result<(), Error> {
         self.is_wanted = None;
         let pid = self.child.id().and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
@@ -237,7 +237,7 @@ impl Running {
 impl Drop for Running {
     fn drop(&mut self) {
         self.is_wanted = None;
-        // One that has ended is not there to be killed.
+        // This fails only if the process has already exited.
         let _ = self.child.start_kill();
         let deadline = Instant::now() + DROP_TIME_MAX;
         while matches!(self.child.try_wait(), Ok(None)) && Instant::now() < deadline {
@@ -246,7 +246,7 @@ impl Drop for Running {
     }
 }
 
-/// Runs `init` or `join` to its end and gives what it said, the last lines.
+/// Runs `init` or `join` to completion, and returns the last lines of its output.
 pub(super) async fn run_once(
     program: &Program,
     node: &str,
@@ -278,7 +278,7 @@ pub(super) async fn run_once(
     }
 }
 
-/// The end of a log, for an error.
+/// Returns the end of a log, for an error message.
 fn tail(log: &Path) -> String {
     let read = || -> std::io::Result<String> {
         let mut file = File::open(log)?;
@@ -305,7 +305,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_ready_line_is_read_and_anything_else_is_not() {
+    fn only_a_valid_ready_line_is_parsed() {
         let ready = parse_ready("ready node=2 public=127.0.0.1:1 admin=127.0.0.1:2 peer=127.0.0.1:3 more=x").unwrap();
         assert_eq!((ready.node, ready.peer.as_str()), (2, "127.0.0.1:3"));
         for bad in ["", "ready", "ready node=x public=a admin=b peer=c", "node=1 public=a admin=b peer=c ready"] {
@@ -313,8 +313,8 @@ mod tests {
         }
     }
 
-    /// A program that behaves as `script` says. The shell reads it: to be started itself, nobody may have it open for
-    /// writing, and a child that another test has just forked may still have.
+    /// Builds a fake program that runs `script` through `sh`. Executing the file directly would fail while it is open for
+    /// writing, which it may still be in a child that another test has just forked.
     fn stand_in(dir: &Path, script: &str) -> (Program, NodeFiles) {
         let program = dir.join("program");
         fs::write(&program, format!("{script}\n")).unwrap();
@@ -325,7 +325,7 @@ mod tests {
 
     // A wrapper command can run a node elsewhere, such as in a network namespace. Signals must still reach the node.
     #[tokio::test]
-    async fn words_before_the_program_become_it() {
+    async fn wrapper_command_execs_the_program() {
         let dir = tempfile::tempdir().unwrap();
         let script = format!(
             "test \"$PLACE $1\" = 'there run' || exit 1; trap 'exit 0' TERM; {READY}; while :; do sleep 0.05; done"
@@ -376,7 +376,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_end_with_another_code_is_an_error() {
+    async fn nonzero_exit_code_is_an_error() {
         let dir = tempfile::tempdir().unwrap();
         let (program, files) = stand_in(dir.path(), "echo node 2; exit 1");
         let ended = run_once(&program, "centro", &files, "join", &["--peer", "x"]).await;

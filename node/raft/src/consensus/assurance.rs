@@ -1,5 +1,5 @@
-//! Tells from heartbeats and Hellos that a read would be confirmed now. A node that tried one every second would cause a round
-//! of heartbeats each time. No read relies on this: it only spares the trial.
+//! Infers from heartbeats and Hellos that a linearizable read would succeed now. Monitoring uses this instead of a test read
+//! every second, which would cause a round of heartbeats each time. No real read relies on this module.
 
 use plantao_proto::peer::v1 as wire;
 use std::sync::{Mutex, PoisonError};
@@ -8,14 +8,14 @@ use tokio::time::Instant;
 
 use super::handle::Consensus;
 
-/// Hellos come every second.
+/// A leader's response to a Hello counts for this long. Hellos are sent every second.
 const GREETED_WITHIN: Duration = Duration::from_millis(1_400);
 
 #[derive(Clone, Copy, Default)]
 struct Signs {
-    /// When a leader last said that a majority answers it, and what it had committed.
+    /// When a leader last reported that a majority acknowledges it, and its commit index at that time.
     heartbeat: Option<(Instant, u64)>,
-    /// Which leader last answered this node's own call, as it would answer a read, and when.
+    /// The leader that last responded to a Hello of this node, and when. A ReadIndex request would have reached that leader too.
     greeted: Option<(u64, Instant)>,
 }
 
@@ -23,7 +23,7 @@ struct Signs {
 pub(super) struct Assurance(Mutex<Signs>);
 
 impl Assurance {
-    /// The commit index of a heartbeat that vouches for it. An entry of an earlier term does not.
+    /// Returns the request's commit index, if the leader has a majority and the committed entry is from the leader's own term.
     pub(super) fn vouched_index(request: &wire::AppendRequest) -> Option<u64> {
         let (committed, vote) = request.committed.zip(request.vote)?;
         (request.has_majority && committed.term == vote.term).then_some(committed.index)
@@ -41,7 +41,7 @@ impl Assurance {
 }
 
 impl Consensus {
-    /// Whether a majority has just followed the leader, and this node has applied all that was committed.
+    /// Whether a majority has just acknowledged the leader, and this node has applied every committed entry.
     pub fn is_assured(&self) -> bool {
         if self.0.recognition.takes_part().is_err() {
             return false;

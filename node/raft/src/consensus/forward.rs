@@ -36,34 +36,34 @@ use crate::consensus::links::programs::ask_programs;
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::entropy::{SharedEntropy, random};
 
-/// How often a message may be passed on by a node in between.
+/// Maximum number of intermediate nodes that may forward a request.
 pub const HOPS_MAX: u32 = 1;
-/// Between two rounds of tries, doubled each time.
+/// First pause between two rounds of attempts. The pause doubles after each round.
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(250);
-/// How long a link that failed is left alone while another way works.
+/// How long a failed direct link is skipped while another route works.
 const CUT_FOR: Duration = Duration::from_secs(5);
-/// How long a round of read questions may go on; each reader has a deadline of its own.
+/// Timeout of one shared ReadIndex round. Each reader also has its own deadline.
 const READ_ROUND: Duration = Duration::from_secs(5);
 
 /// Why a forwarded proposal has no outcome.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ForwardError {
-    /// Not proposed, for certain: no leader was found before the deadline. Repeat it later.
+    /// Certainly not proposed: no leader was found before the deadline. Retry later.
     #[error("no leader can be reached")]
     NoLeader,
-    /// Not proposed, for certain: too much is under way. Repeat it later.
+    /// Certainly not proposed: too many proposals are in flight. Retry later.
     #[error("too many proposals are under way")]
     Busy,
-    /// Not proposed, for certain, and never will be: the envelope is not one.
+    /// Certainly not proposed: the bytes are not a valid envelope. A retry cannot succeed.
     #[error("the proposal is not a whole envelope")]
     Malformed(#[source] codec::DecodeError),
-    /// It may have been proposed: repeat it with the same request id, and never take it for undone.
+    /// The envelope may have been proposed. Retry with the same request id, and never assume that it had no effect.
     #[error("it is not known whether the proposal takes effect")]
     Unknown,
 }
 
-/// Why a linearizable read cannot be served here now. Nothing was changed, so it can be repeated.
+/// Why this node cannot serve a linearizable read now. A read changes nothing, so a retry is safe.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LinearizeError {
     /// No leader confirmed an index.
@@ -74,7 +74,7 @@ pub enum LinearizeError {
     Behind(#[source] NotApplied),
 }
 
-/// Finds the leader for this node's own requests, and for those of others that pass through it. Cheap to clone.
+/// Routes this node's requests, and those that other nodes send through it, to the leader. Cheap to clone.
 #[derive(Clone)]
 pub struct Forwarder {
     way: LeaderRouter,
@@ -86,9 +86,9 @@ pub struct Forwarder {
 #[derive(Clone)]
 struct LeaderRouter {
     line: PeerCaller,
-    /// By the node that is called.
+    /// One batcher for each called node.
     batchers: Arc<Mutex<BTreeMap<u64, Arc<ProposalBatcher>>>>,
-    /// A leader whom this node does not reach, and until when others are asked first.
+    /// The leader that this node cannot reach directly, and until when requests go through other voters instead.
     cut: Arc<Mutex<Option<(u64, Instant)>>>,
 }
 
@@ -109,7 +109,7 @@ struct PeerCaller {
 
 type Client = ForwardServiceClient<Channel>;
 
-/// Proposals in groups.
+/// The streaming call that carries batches of proposals.
 #[derive(Clone)]
 struct Proposals(Client);
 
@@ -126,7 +126,7 @@ impl Method for Proposals {
     }
 }
 
-/// Read questions.
+/// The streaming call that carries ReadIndex requests.
 #[derive(Clone)]
 struct ReadIndexes(Client);
 
@@ -156,17 +156,17 @@ enum Answer {
 
 /// Why one route gave no answer.
 enum Failure {
-    /// That node was reached, and it knows nothing better: another way leads no further.
+    /// The called node responded with an error, and another route would do no better.
     Proposal(ProposeError),
     Read(ReadError),
-    /// That node was not reached, or did not answer; `maybe` if it may have got the question.
+    /// The called node was unreachable or did not respond. `maybe` is true if it may have received the request.
     Lost {
         maybe: bool,
     },
 }
 
 impl Forwarder {
-    /// For the node `us`. `entropy` spreads retries.
+    /// `us` identifies this node, and `entropy` adds jitter to retries.
     pub fn new(consensus: Consensus, us: Affiliation, channels: PeerChannels, entropy: SharedEntropy) -> Self {
         let line = PeerCaller { consensus, us, channels };
         let way = LeaderRouter { line, batchers: Arc::default(), cut: Arc::default() };
@@ -185,7 +185,7 @@ impl Forwarder {
         &self.way.line.consensus
     }
 
-    /// Whether a member answers now, this one included.
+    /// Whether the member `node` responds now. This node itself always counts as responding.
     pub async fn answers(&self, node: u64) -> bool {
         let PeerCaller { consensus, us, channels } = &self.way.line;
         let Some(member) = consensus.member(node) else { return false };
@@ -193,14 +193,14 @@ impl Forwarder {
         node == us.node || !ask_programs(asked, *us, consensus.levels().newest(), channels).await.is_empty()
     }
 
-    /// Proposes an encoded envelope wherever the leader is and waits for its outcome. Goes on through elections until the
-    /// deadline. Dropping it leaves the outcome unknown.
+    /// Proposes an encoded envelope on the leader, wherever that is, and waits for the outcome. Retries through elections until
+    /// the deadline. Dropping the future leaves the outcome unknown.
     ///
     /// # Errors
     /// See [`ForwardError`].
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<Applied, ForwardError>> {
         Box::pin(async move {
-            // Here, because from a node in between the refusal comes back as one of many.
+            // Validate locally, because a remote node's refusal could not be told apart from other failures.
             check(&envelope).map_err(ForwardError::Malformed)?;
             let mut question = Question::Propose(envelope);
             let mut taken = false;
@@ -240,7 +240,7 @@ impl Forwarder {
         })
     }
 
-    /// [`Bug::RetryUnderNewId`].
+    /// Plants [`Bug::RetryUnderNewId`]: gives the proposal a new request id.
     fn renamed(&self, question: Question) -> Question {
         let Question::Propose(envelope) = &question else { return question };
         let Ok(mut decoded) = codec::decode_envelope(envelope) else { return question };
@@ -248,11 +248,11 @@ impl Forwarder {
         Question::Propose(codec::encode_envelope(&decoded).into())
     }
 
-    /// The index that a linearizable read on this node must wait for, from the leader. Readers at the same time share a
-    /// question. Goes on through elections until the deadline. Cancel safe.
+    /// Asks the leader for the index that a linearizable read on this node must wait for. Concurrent readers share one request.
+    /// Retries through elections until the deadline. Cancel safe.
     ///
     /// # Errors
-    /// The last reason, see [`ReadError`].
+    /// The [`ReadError`] of the last attempt.
     pub fn read_index(&self, deadline: Instant) -> BoxFuture<'_, Result<u64, ReadError>> {
         Box::pin(async move {
             let mut pause = PAUSE_MIN;
@@ -270,7 +270,7 @@ impl Forwarder {
         })
     }
 
-    /// Waits until a read on this node's rows is linearizable; gives what it then stands for.
+    /// Waits until a read of this node's rows is linearizable, and returns the applied index and cluster time at that point.
     ///
     /// # Errors
     /// See [`LinearizeError`].
@@ -280,8 +280,8 @@ impl Forwarder {
         reached.map_err(LinearizeError::Behind)
     }
 
-    /// Waits a little longer each time, up to the deadline; `false` once there is no time left. The halves that are left to
-    /// chance keep many callers from coming back together.
+    /// Sleeps with exponential backoff, or returns `false` if the pause would reach the deadline. Half of each pause is random,
+    /// so that callers do not all retry together.
     async fn pause(&self, pause: &mut Duration, deadline: Instant) -> bool {
         let [chance] = random::<1>(&*self.entropy);
         let until = Instant::now() + *pause / 2 + *pause / 2 * u32::from(chance) / 256;
@@ -293,7 +293,7 @@ impl Forwarder {
         true
     }
 
-    /// A proposal of node `from` that came here after `hops` nodes in between.
+    /// Serves a proposal from node `from` that has already passed `hops` intermediate nodes.
     pub async fn serve_propose(
         &self,
         from: u64,
@@ -309,11 +309,11 @@ impl Forwarder {
         }
     }
 
-    /// A read question of node `from` that came here after `hops` nodes in between.
+    /// Serves a ReadIndex request from node `from` that has already passed `hops` intermediate nodes.
     pub async fn serve_read(&self, from: u64, hops: u32, deadline: Instant) -> Result<u64, ReadError> {
         match self.way.pass_on(from, &Question::Read, hops, deadline).await {
             Ok(Answer::Index(index)) => {
-                // It waits for that index now.
+                // The caller will wait for this index, so send the commit index without delay.
                 self.consensus().0.pace.hurry();
                 Ok(index)
             }
@@ -345,7 +345,7 @@ impl LeaderRouter {
         }
     }
 
-    /// Asks the current leader, and stops waiting for it as soon as there is another one.
+    /// Sends the request to the current leader, and stops waiting as soon as the leader changes.
     async fn ask(&self, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
         let leader = match self.line.consensus.leader() {
             Some(leader) => leader,
@@ -365,9 +365,9 @@ impl LeaderRouter {
         }
     }
 
-    /// Directly, else through the other voters in turn.
+    /// Tries the direct link to the leader, then each other voter as an intermediate node.
     async fn ask_leader(&self, leader: u64, question: &Question, deadline: Instant) -> Result<Answer, Failure> {
-        // A leader that is slow rather than cut off gets a copy more, no harm is done.
+        // After this timeout, a leader that is only slow receives a duplicate, which is harmless.
         let patience = self.line.patience();
         let mut maybe = false;
         if !self.is_cut(leader) {
@@ -383,18 +383,18 @@ impl LeaderRouter {
         for via in self.voters_between(leader) {
             match self.call(via, question, 0, deadline.min(Instant::now() + patience)).await {
                 Err(Failure::Lost { maybe: lost }) => maybe |= lost,
-                // It does not get through either, or there is a new leader: say so, but forget no copy.
+                // This voter cannot reach the leader either, or the leader changed. Keep `maybe`: a copy may have arrived.
                 Err(Failure::Proposal(ProposeError::NotLeader { .. })) => {}
                 Err(Failure::Read(ReadError::NotLeader { .. } | ReadError::Unreachable)) => {}
                 answer => return answer,
             }
         }
-        // No way round it: the direct one is as good as any.
+        // No other route works either, so the next attempt tries the direct link again.
         self.note_cut(None);
         Err(Failure::Lost { maybe })
     }
 
-    /// What others ask: answered here, or passed on once.
+    /// Serves another node's request here, or forwards it to the leader at most once.
     async fn pass_on(&self, from: u64, question: &Question, hops: u32, deadline: Instant) -> Result<Answer, Failure> {
         let answer = self.here(question, deadline).await;
         let leader = match &answer {
@@ -405,7 +405,8 @@ impl LeaderRouter {
         match leader {
             Some(leader) if hops < HOPS_MAX && leader != from && leader != self.line.us.node => {
                 match self.call(leader, question, hops + 1, deadline).await {
-                    // The one in between knows who leads; that it did not get through is for the next try to find out.
+                    // Return `NotLeader` with the leader that this node knows. The caller's next attempt finds out whether that
+                    // leader is reachable.
                     Err(Failure::Lost { maybe: false }) => answer,
                     passed => passed,
                 }
@@ -432,7 +433,7 @@ impl LeaderRouter {
 
     async fn call(&self, node: u64, question: &Question, hops: u32, deadline: Instant) -> Result<Answer, Failure> {
         match question {
-            // What passes through here is rare, and each of it has a hurry of its own.
+            // Only this node's own proposals are batched. Forwarded proposals are rare, and each has its own deadline.
             Question::Propose(envelope) if hops == 0 => {
                 let proposed = timeout_at(deadline, self.batcher(node).propose(envelope.clone())).await;
                 match proposed.unwrap_or(Err(Lost { maybe: true })) {
@@ -448,7 +449,7 @@ impl LeaderRouter {
         }
     }
 
-    /// Of those nodes only that were members when they were called: few.
+    /// Returns the batcher for `node`. Batchers are never removed, but only members are called, so there are few.
     fn batcher(&self, node: u64) -> Arc<ProposalBatcher> {
         let mut batchers = self.batchers.lock().unwrap_or_else(PoisonError::into_inner);
         let batcher = batchers.entry(node).or_insert_with(|| {
@@ -463,7 +464,7 @@ impl LeaderRouter {
 }
 
 impl PeerCaller {
-    /// How long one route may take. The way to the leader and back is one round trip, and the leader may need two more.
+    /// Timeout of one route. The request and its response take one round trip, and the leader may need two more.
     fn patience(&self) -> Duration {
         self.consensus.timers().election_max() * 2 + self.consensus.round_trips().longest() * 3
     }
@@ -522,7 +523,7 @@ fn lost(status: Status) -> Failure {
     Failure::Lost { maybe: !never_taken(&status) }
 }
 
-/// Whether a call that failed so was certainly not proposed: refused at the door, or never sent.
+/// Whether a call that failed with `status` certainly proposed nothing, because it was refused on arrival or never sent.
 fn never_taken(status: &Status) -> bool {
     let refused = matches!(
         status.code(),

@@ -53,36 +53,35 @@ use plantao_node_store::storage::level::Levels;
 use plantao_node_store::storage::snapshot::{Snapshots, VerifiedSnapshot};
 use plantao_node_store::storage::state::StateStore;
 
-/// Proposals that may be under way on one node.
+/// Maximum number of proposals in flight on one node.
 pub const IN_FLIGHT_MAX: usize = 4096;
 /// How long openraft may take to end its tasks before the process goes on without it.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Written = Result<openraft::raft::ClientWriteResponse<TypeConfig>, ClientWriteError<TypeConfig>>;
 
-/// What a node's Raft group is made of. `log` and `network` are openraft's traits; the app passes the types of this folder.
+/// Everything that a node needs to start Raft. `log` and `network` implement openraft's traits; the daemon passes the adapters.
 pub struct Parts<L, N> {
-    /// This node's number.
     pub node: u64,
     /// Name of the cluster, for openraft's own log lines.
     pub cluster_name: String,
-    /// How patient it is; the same on every node of the cluster.
+    /// The heartbeat interval and election timeouts. They must be the same on every node of the cluster.
     pub timers: Timers,
-    /// How gladly it leads.
+    /// How early this node starts an election.
     pub preference: Preference,
-    /// Entries that lie between two local snapshots at least.
+    /// Minimum number of entries between two local snapshots.
     pub snapshot_entries: u64,
-    /// Where leaders take their stamps from.
+    /// The clock with which this node stamps proposals while it leads.
     pub clock: SharedClock,
-    /// The table that the network fills.
+    /// The peers' clock offsets, which `network` measures.
     pub clocks: PeerClocks,
     /// How far clocks may be apart ([`SKEW_MAX`](super::agreement::SKEW_MAX)).
     pub skew_max: Duration,
-    /// What is known of room on disks.
+    /// The free disk space of this node and its peers.
     pub disk_space: DiskSpaceTable,
-    /// What the log and the network go by.
+    /// Paces replication. `log` and `network` must share this value.
     pub pace: Pace,
-    /// What is known of this node and the others; the network has it too.
+    /// Detects rolled-back nodes and clones. `network` must share this value.
     pub recognition: Recognition,
     /// Log and vote.
     pub log: L,
@@ -90,16 +89,15 @@ pub struct Parts<L, N> {
     pub network: N,
     /// The rows.
     pub store: Arc<dyn StateStore>,
-    /// Snapshot files.
     pub snapshots: Arc<Snapshots>,
-    /// Up to which format level this node reads and writes.
+    /// The format levels that this node reads and writes.
     pub levels: Arc<Levels>,
 }
 
 /// Why Raft did not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// No thread for the applier.
+    /// The applier thread could not be started.
     #[error("the thread that applies entries does not start")]
     Thread(#[source] std::io::Error),
     /// Log, vote or state cannot be read, or do not fit together.
@@ -113,19 +111,19 @@ pub enum StartError {
 /// Why a proposal has no outcome here.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Not proposed, for certain: ask the leader.
+    /// Certainly not proposed: this node is not the leader.
     #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
-        /// Who does, as far as it is known.
+        /// The current leader, if this node knows it.
         leader: Option<u64>,
     },
-    /// Not proposed, for certain: [`IN_FLIGHT_MAX`] proposals are under way.
+    /// Certainly not proposed: [`IN_FLIGHT_MAX`] proposals are in flight.
     #[error("too many proposals are under way")]
     Busy,
-    /// Not proposed, for certain: such bytes would stop every node that applies them.
+    /// Certainly not proposed: the envelope is invalid, and would stop every node that applied it.
     #[error("the proposal is not a whole envelope")]
     Malformed(#[source] codec::DecodeError),
-    /// Proposed, and then nothing was heard: it may be applied, now or later. Ask again with the same request id.
+    /// The proposal's outcome is unknown: it may be applied, now or later. Retry with the same request id.
     #[error("it is not known whether the proposal takes effect")]
     Unknown,
 }
@@ -136,7 +134,7 @@ pub enum ProposeError {
 pub struct NotApplied {
     /// The last index that this node has applied.
     pub applied: u64,
-    /// Where it should be.
+    /// The index that the caller waited for.
     pub wanted: u64,
 }
 
@@ -144,7 +142,7 @@ pub struct NotApplied {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", text!("raft-stopped", reason))]
 pub struct Stopped {
-    /// openraft's words.
+    /// openraft's error message.
     pub reason: String,
 }
 
@@ -178,7 +176,7 @@ pub(super) struct Inner {
     levels: Arc<Levels>,
 }
 
-/// Cheap to clone; all clones are the same node.
+/// The handle of this node's Raft instance. Cheap to clone.
 #[derive(Clone)]
 pub struct Consensus(pub(super) Arc<Inner>);
 
@@ -188,7 +186,7 @@ impl Consensus {
         Box::pin(Self::start(parts))
     }
 
-    /// Starts Raft on opened stores. Must be called on the runtime that it is to use.
+    /// Starts Raft on opened stores. Raft's tasks run on the caller's Tokio runtime.
     ///
     /// # Errors
     /// See [`StartError`].
@@ -236,14 +234,14 @@ impl Consensus {
             levels: parts.levels,
         }));
         if !consensus.is_verified() {
-            // Who leads has to read, and to apply what it writes.
+            // A leader must read and apply entries, which this node cannot do until its rows are verified.
             consensus.set_elections(false);
         }
         Ok(consensus)
     }
 
-    /// Begins a cluster with these voters; each of them may do it, with the same list. For a real cluster the list is the
-    /// first node alone, and the others join.
+    /// Initializes a cluster with these voters. Each of them may call this with the same list. In production the list has only
+    /// the first node, and the other nodes join later.
     ///
     /// # Errors
     /// `NotEmpty` when the log has entries or a vote; `Raft` when the log cannot be written.
@@ -257,40 +255,38 @@ impl Consensus {
         }
     }
 
-    /// This node's number.
     pub fn node(&self) -> u64 {
         *self.0.raft.node_id()
     }
 
-    /// The timers it runs with.
     pub fn timers(&self) -> Timers {
         self.0.timers
     }
 
-    /// Up to which format level this node reads and writes.
+    /// The format levels that this node reads and writes.
     pub fn levels(&self) -> &Arc<Levels> {
         &self.0.levels
     }
 
-    /// When another node's leader was last heard; never since it started: `None`.
+    /// When this node last heard from a leader on another node. `None` if it has not since it started.
     pub(super) fn leader_heard(&self) -> Option<Instant> {
         self.0.silences.heard_at()
     }
 
-    /// Whether this node stands for election by itself when it hears no leader. It votes for others, and takes over when it
-    /// is asked to, either way.
+    /// Sets whether this node starts an election when it hears no leader. Either way, it still votes and accepts a leadership
+    /// transfer.
     pub fn set_elections(&self, enabled: bool) {
         let enabled = enabled && !self.is_leaving();
         self.0.raft.runtime_config().elect(enabled);
         self.0.elections.store(enabled, Ordering::Relaxed);
     }
 
-    /// As it was set last; so from the start.
+    /// Whether this node starts elections by itself. See `set_elections`.
     pub fn elections(&self) -> bool {
         self.0.elections.load(Ordering::Relaxed)
     }
 
-    /// Stands for election now, unless a majority would not vote for it: nothing changes then, not even the term.
+    /// Starts an election now. If the pre-vote finds no majority, nothing changes, not even the term.
     ///
     /// # Errors
     /// This node is stopping, or cannot lead yet.
@@ -309,8 +305,8 @@ impl Consensus {
         self.0.raft.trigger().snapshot().await.map_err(|fatal| Stopped { reason: fatal.to_string() })
     }
 
-    /// Takes the next step towards a log without the entries up to `index`, which this node has applied: a snapshot, and then
-    /// the purge. Gives whether they are gone. A leader keeps entries for as long as it is sending them.
+    /// Takes the next step towards purging the log up to the applied `index`: first a snapshot, then the purge. Returns whether
+    /// the entries are gone. A leader keeps entries for as long as it is sending them.
     ///
     /// # Errors
     /// Raft has stopped.
@@ -327,7 +323,7 @@ impl Consensus {
         Ok(false)
     }
 
-    /// How long ago this node heard from a leader or, leading, from a majority; `None`: never since it started.
+    /// How long ago this node heard from a leader or, if it leads, from a majority. `None` if it has not since it started.
     pub fn leader_contact(&self) -> Option<Duration> {
         if self.leads() {
             return self.status().quorum_silent_for.or(Some(Duration::ZERO));
@@ -335,51 +331,51 @@ impl Consensus {
         self.leader_heard().map(|heard| heard.elapsed())
     }
 
-    /// Whether it leads, as far as it knows.
+    /// Whether this node believes that it is the leader, and is not suspended.
     pub fn leads(&self) -> bool {
         self.0.raft.is_leader() && self.0.recognition.takes_part().is_ok()
     }
 
-    /// Who leads, as far as it knows.
+    /// The current leader, as far as this node knows.
     pub fn leader(&self) -> Option<u64> {
         self.0.raft.metrics().borrow_watched().current_leader
     }
 
-    /// The member of that number in the effective membership.
+    /// Looks `id` up in the effective membership.
     pub fn member(&self, id: u64) -> Option<Member> {
         self.0.raft.metrics().borrow_watched().membership_config.membership().get_node(&id).cloned()
     }
 
-    /// Everything it can tell about the group.
+    /// Returns this node's view of the cluster.
     pub fn status(&self) -> Status {
-        // Longer than an election takes: one that succeeds is no time without a leader.
+        // This limit is longer than an election takes, so a successful election is not reported as time without a leader.
         let silence = self.timers().silence_max();
         let contact = self.leader_heard().map(|heard| heard.elapsed());
         let status = Status::of(&self.0.raft.metrics().borrow_watched(), &self.0.clocks, contact, silence);
         if self.0.recognition.takes_part().is_ok() { status } else { status.of_suspended() }
     }
 
-    /// How the other nodes' clocks compare with this one.
+    /// How the other nodes' clocks compare with this node's clock.
     pub fn clocks(&self) -> &PeerClocks {
         &self.0.clocks
     }
 
-    /// Which links between nodes work, as far as this one was told.
+    /// The state of the links between nodes, as far as it was reported to this node.
     pub fn reachability(&self) -> &Reachability {
         &self.0.reachability
     }
 
-    /// How long the lines between the nodes are.
+    /// The round-trip times between nodes.
     pub fn round_trips(&self) -> &RoundTrips {
         &self.0.pace.round_trips
     }
 
-    /// Space on the disks below the nodes' logs, as far as this one was told.
+    /// The free space on the disks that hold the nodes' logs, as far as it was reported to this node.
     pub fn disk_space(&self) -> &DiskSpaceTable {
         &self.0.disk_space
     }
 
-    /// The voters that are low on room, when they are so many that the others are no majority: then no program may write.
+    /// Returns the voters that are low on disk space, if the other voters are not a majority. Clients may not write then.
     pub fn disks_stop_writes(&self) -> Option<Vec<u64>> {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -388,23 +384,23 @@ impl Consensus {
         (!low.is_empty() && 2 * (voters.len() - low.len()) <= voters.len()).then_some(low)
     }
 
-    /// Whether this node and the others are what they were.
+    /// The detector of rolled-back nodes and clones.
     pub fn recognition(&self) -> &Recognition {
         &self.0.recognition
     }
 
-    /// Whether this node and the others hold the same data.
+    /// The check that this node and its peers hold the same data.
     pub fn chains(&self) -> &Chains {
         &self.0.chains
     }
 
-    /// What this node hears of newer incarnations of the network.
+    /// The newest incarnation of the cluster that this node has heard of.
     pub fn incarnations(&self) -> &Incarnations {
         &self.0.incarnations
     }
 
-    /// Proposes one encoded envelope on this node, which must lead, and waits until it is applied here. Stamps it. Cancel
-    /// safe in so far as the proposal goes on alone, and counts as under way until it ends.
+    /// Stamps an encoded envelope with the time, proposes it, and waits until it is applied here. This node must be the leader.
+    /// If the future is dropped, the proposal continues, and counts as in flight until it ends.
     ///
     /// # Errors
     /// See [`ProposeError`]; `Unknown` also when `deadline` passes.
@@ -412,7 +408,7 @@ impl Consensus {
         Box::pin(async move {
             let permit = Arc::clone(&self.0.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
             let limit = Deadline::of(&check(&envelope).map_err(ProposeError::Malformed)?);
-            // A lone voter would commit what it proposes.
+            // A suspended node must not propose: as the only voter, it would commit the entry by itself.
             self.0.recognition.takes_part().map_err(|_| ProposeError::NotLeader { leader: None })?;
             if let Err(forward) = self.0.raft.as_leader() {
                 return Err(ProposeError::NotLeader { leader: forward.leader_id });
@@ -423,7 +419,7 @@ impl Consensus {
             let (responder, answer) = ProgressResponder::complete_only();
             let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.0.runtime.clone() };
             let proposal = Proposal { payload: payload.freeze() };
-            // From here on the core may have it, whatever goes wrong.
+            // From here on openraft may have the proposal, so a failure leaves the outcome unknown.
             timeout_at(deadline, async {
                 self.0.raft.client_write_ff(proposal, Some(responder)).await.map_err(|_| ProposeError::Unknown)?;
                 match answer.wait().await {
@@ -431,7 +427,7 @@ impl Consensus {
                         let is_own = |id: &LogId| self.0.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
                         Ok(Applied { committed: Some(response.log_id).filter(is_own), ..response.data })
                     }
-                    // openraft answers so before it appends, and `LogEntryDiscarded` after.
+                    // openraft returns this error only before it appends the entry. Afterwards it returns `LogEntryDiscarded`.
                     Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
                         Err(ProposeError::NotLeader { leader: forward.leader_id })
                     }
@@ -443,8 +439,8 @@ impl Consensus {
         })
     }
 
-    /// The index that a linearizable read must wait for; this node must lead. Readers at the same time share a round of
-    /// heartbeats.
+    /// Returns the index that a linearizable read must wait for. This node must be the leader. Concurrent readers share a round
+    /// of heartbeats.
     ///
     /// # Errors
     /// See [`ReadError`].
@@ -458,7 +454,7 @@ impl Consensus {
         *self.0.applier.progress().borrow()
     }
 
-    /// Tells of every applied batch; for watchers, which read what happened from the audit rows.
+    /// Returns a receiver that changes with every applied batch. Watchers read the batch's effects from the audit rows.
     pub fn watch_progress(&self) -> watch::Receiver<Progress> {
         self.0.applier.progress().clone()
     }
@@ -480,7 +476,8 @@ impl Consensus {
         }
     }
 
-    /// Ends when Raft can no longer go on, by a fault or a panic; never after an orderly [`Consensus::shutdown`]. The process must exit then.
+    /// Resolves when a fault or a panic stops Raft; the process must then exit. It never resolves after an orderly
+    /// [`Consensus::shutdown`].
     pub fn fatal(&self) -> impl Future<Output = Stopped> + Send + use<> {
         let mut metrics = self.0.raft.metrics();
         async move {
@@ -488,14 +485,14 @@ impl Consensus {
                 let state = metrics.borrow_watched().running_state.clone();
                 match state {
                     Ok(()) => {}
-                    // Asked for.
+                    // An orderly shutdown is not fatal.
                     Err(Fatal::Stopped) => std::future::pending().await,
                     Err(fatal) => return Stopped { reason: fatal.to_string() },
                 }
                 if metrics.changed().await.is_err() {
                     let state = metrics.borrow_watched().running_state.clone();
                     match state {
-                        // Who stops it notes that before the end; a panic does not get there.
+                        // An orderly stop updates the state before the channel closes, so Raft must have panicked.
                         Ok(()) => return Stopped { reason: Fatal::<TypeConfig>::Panicked.to_string() },
                         Err(Fatal::Stopped) => std::future::pending().await,
                         Err(fatal) => return Stopped { reason: fatal.to_string() },
@@ -506,8 +503,8 @@ impl Consensus {
         }
     }
 
-    /// Stops Raft and waits until the state's thread has let go of the store, within a time limit. Give up leadership
-    /// before, or the others wait for an election.
+    /// Stops Raft and waits, with a timeout, until the applier thread has released the store. Transfer the leadership first, or
+    /// the other nodes must wait for an election.
     pub async fn shutdown(&self) {
         self.0.reads.stop();
         if timeout(STOP_TIMEOUT, self.0.raft.shutdown()).await.is_err() {
@@ -522,7 +519,7 @@ impl Consensus {
     }
 }
 
-/// Whether these bytes are an envelope that every node can apply.
+/// Decodes an envelope, and refuses any that a node could not apply.
 pub(super) fn check(envelope: &[u8]) -> Result<Envelope, codec::DecodeError> {
     if envelope.len() > PROPOSAL_BYTES_MAX {
         return Err(codec::DecodeError::TooLong { bytes: envelope.len() });
@@ -562,9 +559,9 @@ impl Drop for InFlightProposal {
 mod tests {
     use super::*;
 
-    /// A caller who hangs up does not make room: its proposal is still under way.
+    /// A caller that disconnects frees no permit, because its proposal is still in flight.
     #[tokio::test]
-    async fn the_bound_counts_what_its_caller_gave_up() {
+    async fn abandoned_proposal_counts_towards_the_in_flight_limit() {
         let room = Arc::new(Semaphore::new(1));
         let permit = Arc::clone(&room).try_acquire_owned().unwrap();
         let (end, answer) = oneshot::channel();

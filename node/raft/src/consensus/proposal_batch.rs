@@ -20,21 +20,21 @@ use super::handle::ProposeError;
 use super::types::Applied;
 use plantao_node_base::work;
 
-/// Proposals of one call. At most 64 KiB each, they are half of what a message may hold.
+/// Limit on the proposals in one call. At up to 64 KiB each, they fill half of the largest message.
 pub const GROUP_MAX: usize = 32;
-/// Calls under way: fewer would make proposals wait for a log that could take them, more would carry fewer each.
+/// Limit on calls in flight. Fewer would delay proposals that the log has capacity for; more would make the batches smaller.
 const CALLS_MAX: usize = 4;
 /// Proposals that may wait for a call.
 const WAITING_MAX: usize = 4096;
 
-/// The call brought no answer. `maybe` is set if the other node may have accepted its proposals.
+/// The call ended without a response. `maybe` is set if the other node may have accepted its proposals.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Lost {
     pub(super) maybe: bool,
 }
 
 pub(super) type Answer = Result<Applied, ProposeError>;
-/// One for each proposal, in their order.
+/// One answer for each proposal of a call, in order.
 pub(super) type Answers = Result<Vec<Answer>, Lost>;
 
 struct Waiting {
@@ -49,14 +49,15 @@ pub(super) struct ProposalBatcher {
 }
 
 impl ProposalBatcher {
-    /// Calls with `call`, which must end by itself. Must be called on a runtime.
+    /// Starts the task that sends batches with `call`, which must have its own timeout. Must be called on a Tokio runtime.
     pub(super) fn start(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
         let task = work::spawn(run(call, waiting)).abort_handle();
         Self { queue, task }
     }
 
-    /// One that is dropped while it waits is not sent; one that is under way may be taken.
+    /// Queues a proposal. If the future is dropped, a queued proposal is not sent, but a proposal in flight may still be
+    /// accepted.
     pub(super) async fn propose(&self, envelope: Bytes) -> Result<Answer, Lost> {
         let (reply, answer) = oneshot::channel();
         match self.queue.try_send(Waiting { envelope, reply }) {
@@ -90,7 +91,7 @@ async fn run(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers>, mut waiti
                 let (envelopes, replies): (Vec<_>, Vec<_>) =
                     group.into_iter().map(|one| (one.envelope, one.reply)).unzip();
                 let called = call(envelopes);
-                // A panic costs this call its answers, and not every later proposal the task.
+                // A panic fails only this call's proposals; the task survives for later ones.
                 let called = AssertUnwindSafe(called).catch_unwind();
                 calls.push(async move { answer(called.await.unwrap_or(Err(Lost { maybe: true })), replies) });
             }
@@ -100,7 +101,7 @@ async fn run(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, Answers>, mut waiti
 }
 
 fn answer(answers: Answers, replies: Vec<oneshot::Sender<Result<Answer, Lost>>>) {
-    // A node that answers another number of proposals says nothing about any of them.
+    // If the numbers of answers and proposals differ, the outcome of every proposal is unknown.
     let answers = answers
         .and_then(|answers| if answers.len() == replies.len() { Ok(answers) } else { Err(Lost { maybe: true }) });
     // A proposer that went away needs no answer.
@@ -127,7 +128,7 @@ mod tests {
 
     type Groups = Arc<Mutex<Vec<Vec<Bytes>>>>;
 
-    /// A node that answers each proposal with its own bytes, call by call as permits are given.
+    /// A fake node that echoes each proposal's bytes. Each call consumes one permit.
     fn echo(gate: &Arc<Semaphore>) -> (Arc<ProposalBatcher>, Groups) {
         let groups = Groups::default();
         let (seen, gate) = (Arc::clone(&groups), Arc::clone(gate));
@@ -147,7 +148,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_waits_shares_a_call_and_each_gets_its_own_answer() {
+    async fn queued_proposals_share_a_call_and_each_gets_its_own_answer() {
         let gate = Arc::new(Semaphore::new(0));
         let (batcher, groups) = echo(&gate);
         let propose = |nth: usize| {
@@ -155,7 +156,7 @@ mod tests {
             tokio::spawn(async move { batcher.propose(number(nth)).await })
         };
         let mut proposals = Vec::new();
-        // As many calls as there may be, one proposal each.
+        // Start the maximum number of calls, with one proposal each.
         for nth in 0..CALLS_MAX {
             proposals.push(propose(nth));
             while groups.lock().unwrap().len() <= nth {
@@ -177,9 +178,9 @@ mod tests {
         assert_eq!(sizes, [GROUP_MAX, 8]);
     }
 
-    // What was given up before it was sent must not be: the proposer has asked another way by then.
+    // A proposal that is cancelled in the queue must not be sent, because the proposer has already tried another route.
     #[tokio::test]
-    async fn what_nobody_waits_for_is_not_sent() {
+    async fn cancelled_proposal_is_not_sent() {
         let gate = Arc::new(Semaphore::new(0));
         let (batcher, groups) = echo(&gate);
         let propose = |nth: usize| {
@@ -208,9 +209,9 @@ mod tests {
         assert_eq!(groups.lock().unwrap().last().unwrap(), &[number(101)]);
     }
 
-    // A lost call, or one answered with another number of answers, leaves every proposal in it undecided.
+    // A lost call, or a response with the wrong number of answers, fails every proposal of the batch.
     #[tokio::test]
-    async fn a_call_without_an_answer_for_each_is_lost_for_all() {
+    async fn failed_or_incomplete_call_fails_every_proposal_in_the_batch() {
         for (answers, maybe) in [(Ok(Vec::new()), true), (Err(Lost { maybe: false }), false)] {
             let batcher = ProposalBatcher::start(move |_| {
                 let answers: Answers = answers.clone();
@@ -221,7 +222,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_call_that_panics_is_lost_and_the_next_one_is_made() {
+    async fn panic_in_one_call_does_not_stop_later_calls() {
         let batcher = ProposalBatcher::start(|envelopes: Vec<Bytes>| {
             Box::pin(async move {
                 assert_ne!(envelopes, [number(1)], "as the test wants");

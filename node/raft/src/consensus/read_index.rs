@@ -29,16 +29,16 @@ use plantao_node_base::work;
 
 /// Readers that may wait for a round.
 const WAITING_MAX: usize = 8192;
-/// Rounds under way: one that readers wait for and one that gathers them. More would each serve fewer.
+/// Limit on rounds in flight. With two, new readers need not wait for an earlier round; more would each serve fewer readers.
 const ROUNDS_MAX: usize = 2;
 
 /// Why there is no read index.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// Ask the leader.
+    /// This node is not the leader, so the caller must ask the leader.
     #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
-        /// Who does, as far as it is known.
+        /// The current leader, if known.
         leader: Option<u64>,
     },
     /// A majority did not confirm in time that this node leads.
@@ -57,21 +57,22 @@ pub enum ReadError {
 
 type Index = Result<u64, ReadError>;
 
-/// The task that runs the rounds.
+/// Handle of the task that runs the ReadIndex rounds.
 pub(super) struct ReadRounds {
     queue: mpsc::Sender<oneshot::Sender<Index>>,
     task: AbortHandle,
 }
 
 impl ReadRounds {
-    /// Asks with `ask`, which must end by itself.
+    /// Starts the task. Each round calls `ask`, which must have its own timeout.
     pub(super) fn start(ask: impl Fn() -> BoxFuture<'static, Index> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
         let task = work::spawn(run(ask, waiting)).abort_handle();
         Self { queue, task }
     }
 
-    /// Rounds of heartbeats, on the leader. On a long line a round waits for the heartbeat under way, and then for its own.
+    /// Starts the leader's heartbeat rounds. The timeout grows by two round trips: a round waits for the heartbeat in flight,
+    /// then for its own.
     pub(super) fn of_leader(raft: Raft<StateMachine>, round_max: Duration, round_trips: RoundTrips) -> Self {
         Self::start(move || {
             let (raft, round_max) = (raft.clone(), round_max + round_trips.longest() * 2);
@@ -79,7 +80,7 @@ impl ReadRounds {
         })
     }
 
-    /// Cancel safe.
+    /// Returns the read index from a round that begins after this call. Cancel safe.
     pub(super) async fn index(&self) -> Index {
         let (reply, answer) = oneshot::channel();
         self.queue.try_send(reply).map_err(|refused| match refused {
@@ -112,7 +113,7 @@ async fn run(ask: impl Fn() -> BoxFuture<'static, Index>, mut waiting: mpsc::Rec
                 }
                 let asked = ask();
                 rounds.push(async move {
-                    // A panic costs this round its answer, and not every later reader the task.
+                    // A panic fails only this round's readers; the task survives for later ones.
                     let answer = AssertUnwindSafe(asked).catch_unwind().await.unwrap_or(Err(ReadError::Unreachable));
                     for reader in readers {
                         // A reader that went away needs no answer.
@@ -126,7 +127,7 @@ async fn run(ask: impl Fn() -> BoxFuture<'static, Index>, mut waiting: mpsc::Rec
 }
 
 async fn confirm(raft: &Raft<StateMachine>, round_max: Duration) -> Index {
-    // Cheaper than a question to the core, and a follower is asked often.
+    // This check is cheaper than a request to openraft's core, and followers are asked often.
     if let Err(forward) = raft.as_leader() {
         return Err(ReadError::NotLeader { leader: forward.leader_id });
     }
@@ -152,7 +153,7 @@ mod tests {
     use std::sync::atomic::{AtomicU64, Ordering};
     use tokio::sync::Semaphore;
 
-    /// The rule that makes a read linearizable: its round began after it came.
+    /// A read is linearizable only if its round began after the reader arrived.
     #[tokio::test]
     async fn readers_share_rounds_and_no_round_serves_a_reader_that_came_later() {
         let (asked, gate) = (Arc::new(AtomicU64::new(0)), Arc::new(Semaphore::new(0)));
@@ -173,7 +174,7 @@ mod tests {
                 async move { rounds.index().await }
             })
         };
-        // Fill every round that may be under way, one reader each.
+        // Start the maximum number of rounds, with one reader each.
         let mut first = Vec::new();
         for number in 1..=ROUNDS_MAX as u64 {
             first.push(spawn());
@@ -196,7 +197,7 @@ mod tests {
         assert_eq!(asked.load(Ordering::SeqCst), ROUNDS_MAX as u64 + 1, "a hundred share one round");
     }
     #[tokio::test]
-    async fn a_round_that_panics_costs_no_later_reader_its_answer() {
+    async fn panic_in_one_round_does_not_affect_later_readers() {
         let asked = Arc::new(AtomicU64::new(0));
         let rounds = ReadRounds::start(move || {
             let number = asked.fetch_add(1, Ordering::SeqCst);

@@ -7,16 +7,14 @@ use openraft::{Instant as _, ServerState};
 use super::clocks::{PeerClock, PeerClocks};
 use super::types::{LogId, Member, Metrics};
 
-/// What this node is in the Raft group.
+/// This node's role in the Raft group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Role {
-    /// Orders entries; a majority has answered it lately.
+    /// The node leads, and a majority has responded to it recently.
     Leader,
-    /// Votes and follows.
     Follower,
-    /// Asks for votes, or led and has lost its majority.
+    /// The node asks for votes, or is a leader that has lost contact with its majority.
     Candidate,
-    /// Follows without a vote.
     Learner,
     Stopped,
 }
@@ -25,51 +23,47 @@ pub enum Role {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MemberStatus {
     pub id: u64,
-    /// What the membership says of it.
     pub member: Member,
-    /// Whether it votes.
     pub voter: bool,
-    /// The last index known to be in its log. Only the leader knows; its own is its last index.
+    /// The last index known to be in the member's log. Set only on the leader, which reports its last index for itself.
     pub matched: Option<u64>,
-    /// Since when it has not answered a heartbeat. Only the leader knows, and nothing of itself.
+    /// Time since the member last acknowledged a heartbeat. Set only on the leader, and never for the leader itself.
     pub silent_for: Option<Duration>,
-    /// Its clock compared with this node's.
+    /// The member's clock compared with this node's.
     pub clock: Option<PeerClock>,
 }
 
 /// A snapshot of what openraft reports, and of the clocks.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Status {
-    /// This node.
     pub node: u64,
     pub role: Role,
     pub term: u64,
-    /// Who leads; `None` also where that node, or on itself a majority, has been silent for too long to say so.
+    /// The current leader. `None` also if the leader has been silent too long or, on the leader itself, if its majority has.
     pub leader: Option<u64>,
-    /// Last index in its log.
+    /// The last index in this node's log.
     pub last_index: u64,
-    /// Last index that it knows to be committed.
+    /// The last index that this node knows to be committed.
     pub committed_index: u64,
-    /// Last index that it has applied.
     pub applied_index: u64,
-    /// Last index in its newest snapshot.
+    /// The last index in this node's newest snapshot.
     pub snapshot_index: u64,
-    /// Last index that is gone from its log.
+    /// The last index that was purged from this node's log.
     pub purged_index: u64,
-    /// On a leader: since when no majority has answered.
+    /// On a leader, the time since a majority last responded.
     pub quorum_silent_for: Option<Duration>,
-    /// All members by number.
+    /// All members, ordered by id.
     pub members: Vec<MemberStatus>,
     /// A membership change is under way.
     pub changing: bool,
-    /// Whether Raft runs; once `false` the process must end.
+    /// Whether Raft is running. Once this is `false`, the process must exit.
     pub running: bool,
 }
 
 impl Status {
-    /// Openraft never unseats a leader that lost its majority, and with pre-vote a follower goes on naming one that died: so
-    /// a lead counts only while it is heard. `contact` is since when this node heard the leader that it follows; `silence`
-    /// is how long that may be, and how long a leader may be without its majority's answer.
+    /// openraft never unseats a leader that lost its majority, and with pre-vote a follower keeps naming a dead leader. So a
+    /// leader counts only while it is heard. `contact` is the time since this node heard its leader. `silence` limits both
+    /// `contact` and the time that a leader may go without a response from a majority.
     pub(super) fn of(metrics: &Metrics, clocks: &PeerClocks, contact: Option<Duration>, silence: Duration) -> Self {
         let index = |id: &Option<LogId>| id.as_ref().map_or(0, |id| id.index);
         let membership = metrics.membership_config.membership();
@@ -127,18 +121,16 @@ impl Status {
         }
     }
 
-    /// The same of a node that takes no part: it follows nobody, and nobody follows it.
+    /// Adjusts the status for a suspended node, which neither leads nor follows a leader.
     pub(super) fn of_suspended(self) -> Self {
         let role = if self.role == Role::Leader { Role::Candidate } else { self.role };
         Self { role, leader: None, ..self }
     }
 
-    /// Whether this node leads.
     pub fn leads(&self) -> bool {
         self.role == Role::Leader
     }
 
-    /// One member.
     pub fn member(&self, id: u64) -> Option<&MemberStatus> {
         self.members.iter().find(|member| member.id == id)
     }

@@ -1,5 +1,5 @@
-//! The promises of consensus on real clusters: nothing acknowledged is lost, replicas are equal whatever their engine, and
-//! what must be refused is.
+//! Tests consensus on real clusters: no acknowledged write is lost, replicas are equal on every engine, and invalid requests are
+//! refused.
 #![allow(clippy::unwrap_used)]
 
 mod cluster;
@@ -62,10 +62,10 @@ async fn openrafts_own_suite_passes_on_sled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_acknowledged_outlives_the_leader_and_replicas_are_equal_on_both_engines() {
+async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_engines() {
     let mut cluster = Cluster::start(&MIXED).await;
     for number in 0..30 {
-        // Through every node in turn: two of three forward.
+        // Write through each node in rotation, so that two of three writes are forwarded.
         let at = u64::from(number % 3) + 1;
         let index = cluster.write(at, number).await;
         assert!(index > 0);
@@ -86,7 +86,7 @@ async fn what_was_acknowledged_outlives_the_leader_and_replicas_are_equal_on_bot
     assert!(cluster.read(leader, 59).await, "the old leader catches up");
     cluster.equal().await;
 
-    // All stop and start again: everything comes back from disk.
+    // Restart all nodes, so that they must recover everything from disk.
     for node in 1..=3 {
         cluster.stop(node).await;
     }
@@ -100,8 +100,8 @@ async fn what_was_acknowledged_outlives_the_leader_and_replicas_are_equal_on_bot
     cluster.stop_all().await;
 }
 
-// A leader panics when a follower comes back with less than it had acknowledged. A process that lives on without Raft answers nothing,
-// keeps its place and is started again by nobody.
+// A leader panics when a follower returns with fewer entries than it acknowledged. A process that outlived its Raft would serve
+// nothing, and nothing would restart it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_panic_of_raft_ends_the_node_and_an_orderly_stop_does_not() {
     let cluster = Cluster::start(&MIXED).await;
@@ -115,7 +115,7 @@ async fn a_panic_of_raft_ends_the_node_and_an_orderly_stop_does_not() {
 
     let stopped = tokio::spawn(stopped);
     cluster.nodes[&other].consensus.shutdown().await;
-    // The other end of its metrics is gone by now, too.
+    // Wait until the sender of the stopped node's metrics has been dropped too.
     tokio::time::sleep(std::time::Duration::from_millis(300)).await;
     assert!(!stopped.is_finished());
     stopped.abort();
@@ -126,7 +126,7 @@ async fn a_panic_of_raft_ends_the_node_and_an_orderly_stop_does_not() {
 async fn a_node_that_was_away_too_long_gets_a_snapshot() {
     let mut cluster = Cluster::start(&MIXED).await;
     let leader = cluster.leader().await;
-    // The off-site one where it can be, so that a sled store installs what a fjall store wrote.
+    // Prefer the off-site node, so that a sled store installs a snapshot that a fjall store wrote.
     let away = if leader == 3 { 1 } else { 3 };
     cluster.stop(away).await;
     for number in 0..40 {
@@ -138,7 +138,7 @@ async fn a_node_that_was_away_too_long_gets_a_snapshot() {
         node.consensus.wait_applied(index, deadline()).await.unwrap();
         raft.trigger().snapshot().await.unwrap();
         eventually("a snapshot", || node.consensus.status().snapshot_index >= index).await;
-        // An election in between is an entry of its own.
+        // An election in the meantime appends an entry, so the snapshot may be past `index`.
         assert!(node.snapshots.current().unwrap().meta().applied.unwrap().index >= index);
         assert!(node.store.checkpointed().unwrap().index >= index, "purging waits for it");
         raft.trigger().purge_log(index).await.unwrap();
@@ -157,7 +157,7 @@ async fn a_node_that_was_away_too_long_gets_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_whose_disk_refuses_a_snapshot_goes_on_and_makes_it_later() {
+async fn failed_snapshot_write_keeps_the_node_running_and_is_retried() {
     let cluster = Cluster::start(&MIXED).await;
     let leader = cluster.leader().await;
     let (node, folder) = (&cluster.nodes[&leader], cluster.data(leader).snapshots());
@@ -187,7 +187,7 @@ async fn a_leader_is_assured_only_while_a_majority_answers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn leadership_goes_to_a_voter_that_can_take_it_and_to_no_other() {
+async fn leadership_is_transferred_only_to_an_eligible_voter() {
     let mut cluster = Cluster::start(&MIXED).await;
     let [leader, first, second] = [1, 2, 3];
     cluster.lead_without_elections(leader).await;
@@ -208,7 +208,7 @@ async fn leadership_goes_to_a_voter_that_can_take_it_and_to_no_other() {
     .await;
     let refused = transfer_while_leading(&handle(&cluster, first), second).await;
     assert_eq!(refused, Err(TransferError::Unreachable { node: second }));
-    // The other one may not have answered for a moment.
+    // Retry, because the remaining voter may have been unresponsive for a moment.
     let end = deadline();
     while !handle(&cluster, leader).leads() {
         assert!(tokio::time::Instant::now() < end, "not within the deadline: the other one");
@@ -218,7 +218,8 @@ async fn leadership_goes_to_a_voter_that_can_take_it_and_to_no_other() {
     cluster.stop_all().await;
 }
 
-/// A leader that no majority has answered lately says that it does not lead. On a busy machine that passes.
+/// Retries a transfer after `NotLeader`. On a busy machine a leader may briefly lose its majority and report that it does not
+/// lead.
 async fn transfer_while_leading(leader: &Consensus, to: u64) -> Result<(), TransferError> {
     loop {
         eventually("a majority's answer", || leader.leads()).await;
@@ -229,9 +230,9 @@ async fn transfer_while_leading(leader: &Consensus, to: u64) -> Result<(), Trans
     }
 }
 
-/// Those who went a moment ago still look alive by their last answer; who stops after them must not wait for them.
+/// Peers that just stopped still look alive by their last response. A leader that stops after them must not wait for them.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whom_nobody_answers_any_more_does_not_try_to_hand_over() {
+async fn leader_with_unreachable_followers_does_not_attempt_a_handover() {
     let (cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (1, 3)]).await;
     let alone = cluster.nodes[&1].consensus.clone();
     let mut calm = false;
@@ -241,10 +242,10 @@ async fn a_leader_whom_nobody_answers_any_more_does_not_try_to_hand_over() {
         eventually("the others to be ready", || ready() || !alone.leads()).await;
         let term = alone.status().term;
         links.iter().for_each(proxy::Proxy::cut);
-        // By their last answer they are there.
+        // The followers still look alive by their last response.
         let are_there = alone.leads() && alone.candidates(&alone.status()).next().is_some();
         let ended = alone.step_down(deadline()).await;
-        // The others elect after a while, and the machine may have stood still for longer than that: again.
+        // Retry if the test machine stalled for long enough that the followers held an election.
         calm = are_there && (alone.leads(), alone.status().term) == (true, term);
         if calm {
             assert_eq!(ended, Err(TransferError::NoCandidate));
@@ -271,9 +272,9 @@ async fn a_keyless_leader_hands_over_to_a_keyed_one() {
     cluster.stop_all().await;
 }
 
-/// The link between the two units is cut in one direction: the follower still hears the leader, and cannot reach it.
+/// The link between the two units is cut in one direction: the follower still hears the leader, but cannot reach it.
 #[tokio::test(flavor = "multi_thread")]
-async fn where_the_way_to_the_leader_is_cut_another_voter_forwards() {
+async fn another_voter_forwards_when_the_link_to_the_leader_is_cut() {
     let (leader, follower) = (1, 2);
     let (cluster, [proxy]) = Cluster::start_with_proxies(&MIXED, [(follower, leader)]).await;
     cluster.lead_without_elections(leader).await;
@@ -294,7 +295,7 @@ async fn a_repeated_request_is_applied_once_and_gets_the_same_answer() {
     let (role, command) = register_unit(1);
     let envelope = cluster.envelope(role, command);
     let first = cluster.nodes[&1].forwarder.propose(envelope.clone(), deadline()).await.unwrap();
-    // Where another node leads, this one may be behind.
+    // Node 1 may lag if another node leads.
     cluster.nodes[&1].consensus.wait_applied(first.index, deadline()).await.unwrap();
     let rows = cluster.nodes[&1].store.count();
     for node in 1..=3 {
@@ -309,7 +310,7 @@ async fn a_repeated_request_is_applied_once_and_gets_the_same_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_cannot_be_applied_is_refused_before_it_is_proposed() {
+async fn malformed_proposal_is_refused_before_it_enters_the_log() {
     let cluster = Cluster::start(&MIXED).await;
     let mut calm = false;
     for attempt in 0..10 {
@@ -317,11 +318,11 @@ async fn what_cannot_be_applied_is_refused_before_it_is_proposed() {
         for bytes in [vec![], vec![1; 40], vec![0xFF; 64 * 1024 + 1]] {
             for node in cluster.nodes.values() {
                 let refused = node.forwarder.propose(bytes.clone().into(), deadline()).await;
-                // A leader elsewhere answers with a status, which says as surely that nothing was proposed.
+                // A remote leader refuses with a gRPC status, which also guarantees that nothing was proposed.
                 assert!(matches!(refused, Err(ForwardError::Malformed(_))), "{} bytes: {refused:?}", bytes.len());
             }
         }
-        // An election in between, as on a machine that stands still, is an entry of its own: again.
+        // An election in the meantime, as on a stalled machine, appends an entry. Retry in that case.
         calm = cluster.write(2, 2 * attempt + 1).await == before + 1;
         if calm {
             break;
@@ -332,7 +333,7 @@ async fn what_cannot_be_applied_is_refused_before_it_is_proposed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn more_proposals_than_may_be_under_way_are_refused_at_once() {
+async fn proposals_beyond_the_in_flight_limit_are_refused_at_once() {
     let cluster = Cluster::start(&MIXED).await;
     let room = u32::try_from(IN_FLIGHT_MAX).unwrap();
     let mut calm = false;
@@ -350,7 +351,7 @@ async fn more_proposals_than_may_be_under_way_are_refused_at_once() {
         }
         drop(all);
         let after = cluster.write(leader, 10 * attempt + 9).await;
-        // If another node was elected meanwhile, as on a stalled machine, it has disk space. Repeat the attempt.
+        // A leader elected in the meantime, as on a stalled machine, still has free permits. Retry in that case.
         calm = cluster.term() == term;
         if calm {
             assert!(answers.iter().all(|answer| *answer == Err(ForwardError::Busy)), "{answers:?}");
@@ -377,7 +378,7 @@ async fn calls_of_another_cluster_incarnation_or_node_are_refused() {
         (Some(wire::PeerHeader { incarnation: 2, ..good.clone() }), 2, Code::FailedPrecondition),
         (Some(us(2).header(3)), 2, Code::FailedPrecondition),
         (Some(us(3).header(1)), 3, Code::PermissionDenied),
-        // Its own number in the header, another's in the vote.
+        // The header has the caller's own id, but the vote has another node's.
         (Some(good.clone()), 3, Code::PermissionDenied),
     ];
     for (header, node_id, code) in refused {
@@ -388,17 +389,17 @@ async fn calls_of_another_cluster_incarnation_or_node_are_refused() {
             assert!(!status.message().is_empty());
         }
     }
-    // And the same call, made properly, is answered: not granted, because the leader's lease holds or the log is behind.
+    // A well-formed call gets a response. The vote is not granted, because the leader's lease holds or the log is behind.
     let request = wire::VoteRequest { header: Some(good), vote: vote(2), ..Default::default() };
     let answer = client.pre_vote(request).await.unwrap().into_inner();
     assert!(!answer.granted);
-    // Those of the votes; an election of the nodes themselves moves it by one.
+    // The refused votes carried `term + 100`. A real election raises the term only by one.
     assert!(cluster.nodes[&1].consensus.status().term < term + 100, "no term was moved");
     cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_empty_state_machine_says_so_and_its_thread_ends_with_it() {
+async fn empty_state_machine_reports_no_state_and_its_thread_ends_on_drop() {
     let directory = tempfile::tempdir().unwrap();
     let place = Place::new(directory.path(), EngineKind::Fjall);
     let (store, _) = place.open();
@@ -410,10 +411,10 @@ async fn an_empty_state_machine_says_so_and_its_thread_ends_with_it() {
     tokio::task::spawn_blocking(move || applier.join()).await.unwrap();
 }
 
-/// Whatever is cut off: a program that does not read the level of a snapshot has neither its file nor its rows, and one that does
-/// has marked its directory before it has them.
+/// Wherever an installation is interrupted, a program that cannot read the snapshot's format level keeps neither its file nor its
+/// rows. A program that can read the level marks its directory before it stores them.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_of_a_level_that_is_not_read_here_leaves_nothing_behind() {
+async fn snapshot_of_an_unsupported_format_level_leaves_nothing_behind() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (sender, receiver) = (Place::new(from.path(), EngineKind::Fjall), Place::new(to.path(), EngineKind::Fjall));
     let row = LevelRow {

@@ -18,12 +18,11 @@ use crate::consensus::proposal_batch::GROUP_MAX;
 use crate::consensus::{Connection, DiskFault, DiskSpace, Forwarder, ProposeError};
 use plantao_node_store::storage::level::{LEVEL_FIRST, PROGRAM};
 
-/// How long a forwarded proposal is worked on, whatever its sender's patience: that ends the call from the other side.
+/// Timeout for a forwarded proposal. A sender with a shorter deadline cancels the call itself.
 const PROPOSE_MAX: Duration = Duration::from_secs(30);
-/// The same for a read question.
+/// Timeout for a forwarded ReadIndex request.
 const READ_MAX: Duration = Duration::from_secs(10);
 
-/// Serves one node.
 #[derive(Clone)]
 pub struct PeerForwardService {
     gate: Gate,
@@ -32,7 +31,7 @@ pub struct PeerForwardService {
 }
 
 impl PeerForwardService {
-    /// Passes on through `forwarder`. Calls that stay open end when `stopping` is cancelled.
+    /// Creates the service. Long-lived streams end when `stopping` is cancelled.
     pub fn new(gate: Gate, forwarder: Forwarder, stopping: CancellationToken) -> Self {
         Self { gate, forwarder, stopping }
     }
@@ -53,7 +52,7 @@ impl PeerForwardService {
         let deadline = Instant::now() + PROPOSE_MAX;
         let proposing = envelopes.into_iter().map(|envelope| self.forwarder.serve_propose(from, envelope, 0, deadline));
         let answers = join_all(proposing).await.into_iter().map(|result| match result {
-            // One that this version does not read is not proposed, and spoils nothing for the others.
+            // An envelope that this version cannot decode is not proposed, and does not affect the rest of the batch.
             Err(ProposeError::Malformed(_)) => wire_proposed(Err(ProposeError::NotLeader { leader: None })),
             result => wire_proposed(result),
         });

@@ -11,26 +11,25 @@ use crate::consensus::{self, Affiliation, Connection, Consensus, HeaderError, in
 use crate::transport::peer_identity;
 use plantao_node_store::storage::state::StateStore;
 
-/// Members that are remembered after they left: far above any cluster.
+/// Limit on remembered node ids, far above the size of any cluster.
 const SEEN_MAX: usize = 1024;
 
-/// Checks each call. Cheap to clone.
+/// Checks the caller of each request on the peer plane. Cheap to clone.
 #[derive(Clone)]
 pub struct Gate {
     us: Affiliation,
     consensus: Consensus,
-    /// Numbers that were members when they called. Numbers are never reused, so one that is here and no member any more
-    /// was removed. A number that was never a member may be one that this node, lagging, does not know yet: refusing it could
-    /// keep this node behind for ever.
+    /// Ids of nodes that were members when they called. Ids are never reused, so a node that is listed here but is no longer a
+    /// member was removed. An unknown id may be a new member that this node has not learned of yet, and refusing it could keep
+    /// this node from ever catching up.
     seen: Arc<Mutex<BTreeSet<u64>>>,
-    /// Members of the past whose calls were told of in the log: once for each.
+    /// Nodes of an older incarnation whose calls have been logged, so that each node is logged only once.
     past: Arc<Mutex<BTreeSet<u64>>>,
-    /// The rows, which say who was removed also after a start.
+    /// The replicated state, which still lists removed nodes after a restart.
     rows: Option<Arc<dyn StateStore>>,
 }
 
 impl Gate {
-    /// For the node `us`.
     pub fn new(us: Affiliation, consensus: Consensus) -> Self {
         Self { us, consensus, seen: Arc::default(), past: Arc::default(), rows: None }
     }
@@ -40,12 +39,12 @@ impl Gate {
         Self { rows: Some(rows), ..self }
     }
 
-    /// Rows that cannot be read say nothing; the applier stops the node for them.
+    /// A read error counts as "not removed", because the applier stops the node if rows are unreadable.
     fn is_removed(&self, from: u64) -> bool {
         self.rows.as_ref().is_some_and(|rows| consensus::is_removed(&**rows, from))
     }
 
-    /// Lets a call in, and says which node it is from. `header` must be the header in `request`.
+    /// Admits a call, and returns the caller's node id. `header` must be the header of the caller's request.
     ///
     /// # Errors
     /// `INVALID_ARGUMENT`, `FAILED_PRECONDITION` or `PERMISSION_DENIED`, with what, why and what to do.
@@ -67,7 +66,7 @@ impl Gate {
         Ok(from)
     }
 
-    /// The refusal, which tells a caller of another incarnation ours. A caller of a newer one is news to this node.
+    /// Builds the refusal. A caller of another incarnation is sent this node's incarnation, and a newer incarnation is recorded.
     fn refuse(&self, caller: Caller, error: HeaderError) -> Status {
         let mut status = refusal(error);
         if let HeaderError::Incarnation { theirs, ours } = error {
@@ -90,7 +89,7 @@ impl Gate {
     }
 }
 
-/// The number in the caller's certificate.
+/// The node id in the caller's certificate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Caller(u64);
 
@@ -99,7 +98,7 @@ impl Caller {
         self.0
     }
 
-    /// From a request as it came through the acceptor.
+    /// Reads the caller's node id from a request that came through the acceptor.
     ///
     /// # Errors
     /// `UNAUTHENTICATED` without an identity, `PERMISSION_DENIED` for a certificate without a number.

@@ -7,10 +7,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio_util::sync::CancellationToken;
 use tonic::{Response, Status, Streaming};
 
-/// What such a call answers with.
+/// The response stream of a call that carries many requests.
 pub(super) type Answers<A> = BoxStream<'static, Result<A, Status>>;
 
-/// Ends between two requests when the node stops: their callers never end these calls.
+/// Answers the requests in order. The stream ends between two requests when the node stops, because callers never end it.
 pub(super) fn in_turn<Q, A, F>(
     requests: Streaming<Q>,
     stopping: &CancellationToken,
@@ -24,7 +24,7 @@ where
     Response::new(requests.take_until(stopping.clone().cancelled_owned()).and_then(answer).boxed())
 }
 
-/// As [`in_turn`], for messages that repeat themselves. A caller that abridges a request understands an abridged answer.
+/// As [`in_turn`], but with repeated fields left out of messages. A response is abridged only if its request was.
 pub(super) fn in_turn_abridged<Q: Repeating, A: Repeating, F>(
     requests: Streaming<Q>,
     stopping: &CancellationToken,

@@ -1,5 +1,5 @@
-//! `plantao.peer.v1.RaftService`: Raft's own calls. Heartbeats and votes wait for no disk of ours, except for the first
-//! one of a peer's new start.
+//! `plantao.peer.v1.RaftService`: Raft's own calls. Heartbeats and votes do not wait for this node's disk, except for the first
+//! message after a peer restarts.
 
 use std::sync::{Arc, OnceLock};
 
@@ -15,13 +15,12 @@ use super::in_turn::{Answers, in_turn_abridged};
 use crate::consensus::{Consensus, InboundError, Succession};
 use plantao_node_store::storage::snapshot::{self, SnapshotId, SnapshotReceiver, Snapshots, VerifiedSnapshot};
 
-/// Serves one node.
 #[derive(Clone)]
 pub struct PeerRaftService {
     gate: Gate,
     consensus: Consensus,
     snapshots: Arc<Snapshots>,
-    /// One snapshot at a time: a second sender would write into the same file.
+    /// Allows one incoming snapshot at a time, because a second sender would write into the same file.
     receiving: Arc<Mutex<()>>,
     stopping: CancellationToken,
     succession: Option<Succession>,
@@ -34,7 +33,7 @@ impl PeerRaftService {
         Self { gate, consensus, snapshots, receiving: Arc::default(), stopping, succession: None }
     }
 
-    /// Tells `succession` which nodes have calls with entries or heartbeats open.
+    /// Reports to `succession` which nodes have open streams of entries or heartbeats.
     #[must_use]
     pub fn with_succession(self, succession: Succession) -> Self {
         Self { succession: Some(succession), ..self }
@@ -82,7 +81,7 @@ fn snapshot_id(description: &[u8]) -> Result<SnapshotId, Status> {
     description.try_into().map_err(|_| Status::invalid_argument("the description of the snapshot is not its id"))
 }
 
-/// Disk work, off the async threads.
+/// Runs disk work on a blocking thread.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, snapshot::Error> + Send + 'static,
 ) -> Result<T, Status> {
@@ -106,7 +105,7 @@ impl RaftService for PeerRaftService {
             async move {
                 let (service, call) = &*open;
                 let answer = service.answer(caller, request).await?;
-                // Counts from its first good request until the call ends, and `open` with it.
+                // The stream counts as open from its first valid request until it ends and drops `open`.
                 call.get_or_init(|| service.succession.as_ref().map(|succession| succession.begin_call(caller.node())));
                 Ok(answer)
             }
@@ -174,7 +173,7 @@ impl RaftService for PeerRaftService {
     }
 }
 
-/// Takes parts until the end. What came before a failure stays on disk for the next attempt.
+/// Stores snapshot parts until the end marker. Parts received before a failure stay on disk for the next attempt.
 async fn receive(
     mut receiver: SnapshotReceiver,
     parts: &mut Streaming<wire::SnapshotPart>,

@@ -1,10 +1,10 @@
-//! Stands in for a lost hub until its successor has joined. It only relays: it has no log, no rows and no vote.
+//! A temporary relay that replaces a lost relay node until its successor has joined. It has no log, no rows and no vote.
 //!
 //! ```text
 //! units ── control connections and Hellos, as to the hub ──► stand-in ── copies bytes between units, and for operators
 //! ```
-//! It runs under a short-lived certificate with the hub's number, so the units need no change. Its Hello reports no links, and a
-//! node tries such a member as a relay to every other one. Raft's calls find no service here, so it counts towards no majority.
+//! The temporary relay uses a short-lived certificate with the lost relay's id, so the units need no change. Its Hello reports no
+//! links, and nodes try such a member as a relay to every other. It serves no Raft calls, so it counts towards no majority.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -28,14 +28,14 @@ use crate::transport::{
     Acceptor, AcceptorOptions, BindError, Inlets, Map, Plane, PlaneLayer, ServerLimits, TlsReloader, Tunnels, server,
 };
 
-/// Nodes greet every second.
+/// A node counts as present for this long after its last Hello. Nodes send one every second.
 const HEARD_WITHIN: Duration = Duration::from_secs(5);
-/// For one connection to a unit, on the longest line.
+/// Timeout for connecting to a unit, sized for the slowest internet link.
 const REACH_TIME_MAX: Duration = Duration::from_secs(10);
-/// Far above the members of any network.
+/// Limit on tracked nodes, far above the size of any cluster.
 const NODES_MAX: usize = 256;
 
-/// A running stand-in.
+/// A running temporary relay.
 pub struct StandIn {
     greeter: Greeter,
     tasks: JoinSet<()>,
@@ -69,12 +69,12 @@ impl StandIn {
         Ok(Self { greeter, tasks })
     }
 
-    /// The number of the hub for which it stands.
+    /// Returns the id of the lost relay that this one replaces.
     pub fn node(&self) -> u64 {
         self.greeter.node
     }
 
-    /// The nodes that greet it and that it can relay to.
+    /// Returns the nodes that can be relayed to: those that send Hellos and keep a control connection here.
     pub fn relayed(&self) -> BTreeSet<u64> {
         let listeners = self.greeter.tunnels.listeners();
         self.greeter.callers().keys().copied().filter(|node| listeners.contains(node)).collect()
@@ -85,7 +85,7 @@ impl StandIn {
         self.greeter.callers().values().any(|caller| caller.members.contains(&node))
     }
 
-    /// A network in which every connection leads to the peer port of the unit that `tls` accepts as `expected`.
+    /// Returns a `Network` in which every connection leads to the peer port of the unit that `tls` accepts as `expected`.
     pub async fn way_to(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
         for node in self.relayed() {
             let way = Through { tunnels: self.greeter.tunnels.clone(), node };
@@ -97,7 +97,7 @@ impl StandIn {
         None
     }
 
-    /// Closes all that it relays. The port is free a moment later.
+    /// Closes all relayed connections. The port is free a moment later.
     pub async fn stop(mut self) {
         self.tasks.shutdown().await;
     }
@@ -121,10 +121,10 @@ impl Sockets for Through {
     }
 }
 
-/// A node that has greeted lately.
+/// A node that has sent a Hello recently.
 struct Greeted {
     at: Instant,
-    /// The nodes that it calls.
+    /// The peers that the node lists in its own link report.
     members: BTreeSet<u64>,
 }
 
@@ -150,7 +150,7 @@ impl Greeter {
         if callers.len() < NODES_MAX || callers.contains_key(&from) {
             callers.insert(from, Greeted { at: Instant::now(), members });
         }
-        // Without addresses: it calls nobody, and only asks units to call.
+        // The map needs no addresses, because a temporary relay never dials; it only asks units to call back.
         let members = callers.keys().chain([&self.node]).map(|node| (*node, String::new())).collect();
         self.tunnels.follow(Map { members, ..Map::default() });
         self.tunnels.round_trips().note_told(from, hello.round_trip_ms);
@@ -181,7 +181,7 @@ impl ForwardService for Greeter {
         }))
     }
 
-    /// Callers ask a relay in single calls. A node of 0.4.0 does so only after this very status.
+    /// Callers send a relay single Hellos instead of a stream. A node of 0.4.0 falls back to them only after exactly this status.
     async fn hellos(&self, _: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
         Err(Status::unimplemented("this server only forwards traffic"))
     }

@@ -7,14 +7,12 @@ use tonic::{Request, Response, Status};
 use super::gate::{Caller, Gate};
 use crate::consensus::Succession;
 
-/// Serves one node.
 pub struct PeerSuccessionService {
     gate: Gate,
     succession: Succession,
 }
 
 impl PeerSuccessionService {
-    /// Answers with what `succession` finds out.
     pub fn new(gate: Gate, succession: Succession) -> Self {
         Self { gate, succession }
     }

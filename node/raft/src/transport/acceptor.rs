@@ -33,36 +33,36 @@ use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
 use tracing::debug;
 
-/// Connections that are through the handshake and not yet taken by the server.
+/// Limit on connections that have finished the handshake and wait for the server to take them.
 const READY_MAX: usize = 32;
 
 /// Pause after a failed `accept`: with no file descriptor left it fails at once, and the loop would spin.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// Where to listen and how much to let in.
+/// The address and the connection limits of an acceptor.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AcceptorOptions {
-    /// Port 0 takes any free one.
+    /// Port 0 selects any free port.
     pub address: SocketAddr,
-    /// From the accepted connection to the end of its handshake.
+    /// Time allowed from accepting a connection to the end of its handshake.
     pub handshake_timeout: Duration,
-    /// Handshakes at the same time; more wait in the kernel's queue.
+    /// Limit on concurrent handshakes. Further connections wait in the kernel's queue.
     pub handshakes_max: usize,
-    /// Of these, from one IP address; more are closed, so that one address cannot take all.
+    /// Limit on concurrent handshakes from one IP address, so that it cannot take all. Further connections are closed.
     pub handshakes_per_address_max: usize,
-    /// Open connections; more are closed.
+    /// Limit on open connections. Further connections are closed.
     pub connections_max: usize,
-    /// Of these, under one identity; more are closed after the handshake.
+    /// Limit on open connections of one identity. Further connections are closed after the handshake.
     pub connections_per_identity_max: usize,
 }
 
 impl AcceptorOptions {
-    /// What suits a plane. The figures are guesses from the size of a network: 50 nodes, a thousand programs.
+    /// Returns the defaults for a plane. The figures are estimates for a cluster of 50 nodes and a thousand clients.
     pub fn for_plane(plane: Plane, address: SocketAddr) -> Self {
         let (handshakes_max, connections_max, connections_per_identity_max) = match plane {
             Plane::Public => (512, 4096, 1024),
             Plane::Admin => (64, 256, 32),
-            // Five lanes to a node, twice while credentials are swapped, and room for reconnections.
+            // Allows for every lane of a node, twice over while credentials are swapped, and for reconnections.
             Plane::Peer => (256, 1024, 32),
         };
         Self {
@@ -85,16 +85,15 @@ pub struct BindError {
     pub source: io::Error,
 }
 
-/// What an acceptor has seen since it was bound.
+/// Counts of an acceptor's connections, by outcome, since it was bound.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct AcceptorCounts {
-    /// Handshakes that succeeded and were let in.
+    /// Connections that passed the handshake and were admitted.
     pub accepted: u64,
-    /// Handshakes that failed: no, foreign or expired certificate, no TLS, no HTTP/2.
+    /// Handshakes that failed because of a missing, foreign or expired certificate, or for lack of TLS or HTTP/2.
     pub refused: u64,
-    /// Handshakes that did not end in time.
     pub timed_out: u64,
-    /// Closed because a share or the whole was full.
+    /// Connections that were closed because a per-caller or total limit was reached.
     pub crowded: u64,
 }
 
@@ -111,7 +110,6 @@ struct Counters {
 pub struct AcceptorMeter(Arc<Counters>);
 
 impl AcceptorMeter {
-    /// As of now.
     pub fn counts(&self) -> AcceptorCounts {
         AcceptorCounts {
             accepted: self.0.accepted.load(Ordering::Relaxed),
@@ -141,8 +139,8 @@ pub struct Acceptor {
     tunnels: Option<mpsc::Sender<TunnelCall>>,
 }
 
-/// Gives an acceptor connections that this node opened itself, for callers that cannot call it. They pass the same handshake
-/// and limits as those of its port.
+/// Hands an acceptor connections that this node opened itself, for callers that cannot reach its port. These connections pass the
+/// same handshake and limits as the port's.
 #[derive(Clone, Debug)]
 pub struct Inlet(mpsc::Sender<Stream>);
 
@@ -166,12 +164,12 @@ pub struct TunnelCall {
 }
 
 impl Acceptor {
-    /// Binds the port; callers wait in the kernel's queue until [`Acceptor::incoming`].
+    /// Binds the port. Callers wait in the kernel's queue until [`Acceptor::incoming`] is called.
     pub async fn bind(options: AcceptorOptions, tls: ServerTls) -> Result<Self, BindError> {
         Self::bind_on(&Network::System, options, tls).await
     }
 
-    /// As [`Self::bind`], on another network than the operating system's.
+    /// As [`Self::bind`], but on `network`, which may be simulated.
     pub async fn bind_on(network: &Network, options: AcceptorOptions, tls: ServerTls) -> Result<Self, BindError> {
         let failed = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(failed)?;
@@ -180,24 +178,23 @@ impl Acceptor {
         Ok(Self { listener, local_addr, options, tls, meter, inlet, from_inlet, tunnels: None })
     }
 
-    /// The way in for connections that do not come through the port.
+    /// Returns the inlet for connections that do not come through the port.
     pub fn inlet(&self) -> Inlet {
         self.inlet.clone()
     }
 
-    /// The callers that ask for a tunnel. Without a call of this, the acceptor closes their connections.
+    /// Returns the queue of callers that ask for a tunnel. Unless this is called, the acceptor closes their connections.
     pub fn tunnel_calls(&mut self) -> mpsc::Receiver<TunnelCall> {
         let (sender, calls) = mpsc::channel(READY_MAX);
         self.tunnels = Some(sender);
         calls
     }
 
-    /// Where it really listens.
+    /// Returns the bound address, with the actual port if port 0 was requested.
     pub fn local_addr(&self) -> SocketAddr {
         self.local_addr
     }
 
-    /// For the metrics.
     pub fn meter(&self) -> AcceptorMeter {
         self.meter.clone()
     }
@@ -228,26 +225,25 @@ impl futures_util::Stream for Incoming {
     }
 }
 
-/// Who is at the other end, from its certificate; in the extensions of each request of the connection.
+/// The caller's identity, read from its certificate. It is in the extensions of each request on the connection.
 #[derive(Clone)]
 pub struct PeerIdentity {
-    /// Whom the certificate speaks for.
     pub identity: Identity,
-    /// [`Identity::actor_id`], which every request needs.
+    /// The cached [`Identity::actor_id`], which every request needs.
     pub actor_id: [u8; 16],
-    /// Last second of the certificate, Unix time.
+    /// The last second in which the certificate is valid, in Unix time.
     pub not_after: i64,
     pub fingerprint: Fingerprint,
-    /// Everything that its certificate says.
+    /// The caller's parsed certificate.
     pub leaf: Arc<Leaf>,
-    /// Where it calls from. Says nothing about who it is.
+    /// The caller's address, which is no evidence of its identity.
     pub remote_addr: SocketAddr,
     pub(super) proof: Arc<PresentedChain>,
     pub(super) open: Weak<()>,
 }
 
 impl PeerIdentity {
-    /// Tells, at any later moment, whether the connection is still open.
+    /// Returns a function that reports whether the connection is still open.
     pub fn is_open(&self) -> impl Fn() -> bool + Send + Sync + use<> {
         let open = Weak::clone(&self.open);
         move || open.strong_count() > 0
@@ -269,7 +265,7 @@ pub(super) struct PresentedChain {
     pub(super) generation: AtomicU64,
 }
 
-/// A connection through its handshake. It ends when its caller's certificate is revoked.
+/// A connection that has finished its handshake. It closes when the caller's certificate is revoked.
 pub struct TlsConnection {
     stream: Gathered<Guarded<TlsStream<Stream>>>,
     peer: PeerIdentity,
@@ -324,7 +320,7 @@ impl AsyncWrite for TlsConnection {
     }
 }
 
-/// What the handshakes of one acceptor share.
+/// The state that all handshakes of one acceptor share.
 struct HandshakeContext {
     tls: ServerTls,
     timeout: Duration,
@@ -422,7 +418,7 @@ impl HandshakeContext {
         let stream = Gathered::new(guarded);
         let open = Arc::new(());
         peer.open = Arc::downgrade(&open);
-        // Fails only when the server is gone, and then the connection may go too.
+        // Sending fails only when the server is gone, so the connection can be dropped too.
         let _ = self.ready.send(TlsConnection { stream, peer, _open: open, _place: place, _share: of_identity }).await;
     }
 

@@ -7,36 +7,36 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::time::Instant;
 
-/// Certificates whose use waits to be reported. One that finds no room is noted at a later call.
+/// Limit on certificates whose use waits to be reported. A certificate that does not fit is recorded at a later request.
 const USED_MAX: usize = 4_096;
 
-/// Shared by the three ports of a node.
+/// The leases, invitations and pinned keys that the three ports of a node share.
 #[derive(Clone, Default, Debug)]
 pub struct Admissions(Arc<Mutex<Known>>);
 
 #[derive(Default, Debug)]
 struct Known {
-    /// Serial numbers with a running lease. `None` while the rows are verified after a start: the node then only votes, and the
-    /// node to which it passes requests checks their certificates.
+    /// Serial numbers of certificates with a current lease. `None` while the rows are verified after a start: this node then only
+    /// votes, and the node to which it forwards requests checks their certificates.
     valid: Option<BTreeSet<String>>,
     /// The leader, and the relay through which this node reaches it. Empty without a leader.
     way_to_leader: Vec<u64>,
     used: BTreeMap<String, Arc<Leaf>>,
     invited: Vec<(Fingerprint, Instant)>,
-    /// The keys of the locked computers that this node keeps.
+    /// The keys of the locked servers for which this node is an unlock server.
     locked: BTreeSet<[u8; 32]>,
     floor: TimeFloor,
-    /// Set while the door admits programs.
+    /// Set while the gateway admits clients.
     door: Option<DoorKey>,
 }
 
 impl Admissions {
-    /// The earliest time by which callers' certificates are judged.
+    /// Returns the time floor. Callers' certificates are never checked against an earlier time.
     pub(super) fn floor(&self) -> TimeFloor {
         self.known().floor.clone()
     }
 
-    /// Whether a request with this certificate may pass. Notes the use.
+    /// Returns whether a request with this certificate may pass, and records the use of a client's certificate.
     pub(super) fn admit(&self, leaf: &Arc<Leaf>) -> bool {
         let mut known = self.known();
         let lacks_lease = leaf.marks.leased && known.valid.as_ref().is_some_and(|valid| !valid.contains(&leaf.serial));
@@ -66,14 +66,14 @@ impl Admissions {
         self.known().way_to_leader = nodes;
     }
 
-    /// The certificates of people and programs that called, without those that `is_wanted` drops for good.
+    /// Returns the certificates with which people and programs have called, and forgets those that `is_wanted` rejects.
     pub fn used(&self, mut is_wanted: impl FnMut(&Leaf) -> bool) -> Vec<Arc<Leaf>> {
         let mut known = self.known();
         known.used.retain(|_, leaf| is_wanted(leaf));
         known.used.values().cloned().collect()
     }
 
-    /// Lets the holder of this key through the handshake, as a node without a number.
+    /// Lets the holder of this key through the handshake, as a joining node that has no id yet.
     pub fn invite(&self, key: Fingerprint, until: Instant) {
         let (mut known, now) = (self.known(), Instant::now());
         known.invited.retain(|(other, until)| *other != key && *until > now);
@@ -85,7 +85,7 @@ impl Admissions {
             && self.known().invited.iter().any(|(key, until)| *key == leaf.key && *until > Instant::now())
     }
 
-    /// Lets the holder of this key through the handshake, to ask for the opening of its box or about its removal.
+    /// Lets the holder of this key through the handshake, to ask to unlock its key store or to ask about its removal.
     pub fn pin_locked(&self, key: [u8; 32]) {
         self.known().locked.insert(key);
     }

@@ -19,30 +19,30 @@ use std::task::{Context, Poll, ready};
 use tonic::body::Body;
 use tonic::{Code, Status};
 
-/// The task, headers and first buffer of a request. Messages up to this size cost no more.
+/// The base charge for a request's task, headers and first buffer. Messages up to this size cost nothing extra.
 const BASE_BYTES: usize = 32 << 10;
-/// Large messages leave one part in this many of each limit to small ones.
+/// Each limit divided by this number is reserved for small messages.
 const KEPT_FOR_SMALL: usize = 8;
-/// Lasting streams of one caller. It needs four, and a line that breaks again and again leaves some more behind for a while.
+/// Limit on one caller's long-lived streams. A peer needs four, and a flapping link leaves stale ones behind for a while.
 const STREAMS_MAX: usize = 20;
-/// One byte for compression, and the length.
+/// Size of a gRPC message's prefix: one byte for the compression flag and four for the length.
 const PREFIX_BYTES: usize = 5;
 
 type Caller = [u8; 16];
 
-/// How much unfinished requests may hold.
+/// Limits on the memory that unfinished requests may hold.
 #[derive(Clone, Copy, Debug)]
 pub struct BudgetLimits {
     pub identity_bytes: usize,
     pub total_bytes: usize,
 }
 
-/// The bytes that are charged now. Cheap to clone.
+/// Tracks the bytes that are currently charged to each caller. Cheap to clone.
 #[derive(Clone)]
 pub struct Budget {
     limits: BudgetLimits,
     used: Arc<Mutex<Used>>,
-    /// Each lasting stream holds a clone of its caller's token.
+    /// Each long-lived stream holds a clone of its caller's token, so the reference count counts the streams.
     streams: Arc<Mutex<BTreeMap<Caller, Arc<()>>>>,
 }
 
@@ -57,7 +57,7 @@ impl Budget {
         Self { limits, used: Arc::default(), streams: Arc::default() }
     }
 
-    /// The same body, charged to `caller` until it is dropped.
+    /// Wraps `body`, so that its memory is charged to `caller` until it is dropped.
     ///
     /// # Errors
     /// There is no room for one more request.
@@ -66,11 +66,11 @@ impl Budget {
         self.metered(caller, body, None)
     }
 
-    /// The same for a stream that stays open for months. It is charged only while a message arrives, although its decoder keeps
-    /// the buffer, so the number of such streams is limited instead.
+    /// As `meter`, for a stream that stays open for months. The stream is charged only while a message arrives, although its
+    /// decoder keeps the buffer, so the number of such streams is limited instead.
     ///
     /// # Errors
-    /// There is no room for one more.
+    /// The caller has too many streams, or the budget is exhausted.
     #[allow(clippy::result_large_err)]
     pub fn meter_lasting(&self, caller: Caller, body: Body) -> Result<Body, Status> {
         let mut streams = self.streams.lock().unwrap_or_else(PoisonError::into_inner);
@@ -99,7 +99,7 @@ struct Charge {
 }
 
 impl Charge {
-    /// Whether there is room. A smaller charge always has room.
+    /// Changes the charge to `bytes`, and returns `false` if the budget has no room. Lowering a charge always succeeds.
     fn set(&mut self, bytes: usize) -> bool {
         let BudgetLimits { identity_bytes, total_bytes } = self.budget.limits;
         let mut used = self.budget.used.lock().unwrap_or_else(PoisonError::into_inner);
@@ -174,7 +174,8 @@ impl HttpBody for Metered {
             && let Some(data) = frame.data_ref()
         {
             let (begun, longest) = (framing.begun, framing.take(data));
-            // The decoder refuses a longer message before it reserves anything, and its refusal is the final one.
+            // The decoder refuses an oversized message before it reserves memory, and that refusal is final, so nothing is
+            // charged.
             if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.set(longest) {
                 return Poll::Ready(Some(Err(exhausted(begun))));
             }
@@ -187,7 +188,7 @@ impl HttpBody for Metered {
     }
 }
 
-/// A service may have acted on the `earlier` messages of the request.
+/// Builds the refusal. A service may already have acted on the request's `earlier` messages.
 fn exhausted(earlier: usize) -> Status {
     let text = "too many unfinished requests are open at this node".to_owned();
     error_status(Code::ResourceExhausted, text, code::BUSY, "wait a moment, and send fewer at once", earlier == 0)
@@ -201,7 +202,7 @@ mod tests {
     const MIB: usize = 1 << 20;
 
     #[test]
-    fn lengths_are_found_however_the_frames_are_cut() {
+    fn message_lengths_are_found_however_the_frames_are_split() {
         let lengths = [0_u32, 3, 700, 0, 12];
         let message = |length: u32| [&[0][..], &length.to_be_bytes(), &vec![0xff; length as usize]].concat();
         let bytes = lengths.map(message).concat();
@@ -213,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn any_bytes_are_followed_without_a_panic() {
+    fn framing_never_panics_on_arbitrary_bytes() {
         let (mut framing, mut seed) = (Framing::default(), 1_u32);
         for _ in 0..20_000 {
             seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn one_caller_gets_its_share_and_small_requests_of_all_go_on() {
+    fn large_requests_are_limited_per_caller_and_leave_room_for_small_ones() {
         let limits = BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB };
         let budget = Budget::new(limits);
         let take = |caller: u8, bytes| {

@@ -24,49 +24,49 @@ use std::sync::Arc;
 /// Why an installation failed. The credentials in use stay in use.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
-    /// No request is open here: it was answered, or the node started again and forgot the key.
+    /// No certificate request is pending: it was already answered, or the node restarted and lost the key.
     #[error("{}", Phrase("code-NOT_REQUESTED.detail"))]
     NotRequested,
-    /// The request could not be made.
+    /// The key or the certificate request could not be generated.
     #[error("{}", Phrase("code-CERTIFICATE_NOT_SAVED.key"))]
     Key(#[source] plantao_client_core::pki::Error),
-    /// The certificate is not good, or not this node's.
+    /// The certificate is invalid, or is not this node's.
     #[error("{}", Phrase("code-CERTIFICATE_REFUSED.certificate"))]
     Certificate(#[source] ReloadError),
-    /// It ends no later than the one in use.
+    /// The new certificate expires no later than the current one.
     #[error("{}", Phrase("code-CERTIFICATE_REFUSED.not-longer"))]
     NotLonger,
-    /// The list in force names it.
+    /// The current revocation list names the new certificate.
     #[error("{}", Phrase("code-CERTIFICATE_REFUSED.revoked"))]
     Revoked,
-    /// With these roots this node's own certificate would be worth nothing.
+    /// This node's own certificate would not verify under the new roots.
     #[error("{}", Phrase("code-ROOTS_REFUSED.detail"))]
     Roots(#[source] CredentialsError),
     /// A node is connected whose certificate these roots do not verify.
     #[error(
         "{}", text!("code-ROOTS_WOULD_CUT_OFF.detail", node))]
     CutsOff {
-        /// The first such node.
+        /// The first connected node whose certificate fails.
         node: u64,
     },
-    /// The list is not good, or not newer.
+    /// The revocation list is invalid, or is not newer than the current one.
     #[error("{}", Phrase("code-REVOCATION_LIST_REFUSED.detail"))]
     Revocations(#[source] RevocationError),
-    /// A file cannot be written where the configuration says.
+    /// A file cannot be written at its configured path.
     #[error("{}", text!("system-cannot-write", path))]
     Write {
         path: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// The files in use cannot be read, so what comes cannot be checked beside them.
+    /// The current files cannot be read, so the new ones cannot be checked against them.
     #[error("{}", text!("system-cannot-read", path))]
     Read {
         path: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// Written, and the reload after it did not take it.
+    /// The files were written, but the reload that followed rejected them.
     #[error("{}", Phrase("code-CERTIFICATE_NOT_SAVED.reload"))]
     Reload(#[source] Arc<ReloadError>),
 }
@@ -92,7 +92,7 @@ impl InstallError {
 }
 
 impl TlsReloader {
-    /// Makes a key, and a request that names this node as its certificate does.
+    /// Generates a key, and a certificate request with this node's current identity.
     ///
     /// # Errors
     /// The system gives no randomness.
@@ -100,10 +100,11 @@ impl TlsReloader {
         KeyRequest::new(Some(&self.identity())).map_err(InstallError::Key)
     }
 
-    /// Takes the certificate for `request`'s key. Blocks for a few small synced writes.
+    /// Installs the certificate that was issued for `request`'s key. Blocks for a few small synced writes.
     ///
     /// # Errors
-    /// It is not for that key, not this node's, not under the roots in use, or no longer than the one in use.
+    /// The certificate has another key or identity, is revoked, fails under the current roots, or does not outlast the current
+    /// one.
     pub fn install_certificate(&self, request: &KeyRequest, certificate: &[u8]) -> Result<Leaf, InstallError> {
         self.change(Part::Credentials, || {
             let now = self.now();
@@ -128,10 +129,10 @@ impl TlsReloader {
         })
     }
 
-    /// Trusts another bundle of roots.
+    /// Replaces the trusted root certificates.
     ///
     /// # Errors
-    /// This node's certificate, or that of a node which is connected now, is not good under them.
+    /// This node's certificate, or that of a connected node, does not verify under the new roots.
     pub fn install_roots(&self, roots: &[u8]) -> Result<(), InstallError> {
         self.change(Part::Credentials, || {
             let now = self.now();
@@ -149,10 +150,10 @@ impl TlsReloader {
         })
     }
 
-    /// Puts newer revocation lists in force: for new connections, and for those that are open.
+    /// Installs newer revocation lists, which apply to both new and open connections.
     ///
     /// # Errors
-    /// They are not of the roots in use, not of now, or not newer.
+    /// The lists are not signed by the current roots, are not valid yet, or are not newer.
     pub fn install_revocations(&self, lists: &[u8]) -> Result<Arc<RevocationList>, InstallError> {
         self.change(Part::List, || {
             let credentials = self.client.credentials();
@@ -171,9 +172,9 @@ impl TlsReloader {
 /// Writes a key and its certificate, so that a node which starts after a crash finds the old pair or the new one.
 ///
 /// # Errors
-/// A file cannot be written, or the box of a locked computer.
+/// A file, or the key store of a locked server, cannot be written.
 pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[u8]) -> Result<(), InstallError> {
-    // An earlier try may have failed between its two renames.
+    // An earlier attempt may have failed between its two renames.
     finish(paths).map_err(|source| InstallError::Write { path: paths.key.clone(), source })?;
     let (key_next, certificate_next) = (next(&paths.key), next(&paths.certificate));
     write(&key_next, key, 0o600)?;
@@ -182,20 +183,20 @@ pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[
     rename(&certificate_next, &paths.certificate)
 }
 
-/// Ends or drops what a crash cut in two.
+/// Completes or rolls back a replacement of key and certificate that a crash interrupted.
 pub(super) fn finish(paths: &CredentialsPaths) -> io::Result<()> {
     let (key_next, certificate_next) = (next(&paths.key), next(&paths.certificate));
     let (key, certificate) = (key_next.try_exists()?, certificate_next.try_exists()?);
     match (key, certificate) {
         (false, false) => Ok(()),
         (false, true) => {
-            // A box must have the new key before its certificate counts.
+            // A key store must hold the new key before the new certificate takes effect.
             sync_directory(&key_next)?;
             fs::rename(&certificate_next, &paths.certificate)?;
             sync_directory(&paths.certificate)
         }
         (true, certificate) => {
-            // First the certificate's: a crash between the two must not look like the case above.
+            // Remove the certificate first, so that a crash between the two removals does not look like the case above.
             if certificate {
                 fs::remove_file(&certificate_next)?;
                 sync_directory(&certificate_next)?;
@@ -223,7 +224,7 @@ fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), InstallError> {
             Ok(()) | Err(_) => {}
         }
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
-        // Root writes for the node while it locks a computer.
+        // Root writes these files while it locks a server, so the new file must get the owner of the file that it replaces.
         if let Ok(replaced) = path.with_extension("").metadata()
             && file.metadata()?.uid() == 0
         {

@@ -7,29 +7,29 @@ use std::time::Duration;
 use tonic::transport::Server;
 use tower::layer::util::{Identity, Stack};
 
-/// Limits of one listener's server. Streams are the unit of back-pressure: a client that wants more at a time waits at
-/// its own end, so there is no second limit that would refuse what the first let in.
+/// Limits of one listener's server. Streams are the unit of back-pressure: a client that wants more waits at its own end, so no
+/// second limit refuses a request that the stream limit has admitted.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ServerLimits {
-    /// Requests at a time on one connection.
+    /// Limit on concurrent requests on one connection.
     pub streams_max: u32,
-    /// Until the head of the answer, for calls whose own deadline is later. None for peers: a snapshot streams for as
-    /// long as it takes, under the deadline of its caller.
+    /// Timeout until the response headers, for calls whose own deadline is later. `None` for peers, because a snapshot streams
+    /// for as long as its caller's deadline allows.
     pub request_timeout: Option<Duration>,
-    /// Silence after which a ping is sent.
+    /// Idle time after which a ping is sent.
     pub keep_alive_interval: Duration,
     /// How long the ping may take before the connection is closed.
     pub keep_alive_timeout: Duration,
-    /// Age at which a connection is drained, and how long that may take. None for peers: a reconnection of all of them
-    /// at once would look like a failure; their certificates are checked again at each reload instead.
+    /// The age at which a connection is drained, and the time allowed for draining. `None` for peers, because all of them
+    /// reconnecting at once would look like a failure. Their certificates are checked again at each reload instead.
     pub connection_age: Option<(Duration, Duration)>,
     /// HTTP/2 window of one stream, bytes.
     pub stream_window_bytes: u32,
     /// HTTP/2 window of a connection, bytes.
     pub connection_window_bytes: u32,
-    /// Streams reset by the caller before we looked at them, after which the connection is closed (rapid reset).
+    /// The connection is closed once the caller has reset this many streams before they were accepted (rapid reset).
     pub pending_reset_streams_max: usize,
-    /// Streams that we reset because of the caller's faults, after which the connection is closed.
+    /// The connection is closed once the server has reset this many streams because of the caller's errors.
     pub error_reset_streams_max: usize,
 }
 
@@ -44,7 +44,7 @@ impl ServerLimits {
                 keep_alive_interval: Duration::from_secs(20),
                 keep_alive_timeout: Duration::from_secs(10),
                 connection_age: age,
-                // Chunks of images: less than one in the window would be a round trip for each part of it.
+                // The window holds a whole image chunk. A smaller window would cost a round trip for each part of a chunk.
                 stream_window_bytes: 1 << 20,
                 connection_window_bytes: 4 << 20,
                 pending_reset_streams_max: 20,
@@ -77,7 +77,7 @@ impl ServerLimits {
     }
 }
 
-/// A server for the plane that `layer` guards: limits set, nothing served yet. Add services with
+/// Builds a server with `limits` for the plane that `layer` guards. It serves nothing yet. Add services with
 /// [`plantao_client_core::transport::MESSAGE_BYTES_MAX`] as their decoding limit (tonic's default, 4 MiB, is the same) and
 /// serve it with [`super::Incoming`].
 pub fn server(limits: &ServerLimits, layer: PlaneLayer) -> Server<Stack<PlaneLayer, Identity>> {

@@ -48,7 +48,7 @@ pub use tunnels::{Inlets, Map, Port as TunnelPort, Tunnels, Way, splice};
 use plantao_domain::ClusterTime;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// The certificate code counts in the operating system's type.
+/// Converts cluster time to `SystemTime`, which the certificate code uses.
 pub fn system_time(at: ClusterTime) -> SystemTime {
     let millis = at.millis();
     let distance = Duration::from_millis(millis.unsigned_abs());

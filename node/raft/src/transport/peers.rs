@@ -17,40 +17,37 @@ use std::time::Duration;
 use tokio::task::AbortHandle;
 use tonic::transport::Channel;
 
-/// The pings of every lane have time for this round trip, also with a lost packet.
+/// Every lane's ping timeout allows for a round trip of this length, even if a packet is lost.
 const PING_ROUND_TRIP_MAX: Duration = Duration::from_millis(300);
 /// Window and send buffer of a thin lane; the system doubles the latter for its own bookkeeping.
 const THIN_BYTES: u32 = 64 << 10;
 
-/// What a connection is for.
+/// The kind of traffic that a connection carries.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Lane {
-    /// Heartbeats and votes: nothing large, ever.
+    /// Heartbeats and votes. This lane never carries a large message.
     Heartbeat,
-    /// Log entries.
     Entries,
-    /// Snapshots.
     Snapshot,
     /// Envelopes on their way to the leader, and ReadIndex.
     Forward,
-    /// Everything large that can wait.
+    /// Large transfers that can wait.
     Bulk,
-    /// The same over a link that is capped: so little of it is under way that nothing waits long behind it.
+    /// Bulk transfers over a link with a bandwidth cap. Little data is in flight, so other traffic never waits long behind it.
     Thin,
 }
 
 impl Lane {
-    /// Every lane.
     pub const ALL: [Self; 6] = [Self::Heartbeat, Self::Entries, Self::Snapshot, Self::Forward, Self::Bulk, Self::Thin];
 
-    /// A link that dies silently is dropped and tried anew within the two keep-alive times; TCP alone would go on
-    /// retransmitting, ever more rarely, after it has healed.
+    /// Returns the lane's options. A connection that dies silently is dropped and retried within the keep-alive interval plus its
+    /// timeout. TCP alone would keep backing off its retransmissions after the link has recovered.
     fn options(self) -> ChannelOptions {
         let (seconds, stream_window_bytes, connection_window_bytes) = match self {
             Self::Heartbeat => (1, 64 << 10, 256 << 10),
             Self::Entries | Self::Forward => (2, 1 << 20, 8 << 20),
             Self::Snapshot | Self::Bulk => (5, 2 << 20, 8 << 20),
-            // A ping waits behind what is under way.
+            // A ping waits behind the data in flight, so it needs a long timeout.
             Self::Thin => (20, THIN_BYTES, THIN_BYTES),
         };
         let time = Duration::from_secs(seconds);
@@ -66,7 +63,8 @@ impl Lane {
         }
     }
 
-    /// A late ping ends the connection, and on a long line a new one takes longer than the voters wait for their leader.
+    /// Extends the ping timeout on a high-latency link. A late ping closes the connection, and reconnecting there outlasts the
+    /// election timeout.
     fn options_on(self, is_long_line: bool) -> ChannelOptions {
         let mut options = self.options();
         if is_long_line {
@@ -79,12 +77,13 @@ impl Lane {
 struct Cached {
     address: String,
     generation: u64,
-    /// Whether its pings have time for a long line. A channel keeps that time, because changing it costs a new connection.
+    /// Whether the ping timeout allows for a high-latency link. The longer timeout stays, because changing it costs a new
+    /// connection.
     is_patient: bool,
     channel: Channel,
-    /// The way of its latest connection.
+    /// The route of the channel's latest connection.
     way: Arc<Mutex<Way>>,
-    /// What its callers keep open on it.
+    /// Values that callers store with the channel, such as open streaming calls.
     kept: Vec<Arc<dyn Any + Send + Sync>>,
 }
 
@@ -102,12 +101,12 @@ impl Drop for AbortOnDrop {
     }
 }
 
-/// What is open, and to where calls go.
+/// The open channels, and the address at which each node was found.
 #[derive(Default)]
 struct Open {
     channels: BTreeMap<(u64, Lane), Cached>,
-    /// Where nodes were found. Comes before what callers name: openraft keeps the address that a node had when its stream
-    /// began.
+    /// The address at which each node was found. It overrides the caller's address, because openraft keeps the address that a
+    /// node had when its replication stream began.
     found: BTreeMap<u64, String>,
 }
 
@@ -126,36 +125,36 @@ impl fmt::Debug for PeerChannels {
 }
 
 impl PeerChannels {
-    /// With no channel yet, and only the direct way to each node.
+    /// Creates an empty set of channels that connect only directly.
     pub fn new(tls: ClientTls) -> Self {
         Self::over(Tunnels::new(tls, 0))
     }
 
-    /// With no channel yet, and all the ways that `tunnels` knows.
+    /// Creates an empty set of channels that use every route that `tunnels` knows.
     pub fn over(tunnels: Tunnels) -> Self {
         Self { tunnels, routes: Arc::default(), open: Arc::default() }
     }
 
-    /// The ways of its connections.
     pub fn tunnels(&self) -> &Tunnels {
         &self.tunnels
     }
 
-    /// Reaches these nodes at these addresses, whatever a caller names: where this node sees a peer at another address than
-    /// the others do (a tunnel, a forwarded port).
+    /// Pins the addresses of these nodes, overriding the address that a caller passes. Use it where this node reaches a peer at
+    /// another address than the other nodes do, such as through a tunnel or a forwarded port.
     #[must_use]
     pub fn with_routes(mut self, routes: BTreeMap<u64, String>) -> Self {
         self.routes = Arc::new(routes);
         self
     }
 
-    /// The same identity and routes with direct connections of its own: to try an address while calls go on elsewhere.
+    /// Returns separate, direct-only channels with the same identity and routes, to probe an address without disturbing other
+    /// calls.
     #[must_use]
     pub fn apart(&self) -> Self {
         Self { routes: Arc::clone(&self.routes), ..Self::new(self.tunnels.tls().clone()) }
     }
 
-    /// From now on calls to `node` go to `address`, whatever a caller names.
+    /// Sends all later calls for `node` to `address`, overriding the address that a caller passes.
     pub fn send_to(&self, node: u64, address: &str) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if open.found.get(&node).is_none_or(|found| found != address) {
@@ -163,16 +162,15 @@ impl PeerChannels {
         }
     }
 
-    /// The channel to `node` at `address` (`host:port`). Cheap: ask for it at each call and keep none, because another
-    /// address or a reload of the credentials makes a new one here, and a kept one would go on presenting the old
-    /// certificate until the other side refuses it. Calls that run on a replaced channel end undisturbed. Needs a Tokio
-    /// runtime.
+    /// Returns the channel to `node` at `address` (`host:port`). This is cheap, so call it for each request and do not store the
+    /// result: a new address or reloaded credentials replace the channel, and a stored one would present the old certificate
+    /// until the peer refuses it. Calls in flight on a replaced channel finish normally. Needs a Tokio runtime.
     pub fn channel(&self, node: u64, address: &str, lane: Lane) -> Result<Channel, ChannelError> {
         self.cached(node, address, lane, |cached| cached.channel.clone())
     }
 
-    /// The same, and what is kept open on that channel: it has to go when the channel does, or the connection would stay, and the
-    /// old certificate with it. One value for each type.
+    /// As `channel`, and also returns the channel's value of type `K`, such as a pool of open calls. The value is dropped with
+    /// the channel; otherwise it would keep the connection, and its old certificate, alive.
     pub fn channel_keeping<K: Default + Send + Sync + 'static>(
         &self,
         node: u64,
@@ -189,8 +187,9 @@ impl PeerChannels {
         })
     }
 
-    /// Whether the computer of `node` refuses a new connection, as it does when the process has ended; see
-    /// [`ClientTls::is_refused_at`]. Never for a node that cannot be called, because a router would be the one that refuses.
+    /// Whether the server of `node` refuses a new connection, as it does when the process has ended; see
+    /// [`ClientTls::is_refused_at`]. Always `false` for a node that is not reached directly, because the refusal would come from
+    /// a router.
     pub async fn refuses(&self, node: u64, address: &str, time_max: Duration) -> bool {
         if self.tunnels.way(node) != Way::Direct {
             return false;
@@ -200,7 +199,7 @@ impl PeerChannels {
         self.tunnels.tls().is_refused_at(address, time_max).await
     }
 
-    /// The way of the latest connection on this lane to `node`.
+    /// Returns the route of the latest connection to `node` on this lane.
     pub fn way(&self, node: u64, lane: Lane) -> Way {
         let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.channels.get(&(node, lane)).map_or_else(|| self.tunnels.way(node), Cached::way)
@@ -219,7 +218,7 @@ impl PeerChannels {
         connect(self.tunnels.tls(), &target, Lane::Heartbeat.options().connect_timeout).await.is_ok()
     }
 
-    /// Closes the channels to `node` that take a worse way than `way`, once the calls on them have ended.
+    /// Closes the channels to `node` whose route is worse than `way`, once the calls on them have ended.
     pub fn switch_to(&self, node: u64, way: Way) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.channels.retain(|(id, _), cached| *id != node || cached.way() <= way);
@@ -245,7 +244,7 @@ impl PeerChannels {
         {
             return Ok(give(found));
         }
-        // Those of other lanes too: one that is seldom used would go on showing the old certificate for as long.
+        // Drop outdated channels of all lanes, or a rarely used lane would keep presenting the old certificate.
         cached.retain(|_, cached| cached.generation == generation);
         let way = Arc::new(Mutex::new(self.tunnels.way(node)));
         let channel = self.open_channel(node, address, lane.options_on(is_patient), Arc::clone(&way))?;
@@ -255,7 +254,7 @@ impl PeerChannels {
         Ok(given)
     }
 
-    /// Each connection of the channel writes its way into `taken`.
+    /// Opens a channel. Each of its connections records its route in `taken`.
     fn open_channel(
         &self,
         node: u64,
@@ -267,7 +266,8 @@ impl PeerChannels {
         let dial = move || -> Later<'static, _> {
             let (tunnels, called, taken, options) =
                 (tunnels.clone(), called.clone(), Arc::clone(&taken), dialled.clone());
-            // In a task, because a channel advances a connection only while a call waits, and on a long line no call waits that long.
+            // Dial in a task. A channel only makes progress while a call waits, and on a high-latency link no call waits long
+            // enough.
             let dialling = work::spawn(async move {
                 let (connection, way) = tunnels.dial(node, &called, &options).await?;
                 *taken.lock().unwrap_or_else(PoisonError::into_inner) = way;

@@ -18,25 +18,25 @@ use tonic::Code;
 use tonic::{Request, Status};
 use tower::{Layer, Service};
 
-/// The one service of the peer plane for a node that has no number yet.
+/// The only service on the peer plane that a node without an id may call.
 const JOIN_SERVICE: &str = "/plantao.peer.v1.JoinService/";
-/// The methods for a locked or removed computer, which may be in a thief's hands. Each accepts only its own kind of key.
+/// The methods for a locked or removed server, which may be in a thief's hands. Each accepts only its own kind of key.
 const PINNED_METHODS: [&str; 2] = ["/plantao.peer.v1.KeeperService/Unlock", "/plantao.peer.v1.KeeperService/Farewell"];
 
-/// A listener, by whom it serves.
+/// One of a node's three listeners, named after the callers that it serves.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Plane {
     /// Programs and people of the units.
     Public,
-    /// Those who run and watch the cluster.
+    /// Operators, auditors, data protection officers and managers.
     Admin,
-    /// Nodes among themselves.
+    /// Other nodes.
     Peer,
 }
 
 impl Plane {
-    /// Whether the identity may speak here. A node without a number is admitted to [`Plane::Peer`], and the layer lets
-    /// it reach the join service only.
+    /// Whether the identity may use this plane. A node without an id is admitted to [`Plane::Peer`], but the layer lets it reach
+    /// only the join service.
     pub fn admits(self, identity: &Identity) -> bool {
         match self {
             Self::Public => identity.kind().is_some(),
@@ -47,7 +47,7 @@ impl Plane {
         }
     }
 
-    /// For logs and labels.
+    /// Returns the plane's name for logs and labels.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Public => "public",
@@ -71,7 +71,7 @@ impl fmt::Display for Plane {
     }
 }
 
-/// Who sent the request.
+/// Returns the identity of the request's sender.
 ///
 /// # Errors
 /// `Unauthenticated` when the request did not come through an [`super::Acceptor`], which no listener of ours allows.
@@ -81,7 +81,7 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
     request.extensions().get().ok_or_else(no_identity)
 }
 
-/// Not a final refusal: another node may have the row already.
+/// Builds the refusal for a certificate without a lease. It is not final, because another node may already have the lease's row.
 fn without_lease(peer: &PeerIdentity) -> Status {
     let help = text!("raft-operator-admits-again", serial = peer.leaf.serial).to_string();
     error_status(
@@ -97,8 +97,8 @@ fn no_identity() -> Status {
     worded_status(tonic::Code::Unauthenticated, Phrase("raft-connection-no-identity"))
 }
 
-/// Refuses, at each request, an identity of the wrong plane, a certificate that expired while connected, and one whose
-/// root was taken away since.
+/// Checks each request. It refuses an identity of the wrong plane, and a certificate that has expired or whose root was withdrawn
+/// since the handshake.
 #[derive(Clone)]
 pub struct PlaneLayer {
     plane: Plane,
@@ -113,17 +113,16 @@ impl fmt::Debug for PlaneLayer {
 }
 
 impl PlaneLayer {
-    /// For the listener of `plane`; `tls` is the one its acceptor uses.
+    /// Creates the layer for the listener of `plane`. `tls` must be the configuration that the listener's acceptor uses.
     pub fn new(plane: Plane, tls: ServerTls, clock: SharedClock) -> Self {
         Self { plane, tls, clock }
     }
 
-    /// The plane it guards.
     pub fn plane(&self) -> Plane {
         self.plane
     }
 
-    /// Whether the certificate of an open connection is still good.
+    /// Checks that the certificate of an open connection is still valid.
     #[allow(clippy::result_large_err)]
     pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
         let now = self.tls.admissions().floor().raise(system_time(self.clock.now()));

@@ -8,20 +8,20 @@ use rustls::pki_types::CertificateDer;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Weak};
 
-/// Of no roots: they are looked at again before the first request.
+/// A generation that matches no set of roots, so that the chain is verified before the first request.
 const NEVER_CHECKED: u64 = u64::MAX;
 
 impl PeerIdentity {
-    /// The certificates that the caller showed, in DER; its own is the first.
+    /// Returns the certificate chain that the caller presented, in DER, with its own certificate first.
     pub fn shown(&self) -> impl Iterator<Item = &[u8]> {
         self.proof.chain.iter().map(AsRef::as_ref)
     }
 
-    /// A caller that showed these to the node with this identity, over whose connection its request comes. Nothing is verified yet:
-    /// [`super::PlaneLayer`] does that at each request.
+    /// Builds the identity of a caller that presented `chain` to the relaying node, whose identity is `self`. Nothing is verified
+    /// yet: [`super::PlaneLayer`] does that at each request.
     ///
     /// # Errors
-    /// The first is no certificate of ours, or there is none.
+    /// The chain is empty, or its first certificate is not a Plantão certificate.
     pub fn bring(&self, chain: Vec<Vec<u8>>) -> Result<Self, LeafError> {
         let chain: Vec<_> = chain.into_iter().map(CertificateDer::from).collect();
         let none = CertificateDer::from(Vec::new());

@@ -24,39 +24,39 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 use tracing::{error, info};
 
-/// Where the revocation list is when nothing else is said: beside the roots.
+/// The default file name of the revocation list, which lies beside the roots.
 pub const REVOKED_FILE: &str = "revoked.pem";
 
-/// Why credentials were not taken, at the start or at a reload.
+/// Why credentials were rejected, at the start or at a reload.
 #[derive(Debug, thiserror::Error)]
 pub enum ReloadError {
-    /// The files are not good.
+    /// The certificate, key or roots are unreadable or invalid.
     #[error("{}", Phrase("raft-reload-credentials"))]
     Credentials(#[source] CredentialsError),
-    /// They are good, but not a server's.
+    /// The credentials are valid, but cannot be used for a TLS server.
     #[error("{}", Phrase("raft-reload-server"))]
     Server(#[source] ServerTlsError),
-    /// They are another node's: a running node cannot become another.
+    /// The credentials name another identity, and a running node cannot change its identity.
     #[error("{}", Phrase("raft-reload-identity-changed"))]
     IdentityChanged,
-    /// An installation that a crash cut in two cannot be ended.
+    /// An installation that a crash interrupted cannot be completed or rolled back.
     #[error("{}", Phrase("raft-reload-installation"))]
     Installation(#[source] io::Error),
-    /// The list cannot be read although it is there.
+    /// The file of the revocation list exists, but cannot be read.
     #[error("{}", Phrase("raft-reload-read-revocations"))]
     ReadRevocations(#[source] io::Error),
-    /// There was one, and somebody took the file away. What it said holds on.
+    /// The file of the revocation list has disappeared. The last list stays in force.
     #[error("{}", Phrase("raft-reload-revocations-gone"))]
     RevocationsGone,
-    /// It is not good, or not good any more.
+    /// The revocation list is invalid, or has become invalid.
     #[error("{}", Phrase("raft-reload-revocations"))]
     Revocations(#[source] RevocationError),
 }
 
-/// What a reload did.
+/// The result of a successful reload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Reloaded {
-    /// The files hold what is in use.
+    /// The files match the credentials and the revocation list in use.
     Unchanged,
     /// New credentials are in use from the next connection on.
     Swapped,
@@ -65,39 +65,38 @@ pub enum Reloaded {
 /// The state of the credentials, for `status`, metrics and alerts.
 #[derive(Clone, Debug)]
 pub struct ReloadStatus {
-    /// Swaps since the start.
+    /// The number of times that the credentials were swapped since the start.
     pub generation: u64,
     /// First second of the certificate in use, Unix time.
     pub not_before: i64,
     /// Last second of the certificate in use, Unix time.
     pub not_after: i64,
-    /// When it should be replaced, Unix seconds.
+    /// When the certificate should be renewed, in Unix seconds.
     pub renewal_due: i64,
-    /// Whether the revocation list names this node's own certificate: the others refuse it.
+    /// Whether the revocation list names this node's own certificate, in which case the other nodes refuse this node.
     pub revoked: bool,
-    /// Why the files on disk are not in use, while that is so. An expired certificate that nobody replaced is such a
-    /// case too.
+    /// Set while the credentials on disk are rejected, which includes an expired certificate that has not been replaced.
     pub failure: Option<Arc<ReloadError>>,
-    /// Why the revocation list on disk is not in use, or should not be any more, while that is so.
+    /// Set while the revocation list on disk is rejected or has disappeared.
     pub list_failure: Option<Arc<ReloadError>>,
     /// Reloads that failed since the start.
     pub failures: u64,
 }
 
 impl ReloadStatus {
-    /// Whether a third of the certificate's life or less is left at `now`, Unix seconds: the one moment from which
-    /// `status`, `doctor`, renewal and alerts say so.
+    /// Whether at most a third of the certificate's lifetime is left at `now` (Unix seconds). `status`, `doctor`, renewal and
+    /// alerts all use this threshold.
     pub fn is_due(&self, now: i64) -> bool {
         now >= self.renewal_due
     }
 
-    /// The share of its life that the certificate has left at `now`, Unix seconds: from 1 to 0.
+    /// Returns the fraction of the certificate's lifetime that is left at `now` (Unix seconds), from 1 down to 0.
     pub fn life_left(&self, now: i64) -> f64 {
         let seconds = |from: i64| self.not_after.saturating_sub(from).max(0) as f64;
         (seconds(now) / seconds(self.not_before).max(1.0)).min(1.0)
     }
 
-    /// Whether any file on disk is not in use, or should not be any more.
+    /// Whether the last reload failed for the credentials or for the revocation list.
     pub fn is_failing(&self) -> bool {
         self.failure.is_some() || self.list_failure.is_some()
     }
@@ -114,10 +113,10 @@ pub(super) enum Part {
     List,
 }
 
-/// What earlier reloads left for the next one.
+/// The failures of the previous reload.
 #[derive(Default)]
 struct ReloadHistory {
-    /// Text of the last failure, so that one is logged once.
+    /// The text of the last failure, so that each failure is logged only once.
     failure: Option<String>,
     list_failure: Option<String>,
 }
@@ -131,7 +130,7 @@ pub struct TlsReloader {
     pub(super) client: ClientTls,
     server: ServerTls,
     pub(super) revocations: Revocations,
-    /// One reload at a time.
+    /// The lock allows only one reload at a time.
     reloading: Mutex<ReloadHistory>,
     status: watch::Sender<ReloadStatus>,
 }
@@ -149,9 +148,9 @@ impl TlsReloader {
         Self::start_with(paths, revoked, versions, clock)
     }
 
-    /// Loads the files for the first time; a node does not start with bad ones. The file at `revoked` may be absent. A
-    /// list past its end, or of a root that is not trusted any more, is reported and stops nothing: a node that stands
-    /// still protects nobody. Blocks for four small reads.
+    /// Loads the files for the first time; a node does not start with invalid ones. The file at `revoked` may be absent. A list
+    /// past its next update stays in force, and a list of an untrusted root is only reported. Neither prevents the start, because
+    /// a stopped node protects nobody. Blocks for four small reads.
     pub fn start_with(
         paths: CredentialsPaths,
         revoked: PathBuf,
@@ -198,12 +197,13 @@ impl TlsReloader {
         Ok(Arc::new(Self { paths, revoked, versions, clock, client, server, revocations, reloading, status }))
     }
 
-    /// The earliest time by which certificates are judged.
+    /// Returns the time floor. Certificates are never checked against an earlier time.
     pub fn floor(&self) -> &TimeFloor {
         self.client.floor()
     }
 
-    /// A majority agrees that it is `now`. That cannot be true outside the life of this node's certificate, and is ignored then.
+    /// Sets the time floor to `now`, which a majority agrees on. A time outside this node's certificate's lifetime is wrong, and
+    /// is ignored.
     pub fn confirm_time(&self, now: SystemTime) {
         let credentials = self.client.credentials();
         if (credentials.leaf().not_before..=credentials.leaf().not_after).contains(&unix_seconds(now)) {
@@ -211,22 +211,22 @@ impl TlsReloader {
         }
     }
 
-    /// The time by which certificates are judged.
+    /// Returns the time against which certificates are checked: the clock, raised to the time floor.
     pub(super) fn now(&self) -> SystemTime {
         self.floor().raise(system_time(self.clock.now()))
     }
 
-    /// For channels to others.
+    /// Returns the TLS configuration for outgoing connections.
     pub fn client(&self) -> ClientTls {
         self.client.clone()
     }
 
-    /// For acceptors and plane layers.
+    /// Returns the TLS configuration for acceptors and plane layers.
     pub fn server(&self) -> ServerTls {
         self.server.clone()
     }
 
-    /// Whom the credentials in use speak for.
+    /// Returns the identity in the current certificate.
     pub fn identity(&self) -> Identity {
         self.client.credentials().leaf().identity.clone()
     }
@@ -236,13 +236,13 @@ impl TlsReloader {
         &self.revocations
     }
 
-    /// The state, and each change of it.
+    /// Subscribes to the state of the credentials.
     pub fn status(&self) -> watch::Receiver<ReloadStatus> {
         self.status.subscribe()
     }
 
-    /// Reads the files now and swaps when they are new and good. Blocks for four small reads; what is in use stays so
-    /// on any error, the list apart from the credentials.
+    /// Reads the files, and swaps them in if they are new and valid. Blocks for four small reads. The credentials and the
+    /// revocation list are reloaded independently, and each keeps its current value after an error.
     pub fn reload(&self) -> Result<Reloaded, Arc<ReloadError>> {
         let mut memory = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let (credentials, list) = self.reload_both(&mut memory);
@@ -252,7 +252,7 @@ impl TlsReloader {
         }
     }
 
-    /// Runs `change` while no reload runs, then reloads; gives what `change` gave when the part that it changed was taken.
+    /// Runs `change` while no reload runs, then reloads. Returns the result of `change` only if the reload accepted `part`.
     pub(super) fn change<T, E>(&self, part: Part, change: impl FnOnce() -> Result<T, E>) -> Result<T, E>
     where
         E: From<Arc<ReloadError>>,
@@ -332,7 +332,7 @@ impl TlsReloader {
         }
     }
 
-    /// What is in use is looked at too: it may have come to its end.
+    /// Validates the revocation list on disk, even if it is unchanged, and puts it in force if it is newer.
     fn take_list(&self) -> Result<Reloaded, ReloadError> {
         let current = self.revocations.current();
         let Some(bytes) = read_list(&self.revoked)? else {
@@ -351,15 +351,15 @@ impl TlsReloader {
         Ok(Reloaded::Swapped)
     }
 
-    /// Reloads every `interval` for ever; for the supervisor to run. Looking at contents and not at file times costs a
-    /// fraction of a millisecond and misses nothing.
+    /// Reloads every `interval` and never returns; the supervisor runs it. Comparing contents instead of modification times costs
+    /// a fraction of a millisecond and misses no change.
     pub async fn run(self: Arc<Self>, interval: Duration) {
         let mut ticks = tokio::time::interval(interval.max(Duration::from_millis(10)));
         ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
             let this = Arc::clone(&self);
-            // A failure is in the status and in the log already; a panic in it ends here and is tried again.
+            // A failure is already in the status and the log. A panic is ignored here, and the next tick retries.
             let _ = plantao_node_base::work::blocking(move || this.reload()).await;
         }
     }
@@ -373,7 +373,8 @@ impl TlsReloader {
         {
             return Ok(None);
         }
-        // A node that joined replaces its first certificate by the one with its number, and stays what it is.
+        // A node that has joined replaces its first certificate with one that has its id. This is the only allowed change of
+        // identity.
         let numbered = matches!(current.leaf().identity, Identity::NewNode { .. })
             && credentials.leaf().identity.node_id().is_some()
             && credentials.leaf().identity.cluster() == current.leaf().identity.cluster();
@@ -386,7 +387,7 @@ impl TlsReloader {
     }
 }
 
-/// The file of the list; `None` when there is none.
+/// Reads the file of the revocation list, or returns `None` if it does not exist.
 fn read_list(path: &Path) -> Result<Option<Vec<u8>>, ReloadError> {
     let file = match File::open(path) {
         Ok(file) => file,
@@ -403,7 +404,7 @@ fn is_revoked(credentials: &Credentials, revocations: &Revocations) -> bool {
     credentials.certified_key().cert.first().is_some_and(|leaf| revocations.refuses(leaf))
 }
 
-/// Whether this failure is another than the last one.
+/// Records `error` in `last`, and returns whether it differs from the previous failure.
 fn is_news(last: &mut Option<String>, error: &ReloadError) -> bool {
     let text = format!("{error:?}");
     let news = last.as_ref() != Some(&text);
@@ -411,7 +412,7 @@ fn is_news(last: &mut Option<String>, error: &ReloadError) -> bool {
     news
 }
 
-/// An error with its causes.
+/// Formats an error with all its causes.
 pub fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

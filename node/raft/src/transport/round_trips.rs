@@ -1,23 +1,23 @@
-//! The round trips to other nodes, by which time limits grow on long lines. The Hellos of `consensus` measure them.
+//! Round-trip times to other nodes, which extend timeouts on high-latency links. The Hellos of `consensus` measure them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Time limits grow no further than for this round trip.
+/// Round trips are capped at this value, so that timeouts cannot grow without bound.
 pub const ROUND_TRIP_MAX: Duration = Duration::from_secs(2);
-/// The usual time limits have room for this much.
+/// The default timeouts already allow for a round trip of this length.
 const SHORT: Duration = Duration::from_millis(100);
-/// A long line stays long during an outage, and connecting again needs the longer limits.
+/// Measurements are kept this long, because reconnecting after an outage of a high-latency link needs the longer timeouts.
 const KEPT_FOR: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy, Default, Debug)]
 struct Trips {
-    /// From this node to the peer: the shorter of the last two calls, because one may have had to connect first.
+    /// The round trip to the peer. It is the shorter of the last two calls, because one call may have had to connect first.
     own: Duration,
     latest: Duration,
-    /// The longest that the peer has measured to any node.
+    /// The longest round trip that the peer has measured to any node.
     told: Duration,
 }
 
@@ -26,12 +26,12 @@ struct Trips {
 pub struct RoundTrips(Arc<Mutex<BTreeMap<u64, (Trips, Instant)>>>);
 
 impl RoundTrips {
-    /// A call to `peer` took this long.
+    /// Records the duration of a call to `peer`.
     pub fn note(&self, peer: u64, took: Duration) {
         self.change(peer, |trips| (trips.own, trips.latest) = (took.min(trips.latest), took.min(ROUND_TRIP_MAX)));
     }
 
-    /// `peer` has told its [`Self::longest_own_ms`].
+    /// Records the [`Self::longest_own_ms`] that `peer` reported.
     pub fn note_told(&self, peer: u64, longest_ms: u32) {
         self.change(peer, |trips| trips.told = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
     }
@@ -42,18 +42,18 @@ impl RoundTrips {
         u32::try_from(longest.as_millis()).unwrap_or(u32::MAX)
     }
 
-    /// The round trip to `peer`; zero on a short line.
+    /// Returns the round trip to `peer`, or zero on a low-latency link.
     pub fn to(&self, peer: u64) -> Duration {
         long(self.table().get(&peer).map(|(trips, _)| trips.own))
     }
 
-    /// The earliest time at which `peer` may have sent what arrives `now`. Without it, two nodes would keep the report of a dead
-    /// one young by telling it to each other.
+    /// Returns the earliest time at which `peer` may have sent a message that arrives `now`. Without this correction, two nodes
+    /// would keep a dead node's report fresh by passing it back and forth.
     pub fn sent_at(&self, peer: u64, now: std::time::Instant) -> std::time::Instant {
         now.checked_sub(self.to(peer)).unwrap_or(now)
     }
 
-    /// The longest round trip between any two nodes; zero if all lines are short.
+    /// Returns the longest round trip between any two nodes, or zero if all links have low latency.
     pub fn longest(&self) -> Duration {
         long(self.table().values().map(|(trips, _)| trips.own.max(trips.told)).max())
     }
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn short_lines_change_no_limit_and_a_long_one_is_known_by_hearsay() {
+    fn short_round_trips_count_as_zero_and_long_ones_are_learned_from_peers() {
         let (trips, ms) = (RoundTrips::default(), Duration::from_millis);
         trips.note(2, ms(40));
         trips.note(2, ms(1_900));

@@ -23,11 +23,11 @@ settings! {
 }
 
 const RELOAD_MIN: Duration = Duration::from_millis(100);
-/// A certificate that was revoked must be out within a minute.
+/// A revocation must take effect within a minute.
 const RELOAD_MAX: Duration = Duration::from_secs(60);
 
 impl TlsSettings {
-    /// Where revocation lists are; the file may be absent.
+    /// Returns the path of the revocation lists. The file may be absent.
     pub fn revoked_file(&self) -> PathBuf {
         self.revoked.clone().unwrap_or_else(|| self.roots.with_file_name(REVOKED_FILE))
     }

@@ -1,4 +1,4 @@
-//! Real sockets, real certificates: what is let in, and above all what is not.
+//! Tests with real sockets and certificates which callers are admitted and, above all, which are refused.
 
 use super::*;
 use plantao_client_core::identity::{Identity, Kind};
@@ -34,7 +34,7 @@ mod revocation;
 const DEADLINE: Duration = Duration::from_secs(30);
 const HOUR: i64 = 3600;
 
-/// An authority and a place for what it issues.
+/// A CA, and a directory for the certificates that it issues.
 struct Network {
     directory: TempDir,
     authority: Authority,
@@ -48,7 +48,7 @@ impl Network {
         Self { directory, authority }
     }
 
-    /// Files of a checked certificate for `spiffe://clinica/<path>`.
+    /// Issues a valid certificate for `spiffe://clinica/<path>`, and returns its files.
     fn issue(&self, path: &str) -> CredentialsPaths {
         let identity: Identity = format!("spiffe://clinica/{path}").parse().unwrap();
         let names = if identity.is_node() { vec!["localhost".parse().unwrap()] } else { Vec::new() };
@@ -73,7 +73,7 @@ impl Network {
     }
 }
 
-/// A good program's leaf, to be spoilt.
+/// Returns a valid client certificate's fields, for a test to make invalid.
 fn leaf() -> UncheckedLeaf {
     let now = unix_seconds(SystemTime::now());
     UncheckedLeaf {
@@ -150,7 +150,7 @@ async fn check(channel: Channel) -> Result<(), Status> {
     tokio::time::timeout(DEADLINE, call).await.expect("an answer within the deadline")
 }
 
-/// A client without any of our checks. The server speaks first (its SETTINGS), so a read tells whether it let us in.
+/// Connects with a plain TLS client that has none of our checks. The server sends SETTINGS first, so a read shows admission.
 async fn knock(
     address: SocketAddr,
     network: &Network,
@@ -205,7 +205,7 @@ async fn a_good_certificate_reaches_the_service_under_its_identity() {
 
 /// A handler that is reached without an acceptor must not find an identity by accident.
 #[test]
-fn without_a_connection_of_ours_there_is_no_identity() {
+fn request_that_bypassed_the_acceptor_has_no_identity() {
     assert_eq!(peer_identity(&Request::new(())).unwrap_err().code(), Code::Unauthenticated);
 }
 
@@ -254,10 +254,10 @@ async fn bad_certificates_are_refused_in_the_handshake() {
     }
     served.wait_for(|counts| counts.refused == count).await;
     assert_eq!(served.meter.counts().accepted, 0);
-    // The same client with a good certificate gets in: it was the certificates.
+    // The same client is admitted with a valid certificate, so the certificates caused the refusals.
     let good = network.sign(&leaf());
     knock(served.address, &network, Some(&good), TlsVersions::Only13).await.unwrap();
-    // TLS 1.2 has to be asked for.
+    // TLS 1.2 is refused unless the server enables it.
     let error = knock(served.address, &network, Some(&good), TlsVersions::From12).await.unwrap_err();
     assert!(format!("{error:?}").contains("ProtocolVersion"), "{error:?}");
 }
@@ -271,14 +271,14 @@ async fn plaintext_on_the_tls_port_is_closed() {
         tcp.write_all(text.as_bytes()).await.unwrap();
         let mut answer = Vec::new();
         let _ = tokio::time::timeout(DEADLINE, tcp.read_to_end(&mut answer)).await.expect("closed within the deadline");
-        // At most a TLS alert (record type 21), never HTTP.
+        // The server sends at most a TLS alert (record type 21), and never HTTP.
         assert!(answer.is_empty() || answer[0] == 21, "{answer:?}");
     }
     served.wait_for(|counts| counts.refused == 2).await;
 }
 
 #[tokio::test]
-async fn a_silent_caller_is_dropped_and_holds_up_nobody() {
+async fn silent_caller_times_out_without_blocking_other_callers() {
     let network = Network::new();
     let options = AcceptorOptions { handshake_timeout: Duration::from_secs(10), ..options(Plane::Public) };
     let tls = network.reloader("node/1").server();
@@ -291,7 +291,7 @@ async fn a_silent_caller_is_dropped_and_holds_up_nobody() {
 }
 
 #[tokio::test]
-async fn one_address_or_one_identity_cannot_take_everything() {
+async fn connections_are_limited_per_address_and_per_identity() {
     let network = Network::new();
     let tls = network.reloader("node/1").server();
     let limited = AcceptorOptions { connections_per_identity_max: 1, ..options(Plane::Public) };
@@ -314,7 +314,7 @@ async fn one_address_or_one_identity_cannot_take_everything() {
 }
 
 #[tokio::test]
-async fn each_plane_serves_its_own_and_says_so_to_others() {
+async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
     let network = Network::new();
     let tls = network.reloader("node/1").server();
     for (plane, path, refusal) in [
@@ -350,7 +350,7 @@ async fn each_plane_serves_its_own_and_says_so_to_others() {
 }
 
 #[tokio::test]
-async fn the_dialer_takes_only_the_node_it_called() {
+async fn dialer_accepts_only_the_expected_node() {
     let network = Network::new();
     let served = serve(network.reloader("node/2").server(), Plane::Peer).await;
     let caller = network.client("node/1");
@@ -372,7 +372,7 @@ async fn the_dialer_takes_only_the_node_it_called() {
         let status = check(dial(&caller, served.address, ExpectedServer::AnyNode)).await.unwrap_err();
         assert!(format!("{status:?}").contains(why), "{uri}: {status:?}");
     }
-    // Under a foreign root the identity does not help.
+    // The right identity is still refused under a foreign root.
     let foreign = Network::new();
     let served = serve(foreign.reloader("node/2").server(), Plane::Peer).await;
     let status = check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap_err();
@@ -435,7 +435,7 @@ async fn roots_rotate_side_by_side_and_a_withdrawn_one_ends_open_connections() {
 }
 
 #[tokio::test]
-async fn a_bad_reload_keeps_what_works_and_is_reported_until_it_is_good() {
+async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
     let network = Network::new();
     let paths = network.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
@@ -482,7 +482,7 @@ async fn a_bad_reload_keeps_what_works_and_is_reported_until_it_is_good() {
 }
 
 #[tokio::test]
-async fn a_renewed_leaf_is_found_by_itself_and_new_channels_present_it() {
+async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_it() {
     let network = Network::new();
     let served = serve(network.reloader("node/2").server(), Plane::Peer).await;
     let paths = network.issue("node/1");

@@ -25,13 +25,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
 use std::time::{Duration, SystemTime};
 
-/// Why credentials that load cannot be used for a server.
+/// Why credentials that loaded successfully cannot be used for a TLS server.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerTlsError {
-    /// A person's or a program's certificate.
+    /// The certificate belongs to a person or a program.
     #[error("the certificate is not a node's")]
     NotANode,
-    /// A node's name, but not issued for answering.
+    /// The certificate names a node, but was not issued for server authentication.
     #[error("the certificate is not issued for servers")]
     NotForServers(#[source] Error),
     /// rustls refused the configuration.
@@ -42,7 +42,7 @@ pub enum ServerTlsError {
     Roots(#[source] rustls::server::VerifierBuilderError),
 }
 
-/// Why a caller with a good chain is refused in the handshake.
+/// Why a caller with a valid chain is refused in the handshake.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 enum CallerRefused {
     #[error("the caller's certificate carries no identity")]
@@ -51,7 +51,7 @@ enum CallerRefused {
     OtherCluster,
 }
 
-/// What is swapped at a reload.
+/// The TLS configuration and the verifier, which a reload swaps together.
 pub(super) struct Prepared {
     configuration: Arc<ServerConfig>,
     verifier: Arc<dyn ClientCertVerifier>,
@@ -65,7 +65,7 @@ struct Shared {
     current: RwLock<Prepared>,
     generation: AtomicU64,
     revocations: Revocations,
-    /// Of the connections that are open, and of some that were.
+    /// The certificate chains of open connections. Entries of closed connections are pruned lazily.
     open: Mutex<Vec<Weak<PresentedChain>>>,
     admissions: Admissions,
 }
@@ -77,8 +77,8 @@ impl fmt::Debug for ServerTls {
 }
 
 impl ServerTls {
-    /// Serves with `credentials`, a node's, nobody whom `revocations` name; `now` is for the check that the credentials are
-    /// meant for servers.
+    /// Creates the configuration from a node's `credentials`, and refuses callers that `revocations` names. `now` is used to
+    /// check that the credentials are valid for a server.
     pub fn new(
         credentials: &Credentials,
         versions: TlsVersions,
@@ -100,12 +100,11 @@ impl ServerTls {
         &self.0.admissions
     }
 
-    /// What callers are checked against besides the roots.
     pub(super) fn revocations(&self) -> &Revocations {
         &self.0.revocations
     }
 
-    /// Counts the swaps.
+    /// Returns how often the configuration has been swapped.
     pub fn generation(&self) -> u64 {
         self.0.generation.load(Ordering::Acquire)
     }
@@ -115,24 +114,24 @@ impl ServerTls {
         self.0.generation.fetch_add(1, Ordering::AcqRel);
     }
 
-    /// For the next handshake, with the generation it belongs to at the latest.
+    /// Returns the configuration for the next handshake, and a generation that is never newer than that configuration.
     pub(super) fn configuration(&self) -> (Arc<ServerConfig>, u64) {
-        // First the number: a swap in between then makes a connection look older than it is and be checked again.
+        // Read the generation first. A concurrent swap then only makes the connection look older, so that it is checked again.
         let generation = self.generation();
         (Arc::clone(&self.0.current.read().unwrap_or_else(PoisonError::into_inner).configuration), generation)
     }
 
-    /// Remembers an open connection for as long as it is open.
+    /// Remembers a connection's certificate chain for as long as the connection is open.
     pub(super) fn opened(&self, proof: &Arc<PresentedChain>) {
         let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
-        // Looked through when the room is used up, which then doubles: bounded by twice the connections of all planes.
+        // Prune only when the vector is full and about to double. This bounds it by twice the connections of all planes.
         if open.len() == open.capacity() {
             open.retain(|proof| proof.strong_count() > 0);
         }
         open.push(Arc::downgrade(proof));
     }
 
-    /// A node that is connected with a certificate which is good now and would not be under `prepared`.
+    /// Returns a connected node whose certificate is valid under the current configuration, but not under `prepared`.
     pub(super) fn first_cut_off(&self, prepared: &Prepared, now: SystemTime) -> Option<u64> {
         let open: Vec<Arc<PresentedChain>> = {
             let open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
@@ -149,8 +148,8 @@ impl ServerTls {
         })
     }
 
-    /// Checks an open connection's certificate against the roots of now, when they were swapped since it was checked
-    /// last: a root that was taken away must not live on in connections that never end.
+    /// Verifies an open connection's certificate again if the roots were swapped since its last check. A withdrawn root must not
+    /// stay trusted on connections that never close.
     pub(super) fn recheck(&self, peer: &PeerIdentity, now: SystemTime) -> Result<(), Error> {
         let generation = self.generation();
         if peer.proof.generation.load(Ordering::Acquire) == generation {
@@ -164,7 +163,7 @@ impl ServerTls {
     }
 }
 
-/// Everything that can fail in a swap, before the swap.
+/// Builds a new configuration, so that every step that can fail happens before the swap.
 pub(super) fn prepare(
     credentials: &Credentials,
     versions: TlsVersions,
@@ -195,7 +194,8 @@ pub(super) fn prepare(
     Ok(Prepared { configuration: Arc::new(configuration), verifier })
 }
 
-/// A stock client checks the name that it has called. If that is the door's, it gets the door's certificate.
+/// Selects the certificate by SNI. Stock clients check the name that they called, so the gateway's name gets the gateway's
+/// certificate.
 #[derive(Debug)]
 struct ByName {
     own: Arc<CertifiedKey>,
@@ -220,7 +220,7 @@ fn unix_time(now: SystemTime) -> UnixTime {
     UnixTime::since_unix_epoch(now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or(Duration::ZERO))
 }
 
-/// Chain by webpki, then what was taken back, then the cluster.
+/// Verifies a caller's chain with webpki, then checks revocation, then checks the cluster's name.
 #[derive(Debug)]
 struct CallerVerifier {
     webpki: Arc<dyn ClientCertVerifier>,

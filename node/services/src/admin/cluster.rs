@@ -21,11 +21,11 @@ use plantao_text::warnings as table;
 use std::time::{Duration, Instant};
 use tonic::{Request, Response, Status};
 
-/// How long a handover of the lead may take.
+/// Timeout of a leadership transfer.
 const TRANSFER_TIME_MAX: Duration = Duration::from_secs(10);
-/// Silence of a member that is worth a warning.
+/// `status` warns about a member that has been silent for longer than this.
 const SILENT_WARN: Duration = Duration::from_secs(5);
-/// Entries behind the leader at which a member counts as behind.
+/// `status` warns about a member that is more than this number of entries behind the leader.
 const LAG_WARN: u64 = 1_000;
 
 /// All admin services of one node.
@@ -39,12 +39,12 @@ pub struct AdminServices {
 }
 
 impl AdminServices {
-    /// On the request layer; `keeper` knows of the images' copies, `timeline` how old entries are.
+    /// `keeper` reports on the copies of images, and `timeline` gives the age of log entries.
     pub fn new(requests: Requests, about: About, entropy: SharedEntropy, keeper: Keeper, timeline: Timeline) -> Self {
         Self { requests, about, entropy, keeper, timeline }
     }
 
-    /// The current warnings, the muted ones too, without calling another node. Empty if the state cannot be
+    /// Returns the current warnings, including muted ones, without calling another node. Returns none if the state cannot be
     /// read; another task stops the node in that case.
     pub fn current_warnings(&self) -> Vec<v1::Warning> {
         let status = self.requests.consensus().status();
@@ -52,7 +52,7 @@ impl AdminServices {
         images.map(|images| self.warnings(&status, &self.links(&status), &images)).unwrap_or_default()
     }
 
-    /// Those of them that `GetStatus` reports.
+    /// Removes the muted warnings, which leaves those that `GetStatus` reports.
     pub fn without_muted(&self, mut warnings: Vec<v1::Warning>) -> Vec<v1::Warning> {
         if !warnings.is_empty() {
             let accepted = todo::accepted_ids(&self.requests);
@@ -92,7 +92,7 @@ impl AdminServices {
         if status.leader.is_none() {
             raised.add(table::NO_LEADER.with([]));
         }
-        // One is enough to say so.
+        // Cluster time is the same on all nodes, so only the leader warns.
         if let Some(ahead) = self.requests.consensus().ahead().filter(|_| status.leads()) {
             let (by, until) = (ahead.by_text(), ahead.until_text());
             raised.add(table::TIME_AHEAD.with([&by, &until]));
@@ -122,7 +122,7 @@ impl AdminServices {
         self.about.door.warnings(status, raised);
         self.about.locks.warnings(status, raised);
         computers::warnings(&self.requests, raised);
-        // Rows that cannot be read stop the node.
+        // A read error can be ignored here, because unreadable rows stop the node.
         for name in sources::late(&self.requests).into_iter().flatten().filter(|_| status.leads()) {
             raised.add(table::IMPORT_LATE.with([&name]));
         }
@@ -132,7 +132,7 @@ impl AdminServices {
         if let Some(count) = notices::overdue(&self.requests).filter(|_| status.leads()) {
             raised.add(table::NOTICES_WAIT.with([&count]));
         }
-        // While its disk is bad, this node passes the calls of its page on and does not hear them.
+        // While its disk is bad, this node forwards its web app's calls, so it cannot tell whether the web app is silent.
         let hears_pages = self.requests.consensus().disk_fault(status.node).is_none();
         for address in self.about.pages.silent().into_iter().filter(|_| hears_pages) {
             raised.add(table::PAGE_SILENT.with([&address]));
@@ -161,11 +161,11 @@ impl AdminServices {
                 raised.add(table::MEMBER_VERIFIES.with([&member.member.name, &percent]));
             }
             let lag = member.matched.map(|matched| status.last_index.saturating_sub(matched));
-            // A new leader has had no answers yet, but it greeted the others before.
+            // A new leader has had no Raft responses yet, so its earlier peer greetings decide whether a member is silent.
             let greets =
                 links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, member.id, true));
             let silent = member.silent_for.map_or(!greets, |silent| silent > SILENT_WARN);
-            // A cut link was told above, by what it is.
+            // A cut link already has its own warning above.
             if status.leads() && member.id != status.node && silent && !cut(status.node, member.id) {
                 raised.add(table::MEMBER_SILENT.with([&member.member.name]));
             } else if lag.is_some_and(|lag| lag > LAG_WARN) {
@@ -182,7 +182,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let me = status.node;
         let mut unproved = self.about.claims.unproved(&status).map_err(|error| status_of(&error))?;
         let claims = self.about.claims.all().map_err(|error| status_of(&error))?;
-        // Evidence may have arrived between the two looks.
+        // Evidence may have arrived between the two reads above.
         unproved.retain(|node| {
             claims.iter().any(|one| one.node_id == *node && one.kind == Claim::Saves.name() && !one.cause.is_empty())
         });
@@ -264,7 +264,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let wanted = handover(request.get_ref()).map_err(|error| status_of(&error))?;
         let started = Instant::now();
         let deadline = tokio::time::Instant::now() + TRANSFER_TIME_MAX;
-        // In a task of its own: an operator who hangs up must not stop it half-way.
+        // The transfer runs in its own task, so that a disconnecting operator cannot cancel it halfway.
         let requests = self.requests.clone();
         let handing = work::spawn(async move { hand_over(&requests, actor, &wanted, deadline).await });
         let handed =
@@ -287,7 +287,7 @@ impl rpc::admin::ClusterService for AdminServices {
         let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let now = self.requests.consensus().time();
         let new = convert::join_token(request.get_ref(), now, &*self.entropy)?;
-        // A person reads the end by the clock, also while network time is ahead.
+        // The operator compares the expiry with a wall clock, so subtract the amount by which cluster time is ahead.
         let ahead_ms = self.requests.time_of_day().map_or(0, |day| now.millis().saturating_sub(day.millis()).max(0));
         let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;
         convert::confirmed(&written)?;

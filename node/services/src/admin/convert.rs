@@ -22,15 +22,15 @@ const TOKEN_LIFETIME_MS_MAX: i64 = 7 * 24 * 3_600_000;
 
 /// A new join token: the text for the operator, and the command that registers it.
 pub(crate) struct NewToken {
-    /// Shown once.
+    /// The secret token, which is shown to the operator only once.
     pub(crate) token: String,
-    /// Last instant at which it is taken.
+    /// The last instant at which the token is accepted.
     pub(crate) not_after_ms: i64,
-    /// Only a digest of the token is in it.
+    /// The command contains only a digest of the token.
     pub(crate) command: Command,
 }
 
-/// A fresh token as an operator asks for it.
+/// Generates the join token that an operator requests.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn join_token(
     request: &admin::CreateJoinTokenRequest,
@@ -52,7 +52,7 @@ pub(crate) fn join_token(
     Ok(NewToken { token, not_after_ms: not_after.millis(), command })
 }
 
-/// Whether the network did what an operator asked for.
+/// Returns an error status if the rules rejected an operator's request.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn confirmed(written: &Written) -> Result<(), Status> {
     match &written.outcome {
@@ -61,7 +61,7 @@ pub(crate) fn confirmed(written: &Written) -> Result<(), Status> {
     }
 }
 
-/// Proposes an operator's request, and turns a refusal by the rules into a status with its number.
+/// Proposes an operator's request, and turns a rejection by the rules into a status with its error code.
 pub(super) async fn order<T>(
     requests: &Requests,
     request: &Request<T>,
@@ -108,7 +108,6 @@ pub(crate) fn member(
     }
 }
 
-/// The copies of images.
 pub(crate) fn images(report: &ImagesReport) -> admin::ImageCopies {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let nodes = report.nodes.iter().map(|copies| admin::NodeCopies {

@@ -1,4 +1,4 @@
-//! The operator's calls about the list of what is left to do.
+//! The admin service for the operator's to-do list.
 
 use super::convert::order;
 use crate::api::convert::status;
@@ -33,7 +33,7 @@ impl rpc::admin::TodoService for Todo {
         let former = remark(self.requests.view(), &request.get_ref().id).map_err(|fault| status(&fault.into()))?;
         order(&self.requests, &request, |asked| Ok(Command::SettleTodo(SettleTodo { id: asked.id.clone(), decision })))
             .await?;
-        // The caller reads the list next.
+        // Wait until this node has applied the change, because the caller reads the list next.
         let _ = self.requests.up_to_date().await;
         if request.get_ref().id == plantao_text::todo::RUNBOOKS {
             let printed = changes::checksum(&self.requests).map_err(|error| status(&error))?;

@@ -1,5 +1,5 @@
-//! Warnings about nodes that run on an old copy of their data, about nodes whose data differ, and about two machines with the
-//! same node number. `consensus` decides which of them to refuse.
+//! Warnings about rolled-back nodes, about nodes whose data differ, and about two servers with the same node id. `consensus`
+//! decides which of these nodes to refuse.
 
 use crate::monitoring::warnings::Raised;
 use plantao_message::text;
@@ -8,7 +8,7 @@ use plantao_node_store::storage::identity::NodeIdentity;
 use plantao_node_store::storage::starts::Lacks;
 use plantao_text::warnings as table;
 
-/// Tells the operator how to bring the node `old` back into the network. The node `keep` has the entries that it lacks.
+/// Tells the operator how to bring the node `old` back into the cluster. The node `keep` has the entries that `old` lacks.
 fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     if is_led {
         text!("service-add-again-as-new-member", old).to_string()
@@ -17,7 +17,7 @@ fn rejoin_help(old: &str, keep: &str, cluster: &str, is_led: bool) -> String {
     }
 }
 
-/// Why this node takes no part, and whom it refuses.
+/// Adds warnings that say why this node takes no part in the cluster, and which peers it refuses.
 pub(super) fn warnings(consensus: &Consensus, us: &NodeIdentity, status: &Status, raised: &mut Raised) {
     let recognition = consensus.recognition();
     let is_led = status.leader.is_some() || recognition.is_led_elsewhere();

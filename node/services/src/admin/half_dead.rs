@@ -1,4 +1,4 @@
-//! The warnings in `status` about machines that answer and cannot work: their disks, names, clocks, leases and hub.
+//! The warnings in `status` about degraded servers, which respond but cannot work: their disks, names, clocks, leases and relay.
 
 use crate::monitoring::links;
 use crate::monitoring::warnings::Raised;
@@ -13,7 +13,7 @@ pub(super) fn warnings(requests: &Requests, status: &Status, raised: &mut Raised
     let consensus = requests.consensus();
     for member in &status.members {
         let (name, address) = (&member.member.name, &member.member.peer_address);
-        // A full disk has the warning of a nearly full one.
+        // The warning about a nearly full disk also covers a full disk.
         if let Some(fault) = consensus.disk_fault(member.id).filter(|fault| *fault != DiskFault::Full) {
             let row = if fault == DiskFault::Hangs { table::DISK_HANGS } else { table::DISK_REFUSES };
             raised.add(row.with([name]));
@@ -45,7 +45,7 @@ pub(super) fn warnings(requests: &Requests, status: &Status, raised: &mut Raised
     }
 }
 
-/// Rows that cannot be read say nothing, because they stop the node.
+/// Whether the node's certificate lease has lapsed. Returns `false` on a read error, because unreadable rows stop the node.
 fn has_lapsed(requests: &Requests, node: u64) -> bool {
     let view = &**requests.state();
     let (Ok(clock), Ok(all)) = (rows::lease_clock(view), rows::certificates(view)) else { return false };

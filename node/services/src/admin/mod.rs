@@ -1,4 +1,4 @@
-//! The operator's services.
+//! The gRPC services for operators.
 
 mod archive;
 mod certificates;

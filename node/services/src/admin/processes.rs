@@ -1,4 +1,4 @@
-//! The calls about logs and restarts: the operator's, and the reports of pages.
+//! The services for process logs and restarts: the operator's calls, and the reports that web apps send.
 
 use crate::api::convert::status;
 use crate::processes::Processes;

@@ -9,7 +9,6 @@ use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
-/// The quorum recovery service of one node.
 #[derive(Clone)]
 pub struct QuorumServices {
     requests: Requests,
@@ -22,7 +21,7 @@ impl QuorumServices {
     }
 }
 
-/// A refusal with its number and what to do.
+/// Converts a refusal to a status with its error code and remedy.
 fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status_of(error),

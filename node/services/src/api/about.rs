@@ -14,7 +14,7 @@ use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 use tracing::info;
 
-/// Between two looks.
+/// The interval at which the serving status is recomputed.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 /// The service name that stands for the whole server. A load balancer asks for it by default.
@@ -24,10 +24,10 @@ const ALL: &str = "";
 /// agenda, but it refuses every booking, so clients should use another node.
 const WORK_SEALED: [&str; 2] = [v1::audit_service_server::SERVICE_NAME, v1::change_service_server::SERVICE_NAME];
 
-/// Adds reflection of what `descriptors` has.
+/// Adds gRPC reflection for the services in `descriptors`.
 ///
 /// # Errors
-/// They are damaged.
+/// A descriptor set cannot be decoded.
 pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyhow::Result<()> {
     let builder = || {
         let own = [tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET, tonic_reflection::pb::v1alpha::FILE_DESCRIPTOR_SET];
@@ -44,10 +44,10 @@ pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyh
 /// The facts that decide which services are reported as serving.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Condition {
-    /// Programs are to go elsewhere: an operator drained this node, its disk is bad, its format level is not
-    /// served, or it stops.
+    /// Clients should use another node, because this node is drained, has a bad disk, cannot serve the format level, or is
+    /// stopping.
     leaves: bool,
-    /// There is no root key here.
+    /// This node does not have the root key.
     sealed: bool,
 }
 
@@ -66,12 +66,12 @@ pub struct Serving {
 }
 
 impl Serving {
-    /// Through a reporter whose service is served.
+    /// `reporter` must belong to the health service that the port serves.
     pub fn new(reporter: HealthReporter) -> Self {
         Self { reporter, stops: Arc::default() }
     }
 
-    /// The node does not serve yet: programs are to go elsewhere until [`Self::follow`] says otherwise.
+    /// Reports the node as not serving, until [`Self::follow`] publishes its real status.
     pub async fn not_yet(&self) {
         self.publish(Condition { leaves: true, sealed: false }).await;
     }
@@ -83,11 +83,11 @@ impl Serving {
         self.reporter.set_service_status(ALL, condition.status(false)).await;
     }
 
-    /// Follows the state of the node, for as long as it runs.
+    /// Keeps the published status in step with the node's state, for as long as the node runs.
     pub async fn follow(self, requests: Requests) {
         let (mut told, mut drained, mut reading) = (None, false, None);
         loop {
-            // On another thread, because the read may wait for the very disk that this must report.
+            // Read on another thread, because the read may hang on the same bad disk that this loop must report.
             let read = reading.get_or_insert_with(|| {
                 let requests = requests.clone();
                 blocking(move || requests.lead_policy().is_ok_and(|policy| policy.is_drained(requests.node())))
@@ -110,7 +110,7 @@ impl Serving {
         }
     }
 
-    /// The node stops: nothing is served from now on, as far as health checks hear.
+    /// Reports every service as not serving from here on, because the node is stopping.
     pub async fn stop(&self) {
         self.stops.store(true, Ordering::Relaxed);
         self.publish(Condition { leaves: true, sealed: false }).await;
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn each_service_is_told_by_its_name_and_a_sealed_node_serves_none_that_it_refuses() {
+    async fn health_is_per_service_and_excludes_those_that_need_a_missing_root_key() {
         let reporter = HealthReporter::new();
         let (serving, health) = (Serving::new(reporter.clone()), HealthService::from_health_reporter(reporter));
         let check = async |service: &str| health.check(about(service)).await.map(|answer| answer.get_ref().status);
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_follows_hears_of_the_stop_and_then_the_stream_ends() {
+    async fn health_watch_reports_the_shutdown_and_then_ends() {
         let reporter = HealthReporter::new();
         let (serving, health) = (Serving::new(reporter.clone()), HealthService::from_health_reporter(reporter));
         let mut stream = health.watch(about(ALL)).await.unwrap().into_inner();

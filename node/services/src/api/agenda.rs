@@ -1,4 +1,4 @@
-//! Bookings.
+//! The public service for bookings.
 
 use super::{convert, refuse, writes};
 use plantao_proto::public::v1;

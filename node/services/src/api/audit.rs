@@ -1,4 +1,4 @@
-//! The audit trail.
+//! The public service that lists and verifies the audit trail.
 
 use super::{PublicServices, convert, refuse};
 use plantao_node_data::requests::TrailFilter;

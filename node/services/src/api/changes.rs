@@ -19,11 +19,11 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Request, Response, Status};
 
-/// When nothing happens, the watcher hears that after this time.
+/// An idle watch sends its client a message at this interval.
 const QUIET: Duration = Duration::from_secs(10);
-/// How long a leader is asked at a time whether the log has come to an index: the watcher must hear something meanwhile.
+/// Timeout of one request that asks the leader whether the log has reached an index. The client must get messages meanwhile.
 const ASK_TIME_MAX: Duration = Duration::from_secs(3);
-/// Each watch holds up to 220 KiB while its program reads nothing.
+/// Each watch holds up to 220 KiB while its client is not reading.
 const WATCHES_MAX: usize = 256;
 const WATCHES_OF_ONE_MAX: usize = 64;
 
@@ -70,7 +70,8 @@ impl rpc::public::ChangeService for PublicServices {
         let following = self.0.follow(actor, unit, modules, from_index);
         let watcher = Watcher { who, requests: self.0.clone(), following, sender, stopping: self.1.stopping.clone() };
         work::spawn(watcher.run(from_index));
-        // The place is taken for as long as the queue holds events, also after the watcher has ended.
+        // The stream holds the watch's slot, so the slot stays taken while events are queued, even after the watcher task has
+        // ended.
         Ok(Response::new(Box::pin(ReceiverStream::new(stream).inspect(move |_| {
             let _held = &place;
         }))))
@@ -90,7 +91,7 @@ impl Watcher {
         self.sender.send(Ok(v1::WatchResponse { event: Some(event) })).await.is_ok()
     }
 
-    /// Whether the log has come to where the watch begins; `None`: no leader says so yet.
+    /// Whether the log has reached `from_index`. Returns `None` if no leader has answered yet.
     async fn has_begun(&self, from_index: u64) -> Option<bool> {
         timeout(ASK_TIME_MAX, self.requests.has_come_to(from_index)).await.ok()?.ok()
     }
@@ -104,7 +105,7 @@ impl Watcher {
             return;
         }
         loop {
-            // A session may have ended.
+            // The caller's session may have ended since the watch began.
             if self.who.person.is_some() && self.requests.caller(&self.who).await.is_err() {
                 return;
             }
@@ -113,7 +114,7 @@ impl Watcher {
             }
             let applied = progress.borrow_and_update().index;
             if has_begun == Some(false) {
-                // What the caller saw last is not in this log: a recovered quorum went on without it.
+                // The last entry that the caller saw is not in this log, because a quorum recovery dropped it.
                 self.send(Event::Compacted(Compacted { list_from_index: applied + 1 })).await;
                 return;
             }

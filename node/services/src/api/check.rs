@@ -5,22 +5,20 @@ use plantao_message::Phrase;
 use plantao_node_data::requests::Error;
 pub(super) use plantao_proto::limits::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX};
 
-/// Longest name.
 pub(super) const NAME_CHARS_MAX: usize = 300;
-/// Longest reason.
 pub(super) const REASON_CHARS_MAX: usize = 500;
 
 fn invalid(field: &'static str, why: Phrase) -> Error {
     Error::Invalid { field, why }
 }
 
-/// Characters that would let a text pretend to be another: controls, direction marks, what has no width.
+/// Whether `c` could make one text look like another: control characters, direction marks and zero-width characters.
 fn is_deceptive(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}')
 }
 
-/// A line of text of `least` to `most` characters.
+/// Validates a line of text of `least` to `most` characters.
 pub(super) fn line(field: &'static str, text: &str, least: usize, most: usize) -> Result<String, Error> {
     let chars = text.chars().count();
     if chars < least || (least > 0 && text.trim().is_empty()) {
@@ -35,7 +33,7 @@ pub(super) fn line(field: &'static str, text: &str, least: usize, most: usize) -
     Ok(text.to_string())
 }
 
-/// A document within its bound.
+/// Validates a document of `least` to `most` bytes.
 pub(super) fn document(field: &'static str, bytes: &[u8], least: usize, most: usize) -> Result<Vec<u8>, Error> {
     if bytes.len() < least {
         return Err(invalid(field, Phrase("service-must-not-empty")));
@@ -46,7 +44,7 @@ pub(super) fn document(field: &'static str, bytes: &[u8], least: usize, most: us
     Ok(bytes.to_vec())
 }
 
-/// 11 digits with valid check digits (Receita Federal), punctuation allowed; empty stays empty.
+/// Validates a CPF: 11 digits with valid check digits (Receita Federal). Punctuation is allowed, and so is an empty text.
 pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
     if text.is_empty() {
         return Ok(String::new());
@@ -66,14 +64,14 @@ pub(super) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
     Ok(digits.iter().filter_map(|d| char::from_digit(*d, 10)).collect())
 }
 
-/// Brazilians write "(0xx11)", where the letters stand for the code of any carrier.
+/// Removes the carrier placeholder from a phone number. Brazilians write "(0xx11)", where `xx` stands for any carrier's code.
 pub(super) fn without_carrier_mark(text: &str) -> String {
     ["0xx", "0XX", "0 xx", "0 XX", "0(xx)", "0(XX)"]
         .iter()
         .fold(text.to_owned(), |text, mark| text.replacen(mark, "0", 1))
 }
 
-/// 8 to 15 digits, punctuation allowed.
+/// Validates a phone number of 8 to 15 digits. Punctuation is allowed.
 pub(super) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
     let text = without_carrier_mark(text);
     let fits =
@@ -85,7 +83,7 @@ pub(super) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
     Ok(digits)
 }
 
-/// `YYYY-MM-DD`, a day that exists, 1900 to 2200; empty stays empty.
+/// Validates a `YYYY-MM-DD` date that exists, from 1900 to 2200. An empty text is allowed.
 pub(super) fn date(field: &'static str, text: &str) -> Result<String, Error> {
     if text.is_empty() {
         return Ok(String::new());
@@ -126,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn text_that_deceives_is_refused() {
+    fn deceptive_characters_are_refused() {
         assert!(line("name", "Antônia d'Ávila", 1, 200).is_ok());
         for bad in ["", "  ", "a\0b", "a\u{202e}b", "a\u{200b}b", "a\nb", "\u{feff}a"] {
             assert!(line("name", bad, 1, 200).is_err(), "{bad:?}");
@@ -135,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn days_must_exist() {
+    fn nonexistent_dates_are_refused() {
         for good in ["1981-01-25", "2000-02-29", ""] {
             assert!(date("d", good).is_ok(), "{good}");
         }

@@ -1,4 +1,4 @@
-//! Whether this node can work, and how well the data is protected.
+//! The public service that reports whether this node can work, and how well the data is protected.
 
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};
@@ -21,7 +21,7 @@ pub struct ConditionServices {
     pub node: Arc<NodeIdentity>,
     pub outages: Outages,
     pub todo: Todo,
-    /// `None` for calls that another node passes on, because their page belongs to that node.
+    /// `None` when serving calls that another node forwards, because the calling web app belongs to that node.
     pub pages: Option<Pages>,
 }
 
@@ -50,7 +50,7 @@ impl rpc::public::ConditionService for ConditionServices {
         let (passed_on, own_disk) = (self.pages.is_none(), consensus.disk_fault(self.node.node.0));
         let removed = !passed_on && self.todo.deadlines.locks.has_left();
         let mut outbox = super::outbox::condition(&self.requests).map_err(refuse)?;
-        // This node takes no provisional work of the caller's unit.
+        // A forwarded call comes from another unit, whose provisional work this node does not accept.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !passed_on);
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
             outbox.cause = links::cause_of_outage(consensus, self.todo.findings.claims.mail().has_line());
@@ -60,7 +60,7 @@ impl rpc::public::ConditionService for ConditionServices {
             router_is_outside: access.router_is_outside,
             manager_waits: access.manager_waits,
             staff_await_readmission: access.staff_await_readmission,
-            // A node without the root key knows no names of units.
+            // A node without the root key cannot read the names of units.
             gaps: super::convert::gaps(self.requests.gaps_of_network(None).unwrap_or_default()),
             index,
             outbox,

@@ -1,4 +1,4 @@
-//! Consents.
+//! The public service for patients' consents.
 
 use super::{convert, refuse, writes};
 use plantao_proto::public::v1;

@@ -39,10 +39,10 @@ use plantao_proto::public::v1;
 use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
-// What a program may send is what the rules take.
+// The API's limit on an image's size must equal the limit in the rules.
 const _: () = assert!(plantao_proto::limits::IMAGE_BYTES_MAX == images::IMAGE_BYTES_MAX);
 
-/// Entries of a page.
+/// The largest number of items in one page of a list.
 const PAGE_MAX: u32 = 500;
 const PAGE_DEFAULT: u32 = 100;
 
@@ -52,14 +52,14 @@ pub(super) fn invalid<T>(field: &'static str, why: Phrase) -> Checked<T> {
     Err(Error::Invalid { field, why })
 }
 
-/// A status with its number, what to do, and whether anything was done.
+/// Converts an error to a status with its error code, its remedy, and whether the request is known to have had no effect.
 pub(crate) fn status(error: &Error) -> Status {
     let grpc = match error {
         Error::Invalid { .. } | Error::StillToCome { .. } | Error::WrongPaper => Code::InvalidArgument,
         Error::OtherPlan => Code::Aborted,
         Error::NoSession | Error::Denied | Error::UnknownUnit => Code::PermissionDenied,
         Error::NotFound(_) | Error::Rejected(..) | Error::NoCopy | Error::Erased => Code::NotFound,
-        // Another node can do it, or knows better: clients ask each one once.
+        // Another node may succeed or know better. On this status, clients try each node once.
         Error::Sealed | Error::DisksFull { .. } => Code::FailedPrecondition,
         Error::NeedsMajority | Error::OutboxFull { .. } | Error::CutOffTooLong => Code::FailedPrecondition,
         Error::Unavailable { .. } | Error::TooStale { .. } | Error::Indexing => Code::Unavailable,
@@ -97,7 +97,7 @@ ids!(
     key_id -> KeyId, copy_id -> CopyId, matter_id -> MatterId,
 );
 
-/// `None` when the field is empty.
+/// Parses an optional field. Returns `None` if the field is empty.
 pub(crate) fn optional<T>(bytes: &[u8], parse: impl FnOnce(&[u8]) -> Checked<T>) -> Checked<Option<T>> {
     if bytes.is_empty() { Ok(None) } else { parse(bytes).map(Some) }
 }
@@ -113,11 +113,11 @@ pub(crate) fn time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
     }
 }
 
-/// The year 1970 in milliseconds. A time of ours that is given in seconds lands there, whatever its year up to 2969.
+/// The year 1970 in milliseconds. Any time up to the year 2969 falls in this range if a client sends it in seconds by mistake.
 const YEAR_1970: std::ops::Range<i64> = 0..365 * DAY_MS;
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// A time of something that this network plans or allows, so never in 1970. Records may be that old: they take [`time`].
+/// Parses a time that the cluster schedules or permits, and rejects 1970. Records may be that old, so they use [`time`].
 pub(crate) fn modern_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
     match millis {
         0 => invalid(field, Phrase("request-missing")),
@@ -126,12 +126,12 @@ pub(crate) fn modern_time(field: &'static str, millis: i64) -> Checked<ClusterTi
     }
 }
 
-/// A time soon after `now`, which is in 1970 itself where time is simulated.
+/// Parses a time soon after `now`. Accepts 1970 only if `now` is in 1970 too, as it is in simulations.
 pub(crate) fn coming_time(field: &'static str, millis: i64, now: ClusterTime) -> Checked<ClusterTime> {
     if now.millis() < YEAR_1970.end { time(field, millis) } else { modern_time(field, millis) }
 }
 
-/// As [`modern_time`]. The first day of 1970 is taken too: other products write it where nobody knows since when.
+/// Like [`modern_time`], but accepts the first day of 1970, which other products write for an unknown start date.
 pub(crate) fn since_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
     if (0..DAY_MS).contains(&millis) { time(field, millis) } else { modern_time(field, millis) }
 }
@@ -171,7 +171,7 @@ pub(crate) fn as_of(reading: &Reading, node: NodeId) -> Option<v1::AsOf> {
     })
 }
 
-/// Size and token of a page.
+/// Returns the requested page size and page token.
 pub(crate) fn page(page: Option<&v1::Page>) -> Checked<(usize, Bytes)> {
     let Some(page) = page else { return Ok((PAGE_DEFAULT as usize, Bytes::new())) };
     Ok((page_size(page.size)?, page.token.clone()))
@@ -185,12 +185,12 @@ pub(crate) fn page_size(size: u32) -> Checked<usize> {
     }
 }
 
-/// The token of the next page: the last item of this one, when the page is full.
+/// Returns the next page's token, which is built from this page's last item. The token is empty unless this page is full.
 pub(crate) fn next<T>(items: &[T], size: usize, token: impl Fn(&T) -> Bytes) -> Bytes {
     items.last().filter(|_| items.len() == size).map(token).unwrap_or_default()
 }
 
-/// A place in a list that is sorted by a time and an id.
+/// Parses a page token: a position in a list that is sorted by time and id.
 pub(super) fn place(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
     if token.is_empty() {
         return Ok(None);
@@ -209,17 +209,17 @@ pub(super) fn place_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
     token.into()
 }
 
-/// What became of a request.
+/// Converts the outcome of a write.
 pub(crate) fn outcome(written: Written) -> Option<v1::WriteOutcome> {
     outcome_comparing(written, None)
 }
 
-/// Whether everything was already as asked.
+/// Whether the write changed nothing, because the state was already as requested.
 pub(super) fn is_unchanged(written: &Written) -> bool {
     !written.is_provisional && matches!(written.outcome, Outcome::Confirmed { changed: false, .. })
 }
 
-/// `is_kept`: whether what the network has is what the request brought, where that was compared.
+/// Converts the outcome of a write. `is_kept` says whether the stored content equals the request's, if the two were compared.
 pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Option<v1::WriteOutcome> {
     use v1::write_outcome::Outcome as Wire;
     let kept_content = match is_kept {
@@ -241,7 +241,7 @@ pub(crate) fn outcome_comparing(written: Written, is_kept: Option<bool>) -> Opti
             resource: Some(resource(held)),
             holder_appointment_id: wire(holder.as_bytes()),
         }),
-        // The request layer gives the answers of a batch one by one.
+        // The request layer returns the outcomes of a batch one by one, never as a whole.
         Outcome::Batch(_) => return None,
         Outcome::Rejected(rejected) => {
             let mut wired = v1::Rejection { provisional: written.is_provisional, ..rejection(&rejected) };
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn a_limit_in_seconds_is_told_as_such_and_not_as_too_late() {
+    fn deadline_in_seconds_is_reported_as_wrong_unit_not_as_expired() {
         let at = |millis| coming_time("header.not_after_ms", SECONDS, ClusterTime::saturating_from_millis(millis));
         assert!(at(MILLIS).is_err());
         assert!(at(SECONDS - 60_000).is_ok(), "a simulated network lives in 1970");

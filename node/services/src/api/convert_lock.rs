@@ -1,4 +1,4 @@
-//! What people ask and order about locked computers.
+//! The public service that lists locked servers, and blocks or allows their automatic unlocking.
 
 use super::people::convert::may_see_protection;
 use super::{caller, refuse};

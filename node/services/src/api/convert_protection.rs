@@ -1,4 +1,4 @@
-//! What the page *Proteção* draws: the list, the places with their last 30 days, the links and the copies.
+//! Builds the data for the *Proteção* screen: the to-do list, each site with its last 30 days, the links and the copies.
 
 use super::convert::Checked;
 use crate::monitoring::backups::Backup;
@@ -18,7 +18,7 @@ use plantao_text::claims::{Claim, causes};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// A silence that this node noticed so soon after its own start may be much older.
+/// A peer's silence that this node noticed within this time of its own start may have begun much earlier.
 const NOTICED_AT_START: Duration = Duration::from_secs(10);
 
 pub(super) fn protection(todo: &Todo, report: &OwnersReport) -> Checked<v1::GetProtectionResponse> {
@@ -95,7 +95,7 @@ fn places(todo: &Todo, report: &OwnersReport, known: &[Link], now: ClusterTime) 
                 silence.filter(is_seen_whole).map(|link| earlier(now, link.lasting)).or(told.map(|row| row.since))
             }
         };
-        // Nobody works at the off-site node, so it is not charged with the time in which it waited for the units.
+        // Nobody works at the off-site node, so the time that it spent waiting for the units does not count as its own outage.
         let is_own =
             |one: &&Outage| one.node == node && (heard.is_unit || one.was_stopped || !one.is_part_of(&units_off));
         let (own, known_to) = history(outages.iter().filter(is_own), state, since, now);
@@ -135,8 +135,8 @@ fn state(saves: &v1::Claim, own: Condition) -> State {
     }
 }
 
-/// Also gives the time up to which the outages are complete. A node reports an outage only after its end, so a missing node
-/// vouches for nothing after its last report.
+/// Returns a node's outages, and the time up to which that list is complete. A node reports an outage only after its end, so
+/// nothing is known about a missing node after its last report.
 fn history<'a>(
     reported: impl Iterator<Item = &'a Outage>,
     state: State,
@@ -167,7 +167,7 @@ fn copy(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy {
     }
 }
 
-/// A link works if no end reports otherwise.
+/// Lists the links between pairs of nodes. A link counts as working unless one of its ends reports otherwise.
 fn pairs(known: &[Link]) -> Vec<v1::ProtectionLink> {
     let mut pairs = BTreeMap::new();
     for link in known {

@@ -1,4 +1,4 @@
-//! Units, professionals and rooms.
+//! The public service for units, professionals and rooms.
 
 use super::{convert, refuse, writes};
 use plantao_proto::public::v1;

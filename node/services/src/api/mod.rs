@@ -59,17 +59,17 @@ impl PublicServices {
         Self(self.0, changes::Watches::until(stopping))
     }
 
-    /// Who calls, how fresh the answer must be, and what it then reflects.
+    /// Begins a read: identifies the caller, waits for the requested consistency, and returns the log position reached.
     async fn begin<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
         self.open(request, read).await.map(|(_, asked)| asked)
     }
 
-    /// The same, with the handle that sees the forecast if the call opts in to it.
+    /// Like `begin`, but also returns the request layer to read from, which includes provisional work if the call opts in.
     async fn open<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<(Requests, Asked), Status> {
         self.open_for(&caller(request)?, read).await
     }
 
-    /// As [`Self::begin`], for a read that a program's token may make too.
+    /// Like [`Self::begin`], but also accepts a program's token.
     async fn begin_for_any<T>(&self, request: &Request<T>, read: Option<&v1::ReadOptions>) -> Result<Asked, Status> {
         self.open_for(&any_caller(request)?, read).await.map(|(_, asked)| asked)
     }
@@ -80,14 +80,14 @@ impl PublicServices {
         Ok((requests, asked))
     }
 
-    /// A read that insists on being linearizable never sees a forecast.
+    /// Chooses the request layer for a read. An explicitly linearizable read never sees provisional work.
     fn seeing(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
         let insists = read.is_some_and(|read| read.consistency() == v1::Consistency::Linearizable);
         if insists { self.0.clone() } else { self.0.seeing(who) }
     }
 }
 
-/// Refuses a program's token, because most calls know nothing of its narrower reach.
+/// Identifies the caller. Refuses a program's token, because most calls do not enforce the token's narrower rights.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
     let who = any_caller(request)?;
@@ -109,7 +109,8 @@ fn refuse(error: Error) -> Status {
     convert::status(&error)
 }
 
-/// A unary write: header, draft, requests, outcome. The canonical request is the message as it came.
+/// Implements unary writes: parse the header and the draft, propose, convert the outcome. The canonical request is the message as
+/// received.
 macro_rules! writes {
     ($service:ident; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
         impl plantao_proto::rpc::public::$service for crate::api::PublicServices {
@@ -125,7 +126,7 @@ macro_rules! writes {
                 let (canonical, slot) = (prost::Message::encode_to_vec(&message), draft.slot());
                 let written = self.0.write(&who, header, $label, &canonical, draft).await.map_err(crate::api::refuse)?;
                 let is_kept = if convert::is_unchanged(&written) {
-                    // Rare enough to read the message again instead of keeping a copy of every draft.
+                    // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
                     let draft = $draft(&message).map_err(crate::api::refuse)?;
                     self.0.is_kept(written.index, &draft).await
                 } else {

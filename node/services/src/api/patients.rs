@@ -1,4 +1,4 @@
-//! Patients and how they are found.
+//! The public service that registers, reads and searches patients.
 
 use super::{convert, refuse, writes};
 use plantao_proto::public::v1;

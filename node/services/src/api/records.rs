@@ -1,4 +1,4 @@
-//! Patient records.
+//! The public service for patient records.
 
 use super::{caller, convert, refuse, writes};
 use futures_util::{Stream, StreamExt, stream};
@@ -9,9 +9,10 @@ use std::pin::Pin;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-/// Records of one page inside the stream of all.
+/// `ReadRecords` lists a patient's records in pages of this size.
 const STREAM_PAGE: usize = 100;
-/// Of these so many are noted at once: reads that are noted together are synced together, and each waits for a disk.
+/// `ReadRecords` opens this number of records at once. Each read waits for its audit entry to be synced, and concurrent reads
+/// share a sync.
 const STREAM_AHEAD: usize = 16;
 
 writes! {
@@ -31,7 +32,7 @@ writes! {
         let requests = self.seeing(who, message.read.as_ref());
         let reading = requests.fresh_record(who, consistency, id, message.version);
         let (open, reading) = reading.await.map_err(refuse)?;
-        // Programs read records at a high rate, and the name of a certificate costs a scan.
+        // Only a person gets the author's name. Programs read at a high rate, and finding a certificate's name costs a scan.
         let authors = who.person.iter().map(|_| open.author);
         let author_name = requests.author_names(authors).map_err(refuse)?.into_values().next().unwrap_or_default();
         Ok(Response::new(v1::GetRecordResponse {
@@ -85,7 +86,7 @@ writes! {
         let (requests, (actor, reading)) = self.open(&request, request.get_ref().read.as_ref()).await?;
         let patient = convert::patient_id("patient_id", &request.get_ref().patient_id).map_err(refuse)?;
         let as_of = convert::as_of(&reading, requests.node());
-        // The first page decides about rights, so that a refusal is the answer to the call and not the end of a stream.
+        // Read the first page before streaming, so that a denied permission fails the call itself and not the stream.
         let order = convert::order(false);
         let mut page = requests.records(&actor, patient, order, None, STREAM_PAGE).await.map_err(refuse)?;
         let (sender, answers) = tokio::sync::mpsc::channel(1);

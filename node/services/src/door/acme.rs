@@ -1,4 +1,4 @@
-//! Orders and revokes the door's certificate at an ACME authority, such as Let's Encrypt.
+//! Orders and revokes the gateway's certificate at an ACME CA, such as Let's Encrypt.
 
 use super::challenge;
 use anyhow::{Context as _, bail, ensure};
@@ -15,12 +15,12 @@ use plantao_node_data::requests::people::door::AcmeAccount;
 use std::time::Duration;
 
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(15);
-/// For the authority's visit of the door, and again for its signature.
+/// The time allowed for the CA to validate the challenge, and again for it to issue the certificate.
 const ANSWER_WAIT: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(40));
-/// The longest answer is a chain of certificates.
+/// The largest ACME response is a certificate chain.
 const BODY_BYTES_MAX: usize = 32 << 10;
 
-/// An account, ready for requests.
+/// An ACME account that is ready for requests.
 pub(super) struct Session {
     account: Account,
     http: Http,
@@ -28,7 +28,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// Makes a new account, and with that accepts the authority's terms.
+    /// Creates an ACME account, which also accepts the CA's terms of service.
     pub(super) async fn register(directory: &str, roots_pem: &str, generation: u32) -> anyhow::Result<AcmeAccount> {
         let terms = NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
         let builder = Account::builder_with_http(Box::new(Http::new(roots_pem)?));
@@ -52,7 +52,7 @@ impl Session {
         self.account.key_thumbprint()
     }
 
-    /// The name under which the authority looks for itself in CAA records. If it states none, its host stands in.
+    /// Returns the name that the CA expects in CAA records, or the CA's host name if it states none.
     pub(super) async fn caa_identity(&self) -> anyhow::Result<String> {
         let answer = self.http.0.get(&self.directory).send().await?.error_for_status()?;
         let host = answer.url().host_str().unwrap_or_default().to_owned();
@@ -61,14 +61,16 @@ impl Session {
         Ok(directory["meta"]["caaIdentities"][0].as_str().map_or(host, str::to_owned))
     }
 
-    /// From when the authority wants this certificate renewed, and when to ask again (RFC 9773). `None` if it does not say.
+    /// Returns when the CA wants this certificate renewed, and when to ask again (RFC 9773). Returns `None` if the CA gives no
+    /// advice.
     pub(super) async fn renewal_advice(&self, key: &DoorKey) -> Option<(ClusterTime, Duration)> {
         let (advice, pause) = self.account.renewal_info(&identifier(key)?).await.ok()?;
         let from_ms = advice.suggested_window.start.unix_timestamp().saturating_mul(1_000);
         Some((ClusterTime::saturating_from_millis(from_ms), pause))
     }
 
-    /// Returns the chain and its new key, both in PEM. Authorities exempt an order from their limits if it names the `former`.
+    /// Returns the new chain and key, both in PEM. CAs exempt an order from their rate limits if it names the `former`
+    /// certificate.
     pub(super) async fn order(&self, name: &str, former: Option<&DoorKey>) -> anyhow::Result<(String, String)> {
         let names = [Identifier::Dns(name.to_owned())];
         let replacing =
@@ -98,7 +100,7 @@ impl Session {
         Ok((order.poll_certificate(&ANSWER_WAIT).await?, key))
     }
 
-    /// Revokes a certificate that this account ordered, and ends the account.
+    /// Revokes a certificate that this account ordered, and deactivates the account.
     pub(super) async fn retire(self, certificate: Option<&[u8]>) -> anyhow::Result<()> {
         if let Some(certificate) = certificate {
             self.account.revoke(&RevocationRequest { certificate: &certificate.into(), reason: None }).await?;
@@ -111,7 +113,7 @@ fn identifier(key: &DoorKey) -> Option<CertificateIdentifier<'static>> {
     CertificateIdentifier::try_from(&key.leaf().into()).ok()
 }
 
-/// Asks the door for a challenge, as the authority will. That costs none of the few failures which an authority allows.
+/// Requests a challenge from the gateway, as the CA will. This uses up none of the few failed validations that a CA allows.
 pub(super) async fn try_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
     const TOKEN: &str = "plantao";
     let answer = Http::new("")?.0.get(format!("http://{name}:{port}{}{TOKEN}", challenge::PATH)).send().await?;
@@ -127,7 +129,7 @@ struct Http(reqwest::Client);
 
 impl Http {
     fn new(roots_pem: &str) -> anyhow::Result<Self> {
-        // The HTTP client takes the provider of the process. An error means that an earlier call installed it.
+        // The HTTP client uses the process-wide crypto provider. An error means that an earlier call installed it.
         let _ = (*provider()).clone().install_default();
         let builder = reqwest::Client::builder()
             .user_agent("plantao")

@@ -1,5 +1,5 @@
-//! Decides which browsers come through the door. A known browser counts as inside the clinic only while its unit's computer is out
-//! of service, so a laptop at home gains nothing on an ordinary day.
+//! Decides which browsers the gateway admits. A known browser counts as inside the clinic only while its unit's server is out of
+//! service, so a laptop at home gains nothing on an ordinary day.
 
 use super::Door;
 use crate::monitoring::signs::Sign;
@@ -11,35 +11,35 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Browsers may stay this long after their unit is back, to finish a save and to see that it lasts.
+/// Browsers stay admitted for this long after their unit is back, so that they can finish a save and see that the unit stays up.
 const GRACE: Duration = Duration::from_secs(5 * 60);
-/// Each note is an entry of the log.
+/// A browser's sign-ins are recorded only this often, because each one costs a log entry.
 const SIGN_IN_NOTED_EVERY_MS: i64 = 3_600_000;
 pub(crate) const USE_NOTED_EVERY: Duration = Duration::from_secs(10 * 60);
 
 pub(crate) enum Admission {
     Granted(Browser),
-    /// Its unit's page has lost its address. That can last for weeks, so only the unit's own internet connection counts as inside.
+    /// The unit's web app has lost its address. That can last for weeks, so only the unit's own internet link counts as inside.
     PageMoved(Browser),
     NotNeeded,
     Suspended,
     Unknown,
 }
 
-/// The outages in which browsers have asked this node, by the number of their own node.
+/// The outages during which browsers have asked this node for admission, keyed by the browsers' home node.
 #[derive(Default)]
 pub(super) struct Outages(BTreeMap<NodeId, Outage>);
 
 struct Outage {
     last_seen: Instant,
-    /// The computer worked at that time, and only its address was lost.
+    /// When last seen, the unit's server worked, and only its web app's address was lost.
     is_of_address: bool,
     /// When the use of each browser by each person was last written to the log.
     noted: BTreeMap<(Tag, Option<ActorId>), Instant>,
 }
 
 impl Outages {
-    /// The outage that lasts now or ended less than [`GRACE`] ago.
+    /// Returns the outage of `node` that is ongoing, or that ended less than [`GRACE`] ago.
     fn current(&mut self, node: NodeId, is_out: bool) -> Option<&mut Outage> {
         self.0.retain(|_, outage| outage.last_seen.elapsed() <= GRACE);
         if is_out {
@@ -61,7 +61,7 @@ impl Door {
         Ok((standing != BrowserStanding::Lapsed).then_some((browser, standing)))
     }
 
-    /// All that have not lapsed.
+    /// Lists all browsers that have not lapsed.
     pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStanding)>, Error> {
         let (view, now) = (&**self.requests().state(), self.requests().time_of_day()?);
         let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.standing(view, now)?, browser)));
@@ -73,7 +73,7 @@ impl Door {
             .collect())
     }
 
-    /// Somebody has signed in with this browser at this node's page.
+    /// Records that `person` has signed in with this browser at this node's web app.
     pub(crate) async fn note_browser(&self, id: Tag, kind: String, person: ActorId) -> Result<(), Error> {
         let (requests, now) = (self.requests(), self.requests().time_of_day()?);
         let is_fresh = |known: &Browser| {
@@ -88,7 +88,7 @@ impl Door {
         Ok(())
     }
 
-    /// Grants nothing before the log has the use, and with it the e-mail.
+    /// Decides whether to admit a browser. Access is granted only after the use, which triggers the e-mail, is in the log.
     pub(crate) async fn admit(&self, id: Tag, person: Option<ActorId>) -> Result<Admission, Error> {
         let browser = match self.browser(&id)? {
             None => return Ok(Admission::Unknown),
@@ -104,7 +104,7 @@ impl Door {
             }
             outage.is_of_address
         });
-        // `None` if no outage lasts, and `Some(None)` if the log has this use.
+        // Returns `None` if there is no outage, and `Some(None)` if this use is already in the log.
         let note = || {
             let mut memory = self.memory();
             let outage = memory.outages.current(browser.node, is_out)?;
@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn an_outage_opens_the_door_for_one_unit_and_for_five_minutes_more() {
+    async fn outage_admits_browsers_of_one_unit_until_five_minutes_after_it_ends() {
         let (mut outages, [centro, jardins]) = (Outages::default(), [1, 2].map(NodeId));
         assert!(outages.current(centro, false).is_none());
         assert!(outages.current(centro, true).is_some() && outages.current(jardins, false).is_none());

@@ -1,4 +1,4 @@
-//! The CAA record that lets only the clinic's ACME account get a certificate for the door's name (RFC 8659 and RFC 8657).
+//! The CAA record that lets only the clinic's ACME account get a certificate for the gateway's name (RFC 8659 and RFC 8657).
 //!
 //! Without it, a person who controls the off-site node could order a certificate, and then read passwords.
 
@@ -8,20 +8,20 @@ use hickory_resolver::proto::rr::{RData, RecordType};
 /// The tag and the value of one record.
 type Property = (String, String);
 
-/// The record as a zone file has it, without the name.
+/// Returns the CAA record in zone file syntax, without the name.
 pub(super) fn record(authority: &str, account: &str) -> String {
     format!("0 issue \"{}; accounturi={account}\"", authority.to_ascii_lowercase())
 }
 
 /// Whether the records that apply to `name` allow what `record` allows, and nothing else.
 pub(super) async fn binds(name: &str, record: &str) -> anyhow::Result<bool> {
-    // A new resolver has cached nothing from before the operator added the record.
+    // Use a new resolver, which has no cached answer from before the operator added the record.
     let resolver = Resolver::builder_tokio()?.build()?;
     let property = |data: &RData| match data {
         RData::CAA(caa) => Some((caa.tag.clone(), String::from_utf8_lossy(&caa.value).into_owned())),
         _ => None,
     };
-    // The nearest name that has any record decides.
+    // The nearest domain that has any CAA record decides.
     for domain in std::iter::successors(Some(name), |domain| Some(domain.split_once('.')?.1)) {
         let properties = match resolver.lookup(format!("{domain}."), RecordType::CAA).await {
             Err(error) if error.is_no_records_found() => continue,
@@ -36,7 +36,7 @@ pub(super) async fn binds(name: &str, record: &str) -> anyhow::Result<bool> {
 
 fn allow_only(properties: &[Property], ours: &str) -> bool {
     let issuers = properties.iter().filter(|(tag, _)| tag.eq_ignore_ascii_case("issue")).map(|(_, value)| value);
-    // A record without an authority allows nobody.
+    // A record that names no CA allows nobody.
     let mut allowed =
         issuers.filter(|value| !value.trim_start().starts_with(';') && !value.trim().is_empty()).peekable();
     let is_ours = |value: &String| {
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_record_for_anybody_else_undoes_ours() {
+    fn caa_check_fails_if_any_record_allows_another_issuer() {
         let binds = |records: &[(&str, &str)]| {
             let properties =
                 Vec::from_iter(records.iter().map(|(tag, value)| ((*tag).to_owned(), (*value).to_owned())));

@@ -1,7 +1,7 @@
 //! Answers ACME's HTTP challenge (RFC 8555, section 8.3), and nothing else.
 //!
-//! The answer to any token is that token and the account's public thumbprint. It proves the name to that account alone, so the
-//! off-site node needs no secret and no word from the unit that orders.
+//! The response to any token is that token and the account's public thumbprint. It proves control of the name only for that
+//! account, so the off-site node needs no secret and no message from the unit that orders the certificate.
 
 use http::{Request, Response, StatusCode};
 use hyper::service::service_fn;
@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_token_comes_back() {
+    fn challenge_response_echoes_only_a_valid_token() {
         assert_eq!(response(&format!("{PATH}a-1_B"), "key").body(), "a-1_B.key");
         for path in ["/".to_owned(), PATH.to_owned(), format!("{PATH}<script>"), format!("{PATH}../x")] {
             assert_eq!(response(&path, "key").status(), StatusCode::NOT_FOUND, "{path}");

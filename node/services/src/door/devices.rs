@@ -1,4 +1,4 @@
-//! Keeps the evidence that each browser in use could go on (`plantao_domain::door::devices`).
+//! Records the evidence that each browser in use could fail over to the gateway (`plantao_domain::door::devices`).
 
 use super::Door;
 use plantao_domain::door::devices::{Device, NoteDevice, NotePageMark, device, devices};
@@ -11,10 +11,11 @@ use tokio::time::sleep;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Door {
-    /// Stands for the door's name, for a certificate of the operator's, and for the computers that answer under it. Never 0.
+    /// Hashes the gateway's name, any operator-supplied certificate, and the off-site nodes that serve the name. Never returns 0.
     pub(crate) fn mark(&self) -> u64 {
         let name = self.open().map(|open| {
-            // Browsers may not trust it, or it may lack its intermediate. An authority renews with a whole chain.
+            // Browsers may not trust an operator's new certificate, or it may lack its intermediate. ACME renewals have a full
+            // chain.
             let own = open.row.validity.filter(|_| open.row.account.is_empty()).map_or(0, |(from, _)| from.millis());
             format!("{}:{} {own}", open.row.name, open.row.ports.pages)
         });
@@ -25,10 +26,10 @@ impl Door {
         blake3::hash(text.as_bytes()).as_bytes().first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1))
     }
 
-    /// Whether a manager has excused it.
+    /// Records a browser's evidence, and returns whether a manager has excused that browser.
     pub(crate) async fn note_device(&self, note: NoteDevice) -> Result<bool, Error> {
         let known = device(self.requests().view(), &note.id)?;
-        // A browser is not to blame while nobody reaches an open door.
+        // A browser's failure is not recorded while this unit cannot reach the open gateway either.
         if note.reach.is_none() && self.is_out_of_reach().await {
             return Err(Error::Busy);
         }
@@ -36,14 +37,14 @@ impl Door {
         Ok(known.is_some_and(|known| known.is_excused))
     }
 
-    /// A node without the root key cannot read the name.
+    /// Returns the name of the browser's last user, or "somebody" on a node without the root key, which cannot read names.
     pub(crate) fn last_user(&self, device: &Device, lang: Lang) -> String {
         let row = rows::person(self.requests().view(), device.last.person).ok().flatten();
         row.and_then(|row| self.requests().profile(&row).ok())
             .map_or_else(|| say!(lang, "claim-somebody"), |profile| profile.name)
     }
 
-    /// Only this node learns that its page has a new address or root.
+    /// Voids older evidence when this node's web app gets a new address or root certificate. No other node learns of that change.
     pub(super) async fn follow_page_mark(&self) {
         let mut followed = None;
         loop {

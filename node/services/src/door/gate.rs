@@ -1,10 +1,10 @@
-//! The door's ports on the off-site node. It has no key for them, and copies each visitor's bytes to a *stand-in*.
+//! The gateway's ports on the off-site node, which has no TLS key for them and forwards each visitor's bytes to a serving unit.
 //!
 //! ```text
-//! accept ─► lobby: the first bytes of TLS, then its turn ─► seat: a tunnel to the stand-in, until that unit fails
+//! accept ─► lobby: the first bytes of TLS, then its turn ─► seat: a tunnel to the serving unit, until that unit fails
 //! ```
-//! Anybody on the internet may come. Visitors cost Raft nothing that it needs: both rooms are small, a silent visitor never gets
-//! a tunnel, and tunnels open at a fixed pace.
+//! Anybody on the internet may connect, so visitors must not starve Raft. The lobby and the seats are both limited, a silent
+//! visitor never gets a tunnel, and tunnels open at a fixed rate.
 
 use super::origin::{Origin, subscriber};
 use super::{Door, challenge};
@@ -21,22 +21,22 @@ use tokio::sync::{Mutex, mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tracing::{info, warn};
 
-/// For each room of each port. A browser needs one connection, and only while its unit is out of service.
+/// The connection limit of each port's lobby, and of its seats. A browser needs one connection, and only while its unit is down.
 const SEATS: usize = 128;
-/// Each tunnel costs a TLS handshake here and at the unit.
+/// The minimum interval between new tunnels. Each tunnel costs a TLS handshake here and at the unit.
 const TUNNEL_EVERY: Duration = Duration::from_millis(20);
-/// For a visitor's first bytes, and again for a stand-in and the tunnel to it.
+/// Timeout for a visitor's first bytes, and again for finding a serving unit and opening the tunnel to it.
 const WAIT_MAX: Duration = Duration::from_secs(10);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 const BIND_EVERY: Duration = Duration::from_secs(1);
 /// The first byte of every ClientHello.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// A visitor who has sent [`TLS_HANDSHAKE`].
+/// The connection and source address of a visitor who has sent [`TLS_HANDSHAKE`].
 type Arrival = (Stream, IpAddr);
 
 impl Door {
-    /// Keeps the ports open that the row names.
+    /// Listens on the ports that the gateway's row names, and follows changes to them.
     pub(super) async fn keep_gate(&self) {
         let mut door = self.0.open.subscribe();
         loop {
@@ -67,14 +67,14 @@ impl Door {
             while let Some((visitor, source)) = arrivals.recv().await {
                 let (uses, used) = watch::channel(Instant::now());
                 let carrying = carry((visitor, source), self.clone(), to, stand_in.subscribe(), uses);
-                // How a visitor leaves is their own business.
+                // An error on a visitor's connection needs no handling.
                 seats.add(Seat { source, used, task: tokio::spawn(async { drop(carrying.await) }) }).await;
             }
         };
         tokio::join!(keep_lobby(&listener, arrive), seating, self.choose_stand_in(offer, &stand_in));
     }
 
-    /// Keeps one stand-in until it is silent, or until it cannot work and another unit can.
+    /// Keeps the same serving unit until it is silent, or until it cannot work and another unit can.
     async fn choose_stand_in(&self, offer: Sign, stand_in: &watch::Sender<Option<u64>>) {
         loop {
             let status = self.requests().consensus().status();
@@ -100,7 +100,7 @@ impl Door {
         }
     }
 
-    /// Waits until the port is free. `None` for the port 0.
+    /// Binds the port, and retries until that succeeds. Returns `None` for port 0.
     async fn bind(&self, port: u16) -> Option<Listener> {
         let address = Some(SocketAddr::new(self.0.parts.listen, port)).filter(|_| port != 0)?;
         loop {
@@ -120,7 +120,8 @@ impl Door {
 }
 
 async fn keep_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
-    // The pace outlasts a visitor who must give way while it is next, or a steady flood would let nobody through.
+    // All visitors share one timer. If it restarted whenever the next visitor is evicted, a steady flood would let nobody
+    // through.
     let mut pace = interval(TUNNEL_EVERY);
     pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut lobby, turns) = (Seats::new(SEATS), Arc::new(Mutex::new(pace)));
@@ -129,7 +130,7 @@ async fn keep_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
         let task = tokio::spawn(async move {
             if matches!(timeout(WAIT_MAX, visitor.read_u8()).await, Ok(Ok(TLS_HANDSHAKE))) {
                 turns.lock().await.tick().await;
-                // This fails only when the door closes.
+                // This fails only when the gateway closes.
                 let _ = arrive.send((visitor, source)).await;
             }
         });
@@ -137,18 +138,18 @@ async fn keep_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
     }
 }
 
-/// The next connection, and what the limits count as its computer.
+/// Returns the next connection, and the source address under which the connection limits count it.
 async fn accept(listener: &Listener) -> Arrival {
     loop {
         match listener.accept().await {
             Ok((visitor, from)) => return (visitor, subscriber(from.ip())),
-            // Out of files, until a connection ends.
+            // The process is out of file descriptors until a connection ends.
             Err(_) => sleep(LOOK_EVERY).await,
         }
     }
 }
 
-/// Ends when the stand-in changes or the door closes, so that the visitor connects again at once.
+/// Forwards a visitor's bytes. Ends when the serving unit changes or the gateway closes, so that the visitor reconnects at once.
 async fn carry(
     (visitor, source): Arrival,
     door: Door,

@@ -1,14 +1,14 @@
-//! The door: the off-site node under a DNS name, through which browsers and programs reach a unit that works
+//! The gateway: the off-site node under a DNS name, through which browsers and programs reach a working unit
 //! (`docs/decisions/replication.md`).
 //!
 //! ```text
-//!            off-site node                        stand-in: a unit that works
-//! browser ─► gate, port 443 ══ tunnel, unopened ═► `own_page` ─► its page ─► `browsers` decides who comes in
+//!            off-site node                        serving unit
+//! browser ─► gate, port 443 ══ tunnel, unopened ═► `own_page` ─► its web app ─► `browsers` decides who comes in
 //! program ─► gate, port 7404 ═════════════════════► its public port
 //!            ▲ `offers`: each unit's link report says what it can do
 //! ```
-//! `opening` follows an operator's order, with `acme` and `caa`. Afterwards `renewal` renews the certificate, `upkeep` visits the door,
-//! and `readiness` says what the clinic can count on.
+//! `opening` carries out an operator's request, with `acme` and `caa`. Afterwards `renewal` renews the certificate, `upkeep`
+//! probes the gateway, and `readiness` reports whether each unit could fail over.
 
 mod acme;
 mod browsers;
@@ -46,7 +46,7 @@ use tokio::time::sleep;
 
 const READ_EVERY: Duration = Duration::from_millis(500);
 
-/// What the door needs of the node.
+/// The parts of the node that the gateway depends on.
 pub struct Parts {
     pub requests: Requests,
     pub identity: Identity,
@@ -54,49 +54,49 @@ pub struct Parts {
     pub pages: Pages,
     pub tunnels: Tunnels,
     pub admissions: Admissions,
-    /// Whether this node may hold the root key. The others serve the door's ports.
+    /// Whether this node may hold the root key. The nodes that may not serve the gateway's ports.
     pub is_unit: bool,
-    /// Where the door's ports listen.
+    /// The address on which the gateway's ports listen.
     pub listen: IpAddr,
     /// Whether tunnels may reach this node's public port.
     pub takes_programs: bool,
-    /// The connections that tunnels bring for the page.
+    /// The visitors' connections that arrive through tunnels for this unit's web app.
     pub visitors: tokio::sync::Mutex<mpsc::Receiver<Stream>>,
 }
 
-/// This node's part in the door. Cheap to clone.
+/// This node's part in the gateway. Cheap to clone.
 #[derive(Clone)]
 pub struct Door(Arc<Inner>);
 
 struct Inner {
     parts: Parts,
-    /// `None` while the door is closed.
+    /// `None` while the gateway is closed.
     open: watch::Sender<Option<Arc<Open>>>,
     memory: Mutex<Memory>,
-    /// One operator's order at a time.
+    /// Serializes operators' requests to open or close the gateway.
     orders: tokio::sync::Mutex<()>,
-    /// One first admission at a time, so that ten desks send one e-mail.
+    /// Serializes first admissions, so that ten browsers failing over together cause one e-mail.
     admitting: tokio::sync::Mutex<()>,
-    /// Asks for a visit of the door before its time.
+    /// Triggers a probe of the gateway ahead of schedule.
     revisit: tokio::sync::Notify,
 }
 
-/// The row of an open door.
+/// The row of an open gateway, with its decrypted secrets.
 pub(crate) struct Open {
     pub(crate) row: Row,
     /// `None` on a node without the root key, and until the first certificate has arrived.
     pub(crate) secrets: Option<(DoorSecrets, DoorKey)>,
 }
 
-/// What this node has seen since it started.
+/// This node's observations since it started. They are not stored.
 #[derive(Default)]
 struct Memory {
     page: Option<(PageReport, tokio::time::Instant)>,
     visit: upkeep::Findings,
     outages: browsers::Outages,
-    /// Of each visitor, by the port from which this node calls its page.
+    /// Each visitor's origin, keyed by the local port from which this node connects to its web app.
     origins: std::collections::BTreeMap<u16, origin::Origin>,
-    /// The ports that the gate cannot open, each with the system's reason.
+    /// The gateway ports that cannot be bound, each with the operating system's error.
     unbound: std::collections::BTreeMap<u16, String>,
 }
 
@@ -113,7 +113,7 @@ impl Door {
         }))
     }
 
-    /// Never returns.
+    /// Runs the gateway's background work. Never returns.
     pub async fn run(self) {
         if self.0.parts.is_unit {
             tokio::join!(self.follow_row(), self.follow_page_mark(), self.pass_visitors(), self.visit(), self.renew());
@@ -126,26 +126,26 @@ impl Door {
         &self.0.parts.requests
     }
 
-    /// The door as of half a second ago, if it is open.
+    /// Returns the gateway's cached state, which is up to half a second old, or `None` if the gateway is closed.
     pub(crate) fn open(&self) -> Option<Arc<Open>> {
         self.0.open.borrow().clone()
     }
 
-    /// The door as the rows have it now, open or closed.
+    /// Reads the gateway's current row, whether the gateway is open or closed.
     pub(crate) fn row(&self) -> Result<Option<Row>, Error> {
         Ok(rules::rows::door(&**self.requests().state())?)
     }
 
     async fn follow_row(&self) {
         loop {
-            // On another thread: the gate must go on while this node's disk hangs.
+            // Read on another thread, because the gateway's ports must keep working while this node's disk hangs.
             let this = self.clone();
             let _ = blocking(move || this.read_row()).await;
             sleep(READ_EVERY).await;
         }
     }
 
-    /// Rows that cannot be read stop the node.
+    /// Refreshes the cached row. Ignores a read error, because unreadable rows stop the node.
     fn read_row(&self) {
         let Ok(row) = self.row() else { return };
         let (known, row) = (self.open(), row.filter(|row| row.is_open));

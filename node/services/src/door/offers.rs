@@ -1,11 +1,11 @@
-//! What each unit can do for the door, by its signs. The door keeps a faster rule than the claims, because staff wait for it.
+//! Reads from each unit's signs what it can do for the gateway. This reacts faster than the claims do, because staff are waiting.
 
 use super::Door;
 use crate::monitoring::signs::{Sign, Signs};
 use plantao_node_raft::consensus::Status;
 use std::time::Duration;
 
-/// An election takes about this long, and writes wait for it by themselves.
+/// A unit without a majority still counts as writable for this long, because writes simply wait out an election.
 const ELECTION: Duration = Duration::from_secs(3);
 const SILENCE_MAX: Duration = Duration::from_secs(3);
 
@@ -26,12 +26,12 @@ impl Door {
         Signs::default().with(offers)
     }
 
-    /// `None` if the node is silent.
+    /// Returns the signs that `node` last reported, or `None` if the node is silent.
     pub(super) fn offers_of(&self, status: &Status, node: u64) -> Option<Signs> {
         Signs::heard(self.requests().consensus(), status, node, SILENCE_MAX)
     }
 
-    /// The units that offer this. Voters come first, because they notice soonest that another unit has stopped.
+    /// Lists the units that report `offer`. Voters come first, because they notice soonest that another unit has stopped.
     pub(super) fn offering(&self, status: &Status, offer: Sign) -> Vec<u64> {
         let offers = |node: u64| self.offers_of(status, node).is_some_and(|offers| offers.has(offer));
         let mut units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed && offers(one.id)));
@@ -39,7 +39,7 @@ impl Door {
         units.into_iter().map(|one| one.id).collect()
     }
 
-    /// Whether a node that serves the door's ports is heard.
+    /// Whether this node hears an off-site node, which is where the gateway's ports are served.
     pub(super) fn hears_gate(&self, status: &Status) -> bool {
         status.members.iter().any(|one| !one.member.keyed && self.offers_of(status, one.id).is_some())
     }

@@ -1,11 +1,11 @@
-//! An operator's orders to open and to close the door.
+//! Opens and closes the gateway at an operator's request.
 //!
 //! ```text
-//! name ─► account, kept aside ─► CAA record ─► certificate ─► new settings ─► a visit ─► the exposed certificate is revoked
+//! name ─► account, kept aside ─► CAA record ─► certificate ─► new settings ─► a probe ─► the exposed certificate is revoked
 //! ```
-//! An open door keeps its name and certificate until the new certificate has come. New ports can be tried only by opening them,
-//! so a failure there puts the former settings back. A new account is kept even if its record is missing, so that the record
-//! which the refusal prints stays right.
+//! An open gateway keeps its name and certificate until the new certificate has arrived. New ports can be tested only by opening
+//! them, so a failure there restores the former settings. A new ACME account is kept even if its CAA record is missing, so that
+//! the record printed in the error stays correct.
 
 use super::acme::{self, Session};
 use super::renewal::{renewal_time, validity};
@@ -21,7 +21,7 @@ use plantao_node_data::requests::people::door::{AcmeAccount, DoorSecrets};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// The off-site node and the pages take a few seconds to follow the row.
+/// The off-site node and the web apps take a few seconds to act on a changed row.
 const FOLLOW_TIME_MAX: Duration = Duration::from_secs(15);
 const TRY_EVERY: Duration = Duration::from_millis(250);
 
@@ -31,7 +31,7 @@ pub(crate) struct Wish {
     pub(crate) source: Source,
 }
 
-/// Where the certificate comes from.
+/// The source of the gateway's certificate.
 pub(crate) enum Source {
     Acme {
         directory: String,
@@ -42,11 +42,11 @@ pub(crate) enum Source {
         certificate_pem: String,
         key_pem: String,
     },
-    /// The certificate that the operator supplied last.
+    /// Reuse the certificate that the operator supplied last.
     Kept,
 }
 
-/// Why the door stays as it was.
+/// The reason why a request left the gateway unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Obstacle {
     #[error("{}", Phrase("service-obstacle-no-gate"))]
@@ -67,14 +67,14 @@ pub(crate) enum Obstacle {
     Request(#[from] Error),
 }
 
-/// A row whose secrets are open.
+/// The gateway's row with its secrets decrypted.
 #[derive(Clone)]
 struct Draft {
     row: Row,
     secrets: DoorSecrets,
 }
 
-/// The account that an order uses.
+/// The ACME account with which a certificate is ordered.
 struct Account {
     stored: AcmeAccount,
     session: Session,
@@ -100,7 +100,7 @@ impl Draft {
 }
 
 impl Door {
-    /// Returns why an exposed certificate could not be revoked, if that is so.
+    /// Opens the gateway. `Ok(Some(reason))` means that it is open, but an exposed certificate could not be revoked.
     pub(crate) async fn open_for(&self, operator: Actor, wish: Wish) -> Result<Option<String>, Obstacle> {
         let _turn = self.0.orders.lock().await;
         let mut before = self.prepare(&wish).await?;
@@ -115,7 +115,7 @@ impl Door {
             before.secrets.account.clone().filter(|own| own.generation != self.generation() && account.is_some());
         let exposed = before.secrets.exposed_account.clone().or(exposed);
         if let Err(obstacle) = self.finish(operator, &before, &mut next, account.as_ref().map(|it| &it.session)).await {
-            // A first certificate is kept, because authorities give few for one name.
+            // Keep a first certificate despite the failure, because CAs issue only a few for one name.
             let is_first = before.key().is_none() && next.key().is_some();
             self.store(operator, &if is_first { next.closed() } else { before }).await?;
             return Err(obstacle);
@@ -133,7 +133,8 @@ impl Door {
         self.propose(operator, Row { is_open: false, ..row }).await
     }
 
-    /// Checks what needs no change, and gives the door as it is. One that never existed is a closed one without secrets.
+    /// Runs the checks that change nothing, and returns the current gateway. If none ever existed, it is closed and has no
+    /// secrets.
     async fn prepare(&self, wish: &Wish) -> Result<Draft, Obstacle> {
         let requests = self.requests();
         requests.up_to_date().await?;
@@ -163,7 +164,7 @@ impl Door {
         Ok(Draft { secrets: requests.open_door(&row.secrets)?, row })
     }
 
-    /// Registers an account, unless the door has one at this authority that no key rotation has exposed.
+    /// Registers an ACME account, unless the gateway has one at this CA that no key rotation has marked as exposed.
     async fn keep_account(
         &self,
         operator: Actor,
@@ -195,7 +196,7 @@ impl Door {
         Ok(account)
     }
 
-    /// The open door that `wish` asks for, so far without a new certificate from an authority.
+    /// Builds the open gateway that `wish` asks for, without ordering a new certificate yet.
     async fn draft(&self, before: &Draft, account: Option<&Account>, wish: Wish) -> Result<Draft, Obstacle> {
         let (Wish { name, ports, source }, mut next) = (wish, before.clone());
         account.into_iter().for_each(|account| next.adopt(account));
@@ -239,7 +240,7 @@ impl Door {
         Ok(Draft { row: Row { is_open: true, name, ports, ..row }, secrets })
     }
 
-    /// Tries the ports from this unit, gets the certificate if one is needed, and visits the door as a browser would.
+    /// Tests the ports from this unit, orders a certificate if one is needed, and probes the gateway as a browser would.
     async fn finish(
         &self,
         operator: Actor,
@@ -276,13 +277,13 @@ impl Door {
         door.secrets.exposed_account = None;
         self.store(operator, door).await?;
         try_ports(&name, ports, |_| true).await?;
-        // A network of programs alone has no page that could answer.
+        // A cluster that serves only programs has no web app that could answer the probe.
         if self.offering(&self.requests().consensus().status(), Sign::OwnStaff).is_empty() {
             return Ok(());
         }
         let visit = || async {
             let (shown, open) = (certificate_at(&name, ports.pages).await?, self.open());
-            // A unit may have renewed the certificate already, if the authority asked for that.
+            // A unit may have renewed the certificate already, if the CA advised that.
             let current = open.as_ref().and_then(|open| open.secrets.as_ref()).map_or(&key, |(_, current)| current);
             anyhow::ensure!(shown == current.leaf(), Phrase("service-another-server-answers"));
             Ok(())

@@ -1,4 +1,5 @@
-//! From where a visitor has come to the door. Only the off-site node sees that, and tells the stand-in before the visitor's bytes.
+//! The origin of a gateway visitor. Only the off-site node sees it, and sends it to the serving unit ahead of the visitor's
+//! bytes.
 //!
 //! ```text
 //! 0x01 | count u8 | node u64 …        big-endian; a visitor's own first byte is always 0x16
@@ -13,11 +14,11 @@ const MARK: u8 = 0x01;
 
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(crate) struct Origin {
-    /// The nodes that call from the same address.
+    /// The nodes that connect from the same public address as the visitor.
     pub(crate) beside: Vec<u64>,
 }
 
-/// What counts as one internet connection. An IPv6 subscriber has a whole /64.
+/// Reduces an address to the one that identifies its internet link. An IPv6 subscriber has a whole /64.
 pub(super) fn subscriber(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & u128::MAX << 64).into(),
@@ -28,7 +29,7 @@ pub(super) fn subscriber(address: IpAddr) -> IpAddr {
 impl Origin {
     pub(super) fn of(visitor: IpAddr, nodes: &BTreeMap<u64, IpAddr>) -> Self {
         let is_beside = |address: &IpAddr| subscriber(*address) == subscriber(visitor);
-        // Behind a proxy, the whole world comes from one address.
+        // If all nodes share the visitor's address, a proxy hides the real addresses, and a match means nothing.
         let is_hidden = nodes.values().all(is_beside);
         let beside = nodes.iter().filter(|(_, address)| is_beside(address) && !is_hidden).map(|(node, _)| *node);
         Self { beside: beside.collect() }
@@ -40,8 +41,8 @@ impl Origin {
         [MARK, count].into_iter().chain(nodes).collect()
     }
 
-    /// Also gives the visitor's first byte. An off-site node of version 0.4.0 begins with that byte when it has no
-    /// fresh report from the stand-in.
+    /// Reads the origin and the visitor's first byte. An off-site node of version 0.4.0 sends no origin when it has no fresh
+    /// report from the serving unit.
     pub(super) async fn read(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<(Self, u8)> {
         let (mut origin, first) = (Self::default(), stream.read_u8().await?);
         if first != MARK {
@@ -60,7 +61,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn an_origin_names_the_nodes_of_its_subscriber_and_no_changed_or_cut_one_reads_the_same() {
+    async fn origin_names_nodes_on_the_same_link_and_changed_or_truncated_bytes_read_differently() {
         let nodes: BTreeMap<_, _> =
             (1..).zip(["2001:db8::1", "2001:db8:0:1::1", "192.0.2.1"].map(|ip| ip.parse().unwrap())).collect();
         let origin = Origin::of("2001:db8::77".parse().unwrap(), &nodes);

@@ -1,4 +1,4 @@
-//! The page on this unit's computer: whether it runs, and the way to it for the door's visitors.
+//! Tracks whether the web app on this unit's server runs, and forwards the gateway's visitors to it.
 
 use super::Door;
 use super::origin::Origin;
@@ -12,16 +12,16 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
-/// A page reports every second.
+/// The web app counts as stopped after this long without a report. It reports every second.
 const SILENCE_MAX: Duration = Duration::from_millis(2_500);
-/// The gate has fewer seats. This limit is for a member that is no gate.
+/// The off-site node admits fewer visitors than this. The limit protects against tunnels from any other member.
 const VISITORS_MAX: usize = 256;
 const ORIGIN_TIME_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct PageReport {
     pub(crate) serves_staff: bool,
-    /// On the loopback address. 0 while the page cannot save work.
+    /// The web app's loopback port for visitors. It is 0 while the web app cannot save work.
     pub(crate) visitor_port: u16,
 }
 
@@ -34,7 +34,7 @@ impl Door {
         self.memory().page.filter(|(_, heard)| heard.elapsed() <= SILENCE_MAX).map(|(report, _)| report)
     }
 
-    /// Copies each visitor's bytes to the page, which ends their TLS.
+    /// Forwards each visitor's bytes to the web app, which terminates TLS.
     pub(super) async fn pass_visitors(&self) {
         let (mut visitors, mut open) = (self.0.parts.visitors.lock().await, JoinSet::new());
         while let Some(visitor) = visitors.recv().await {
@@ -44,7 +44,7 @@ impl Door {
                 open.spawn(self.clone().pass(visitor, port));
             }
         }
-        // The tunnels end only with the node.
+        // The channel of tunnels closes only when the node stops.
         std::future::pending().await
     }
 
@@ -60,7 +60,7 @@ impl Door {
         ended
     }
 
-    /// Of the visitor whose bytes reach the page from this port.
+    /// Returns the origin of the visitor whose bytes reach the web app from the local `port`.
     pub(crate) fn origin(&self, port: u16) -> Origin {
         self.memory().origins.get(&port).cloned().unwrap_or_default()
     }

@@ -1,5 +1,5 @@
-//! Whether each unit's staff could go on without its computer, and the warnings about an open door.
-//! `status`, `doctor`, *Proteção* and *Posso atender?* all ask here.
+//! Decides whether each unit's staff could keep working without its server, and warns about an open gateway. `status`, `doctor`,
+//! *Proteção* and *Posso atender?* all use this module.
 
 use super::Door;
 use super::upkeep::Fault;
@@ -14,10 +14,10 @@ use plantao_text::warnings as table;
 use std::time::Duration;
 
 const DAY_MS: i64 = 86_400_000;
-/// A certificate that ends sooner is worth a warning, unless its whole life is so short that renewal is not due yet.
+/// A certificate that expires within this time gets a warning, unless its lifetime is so short that renewal is not due yet.
 const EXPIRY_WARNING_MS: i64 = 14 * DAY_MS;
 
-/// What is missing, in the order in which an operator should mend it.
+/// A missing requirement for failover to the gateway. The variants are in the order in which an operator should fix them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Lack {
     Gate,
@@ -26,18 +26,18 @@ pub(crate) enum Lack {
     Majority,
     StandIn,
     Certificate,
-    /// The computer is out of service already, or has no page.
+    /// The unit's server is already out of service, or runs no web app.
     OwnPage,
     Visit,
     Browser,
-    /// A browser in use could not go on.
+    /// A browser in use could not fail over.
     Device,
-    /// No browser has shown lately that it could.
+    /// No browser has recently shown that it could fail over.
     Evidence,
 }
 
 impl Lack {
-    /// The case of the check D38.
+    /// Returns the name of the matching case of check D38.
     pub(crate) const fn case(self) -> &'static str {
         match self {
             Self::SecondUnit => "one-unit",
@@ -60,9 +60,9 @@ pub(crate) struct Readiness {
     pub(crate) name: String,
     pub(crate) lack: Option<Lack>,
     pub(crate) browsers: usize,
-    /// Those in use, and whether each could go on.
+    /// The browsers in use, each with whether it could fail over.
     pub(crate) devices: Vec<(Device, bool)>,
-    /// Of the oldest evidence that counts.
+    /// The age of the oldest evidence that counts.
     pub(crate) evidence_age: Option<Duration>,
 }
 
@@ -92,17 +92,17 @@ impl Door {
                 .iter()
                 .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStanding::Good)
                 .count();
-            // A replacement has the name and the staff of the lost computer.
+            // A replacement server takes over the name and the staff of the lost one, so browsers are matched by node name.
             let namesakes =
                 Vec::from_iter(every_node.iter().filter(|(_, row)| row.description.name == name).map(|(id, _)| *id));
             let own = || all.iter().filter(|(device, _)| namesakes.contains(&device.node));
             let devices = Vec::from_iter(own().filter(|(device, _)| device.is_in_use(now)).cloned());
             let needed = || devices.iter().filter(|(device, _)| !device.is_excused);
-            // A unit that opens once a week has no browser in regular use.
+            // A unit that opens once a week has no browser in regular use, so its newest evidence counts instead.
             let newest = || own().filter(|(_, is_ready)| *is_ready).map(|(device, _)| device.used_at).max();
             let proved_at = needed().map(|(device, _)| device.used_at).min().or_else(newest);
             let needs = [
-                // Programs need an open door to answer, also with one unit.
+                // This comes first, because programs need an open gateway to respond even if there is only one unit.
                 (Lack::Gate, open.is_none() || has_gate),
                 (Lack::SecondUnit, units.len() > 1),
                 (Lack::Door, open.is_some()),
@@ -122,7 +122,7 @@ impl Door {
         Ok(units.iter().map(|one| of(one.id, &one.member.name)).collect())
     }
 
-    /// A closed door has no warnings.
+    /// Adds the gateway's warnings. A closed gateway has none.
     pub(crate) fn warnings(&self, status: &Status, raised: &mut Raised) {
         let Some(open) = self.open() else { return };
         let (row, name) = (&open.row, &open.row.name);
@@ -146,10 +146,10 @@ impl Door {
         }
     }
 
-    /// The generation of the network's keys that began with the last exposure.
+    /// Returns the generation of the cluster's keys that began after the last exposure.
     pub(super) fn generation(&self) -> u32 {
         let newest = self.requests().keyring().generation();
-        // Rows that cannot be read stop the node.
+        // A read error can be ignored here, because unreadable rows stop the node.
         plantao_domain::rows::safe_since(&**self.requests().state(), newest).unwrap_or(newest)
     }
 
@@ -166,7 +166,7 @@ impl Door {
         if row.generation != self.generation() {
             raised.add(table::DOOR_KEY_EXPOSED.with([]));
         }
-        // Rows that cannot be read stop the node.
+        // A read error can be ignored here, because unreadable rows stop the node.
         let browsers = self.browsers().unwrap_or_default();
         let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStanding::Suspended).count();
         if count > 0 {

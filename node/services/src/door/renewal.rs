@@ -1,4 +1,4 @@
-//! Renews the door's certificate. The units take turns, because one of them may not reach the authority.
+//! Renews the gateway's certificate. The units take turns, because one of them may be unable to reach the CA.
 //!
 //! A new ACME account is stored beside the current one until its certificate is issued. If a crash leaves it there, the next
 //! renewal puts the former account back. The CA's renewal advice (RFC 9773) can make a renewal earlier, never later.
@@ -19,9 +19,9 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Let's Encrypt allows five failures in an hour. A short certificate gets shorter turns.
+/// The length of one unit's turn, since Let's Encrypt allows five failures an hour. A short-lived certificate gets shorter turns.
 const TURN_MAX: Duration = Duration::from_secs(15 * 60);
-/// Between two attempts of one unit, and between two questions for the authority's advice.
+/// The longest pause between two attempts of one unit, and between two requests for the CA's renewal advice.
 const PAUSE_MAX: Duration = Duration::from_secs(6 * 3_600);
 const ADVICE_PAUSE_MIN: Duration = Duration::from_secs(60);
 
@@ -30,7 +30,7 @@ pub(super) fn validity(key: &DoorKey) -> (ClusterTime, ClusterTime) {
     (time(key.validity.0), time(key.validity.1))
 }
 
-/// With a third of its life left, or earlier if the authority advises that, as it does for a revoked certificate.
+/// Renewal is due with a third of the lifetime left, or earlier if the CA advises that, as it does for a revoked certificate.
 pub(super) fn renewal_time((from, until): (ClusterTime, ClusterTime), advice: Option<ClusterTime>) -> ClusterTime {
     let usual = ClusterTime::saturating_from_millis(until.millis() - (until.millis() - from.millis()) / 3);
     advice.map_or(usual, |advised| advised.min(usual))
@@ -38,7 +38,7 @@ pub(super) fn renewal_time((from, until): (ClusterTime, ClusterTime), advice: Op
 
 impl Door {
     pub(super) async fn renew(&self) {
-        // Also those that succeeded, in case the authority calls every new certificate due.
+        // Successful attempts count too, so that retries back off even if the CA declares every new certificate due.
         let mut attempts = 0;
         loop {
             sleep(LOOK_EVERY).await;
@@ -48,7 +48,7 @@ impl Door {
         }
     }
 
-    /// Returns when the door has changed. If two units order at once, the rule keeps one result.
+    /// Renews when due, and returns once the gateway's row has changed. If two units order at once, the rules keep one result.
     async fn renew_in_turn(&self, open: &Arc<Open>, attempts: &mut u32) -> Option<()> {
         let (validity, (secrets, key)) = (open.row.validity?, open.secrets.as_ref()?);
         let turn = TURN_MAX.min(Duration::from_millis(validity.1.millis().abs_diff(validity.0.millis()) / 18));
@@ -96,7 +96,7 @@ impl Door {
         }
         let (certificate_pem, key_pem) = session.order(&row.name, Some(former)).await?;
         let validity = validity(&DoorKey::from_pem(&row.name, &certificate_pem, &key_pem)?);
-        // Wrong clocks would otherwise order a certificate every second.
+        // Without this check, clocks that are ahead would cause a new order every second.
         anyhow::ensure!(
             self.requests().consensus().clock_time() < renewal_time(validity, None),
             "the clocks are ahead"

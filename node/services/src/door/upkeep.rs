@@ -1,4 +1,4 @@
-//! Each unit visits an open door every hour.
+//! Each unit probes an open gateway every hour. The code calls a probe a visit.
 
 use super::{Door, Open, caa};
 use crate::monitoring::signs::Sign;
@@ -8,16 +8,16 @@ use tokio::time::{Instant, sleep, timeout};
 
 const VISIT_EVERY: Duration = Duration::from_secs(3_600);
 const VISIT_TIME_MAX: Duration = Duration::from_secs(15);
-/// After a failed visit. The pause doubles.
+/// The first retry delay after a failed probe. It doubles with each failure.
 const REVISIT_AFTER: Duration = Duration::from_secs(1);
 const REVISIT_AFTER_MAX: Duration = Duration::from_secs(30);
-/// So many visits in a row must fail before anybody is warned, because the stand-in may just be changing.
+/// This number of probes in a row must fail before a warning, because the serving unit may just be changing.
 const FAILURES_MIN: u32 = 5;
-/// The stand-in may show the former certificate for this long after a change.
+/// The serving unit may present the former certificate for this long after a change.
 const SWITCH_TIME_MAX: Duration = Duration::from_secs(15);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// What this unit's last visit found.
+/// The result of this unit's last probe.
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Findings {
     pub(super) saw_door: bool,
@@ -41,7 +41,7 @@ impl Door {
                 self.memory().visit.saw_door = false;
             }
             let status = self.requests().consensus().status();
-            // A silent off-site node and stopped pages have warnings of their own.
+            // A silent off-site node and stopped web apps have their own warnings.
             let can_answer = self.hears_gate(&status) && !self.offering(&status, Sign::Visitors).is_empty();
             let pause = match open.as_ref().and_then(|open| Some((open, &open.secrets.as_ref()?.1))) {
                 Some((open, key)) if can_answer => match inspect(open, key).await.err() {
@@ -62,13 +62,14 @@ impl Door {
                 () = sleep(pause) => {}
                 () = self.0.revisit.notified(), if failures == 0 => {}
                 _ = door.changed() => changed_at = Instant::now(),
-                // A new off-site node may stand behind another firewall.
+                // Probe again when the off-site node changes, because the new one may be behind a different firewall.
                 () = self.until_gate_changes(mark), if can_answer && open.is_some() => {}
             }
         }
     }
 
-    /// Whether an open door fails this unit too. The regular visits then begin at once, and warn if that lasts.
+    /// Whether the gateway is open but unreachable from this unit. Also starts the regular probes at once, which warn if that
+    /// lasts.
     pub(super) async fn is_out_of_reach(&self) -> bool {
         let Some(open) = self.open() else { return false };
         self.0.revisit.notify_one();
@@ -95,7 +96,7 @@ async fn inspect(Open { row, .. }: &Open, key: &DoorKey) -> Result<(), Fault> {
     if shown.ok().and_then(Result::ok).ok_or(Fault::Unreachable)? != key.leaf() {
         return Err(Fault::ForeignCertificate);
     }
-    // A name server that fails says nothing about the record.
+    // A failed DNS lookup does not mean that the CAA record is missing.
     if row.needs_caa && !caa::binds(&row.name, &row.caa_record).await.unwrap_or(true) {
         return Err(Fault::NoCaaRecord);
     }

@@ -1,6 +1,6 @@
-//! Checks that the network can reach a new node, before the node spends its join token. The new node sends a random
-//! word to any caller of its peer port. A member that reads the same word there has reached the right machine. No
-//! secret is exchanged.
+//! Checks that the cluster can reach a new node, before the node spends its join token. The new node sends a random nonce, the
+//! `word`, to any caller of its peer port. A member that reads the same nonce there has reached the right server. No secret is
+//! exchanged.
 //!
 //! ```text
 //! new node: listens on listen.peer ─► CallBack(peer_address, word) ─► member: connects there, reads ─► the same word?
@@ -20,23 +20,23 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 
-/// For the member's call: a port that a firewall swallows says nothing at all.
+/// Timeout of the member's call to the new node. A firewall that drops packets produces no error at all.
 const CALL_TIME_MAX: Duration = Duration::from_secs(4);
-/// For the question and its answer.
+/// Timeout of the new node's `CallBack` request.
 const ASK_TIME_MAX: Duration = Duration::from_secs(8);
-/// Bytes of a word.
+/// The length of the nonce.
 pub(super) const WORD_BYTES: usize = 32;
 
 /// What the member found at the new node's address.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Found {
-    /// This node.
+    /// The member reached this node.
     Us,
-    /// Its computer knows no address for the name; it may be one that appears with the node, as a container's.
+    /// The member cannot resolve the host name. The name may appear only once the node runs, as a container's does.
     NoName { why: String },
-    /// Nobody, or somebody else.
+    /// The member reached nobody, or something other than this node.
     NotUs { why: String },
-    /// It was not tried.
+    /// The check could not be made.
     Unknown { why: String },
 }
 
@@ -62,7 +62,7 @@ pub async fn ask(
     let saying = async {
         loop {
             if let Ok((mut caller, _)) = listener.accept().await {
-                // One that does not read is of no interest.
+                // A caller that does not read the nonce can be ignored.
                 let _ = timeout(CALL_TIME_MAX, async {
                     caller.write_all(&word).await?;
                     caller.shutdown().await
@@ -93,7 +93,7 @@ fn no(reason: impl Into<String>) -> CallBackResponse {
     CallBackResponse { reason: reason.into(), ..CallBackResponse::default() }
 }
 
-/// Why this member cannot reach a node at `place` that called from `caller`.
+/// Returns why this member must not call `place` for a node that called from `caller`, or `None` if it may.
 fn unreachable_reason(place: IpAddr, caller: IpAddr) -> Option<&'static str> {
     let (place, caller) = (place.to_canonical(), caller.to_canonical());
     if place.is_loopback() && !caller.is_loopback() {
@@ -117,7 +117,7 @@ async fn read_word(address: &str, caller: IpAddr) -> Result<Vec<u8>, CallBackRes
     Ok(heard)
 }
 
-/// Calls a node that wants to join and asked from `caller`, and says what was there.
+/// Calls `address` for a new node that asked from `caller`, and reports whether `word` was read there.
 pub(super) async fn call(address: &str, word: &[u8], caller: IpAddr) -> CallBackResponse {
     match timeout(CALL_TIME_MAX, read_word(address, caller)).await {
         Ok(Ok(heard)) if heard == word => CallBackResponse { reached: true, ..CallBackResponse::default() },
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_the_word_at_the_address_shows_that_the_node_is_reached() {
+    async fn call_back_succeeds_only_if_the_address_sends_the_nonce() {
         let word = &[7; WORD_BYTES];
         assert!(call(&saying(word).await, word, HERE).await.reached);
         let other = call(&saying(b"SSH-2.0").await, word, HERE).await;
@@ -152,7 +152,7 @@ mod tests {
         let closed = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string();
         let nobody = call(&closed, word, HERE).await;
         assert!(!nobody.reached && nobody.reason.contains("refused"), "{nobody:?}");
-        // No part of a name is that long, so nobody is asked for it.
+        // No DNS label may be this long, so the lookup fails without asking a name server.
         let nameless = call(&format!("{}:7402", "x".repeat(64)), word, HERE).await;
         assert!(!nameless.reached && nameless.unknown_name, "{nameless:?}");
         let elsewhere = IpAddr::from([10, 0, 0, 2]);
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_calls_no_address_that_means_another_computer_to_everybody() {
+    fn call_back_refuses_unspecified_link_local_and_remote_loopback_addresses() {
         let at = |text: &str| text.parse::<IpAddr>().unwrap();
         for (place, caller, is_called) in [
             ("10.0.0.3", "10.0.0.2", true),

@@ -16,12 +16,12 @@ use plantao_proto::peer::v1;
 use plantao_proto::refusal::{coded_status, error_status};
 use tonic::{Code, Status};
 
-/// Digest of a join token: what the state keeps.
+/// Returns the digest of a join token. The replicated state stores only this digest.
 pub(crate) fn token_digest(token: &str) -> Tag {
     Tag(blake3::derive_key("plantao 2026-11 join token", token.trim().as_bytes()))
 }
 
-/// What a node says of itself when it spends its token.
+/// Builds the request in which a new node describes itself and spends its token.
 pub fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequest {
     v1::JoinRequest {
         token: token.to_owned(),
@@ -34,7 +34,7 @@ pub fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequ
     }
 }
 
-/// Whether the network writes what that program does not read; its number is not spent then.
+/// Refuses a new node whose program cannot read the cluster's format level, before it uses up a node id.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), Status> {
     if request.format_max >= level {
@@ -45,7 +45,7 @@ pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), S
     Err(coded_status(Code::FailedPrecondition, text, refused.code(), true))
 }
 
-/// Whether the network has a number left for one more node; its token is not spent otherwise.
+/// Refuses a new node if the cluster has no node id left, before it spends its token.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn check_numbers(nodes: &[(NodeId, NodeRow)]) -> Result<(), Status> {
     if nodes.len() < NODES_MAX {
@@ -67,13 +67,13 @@ fn slug(field: &str, text: &str) -> Result<String, Status> {
     }
 }
 
-/// Whether others can call a node there, as far as the text shows.
+/// Checks that `text` looks like an address at which other nodes can call a node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn check_address(text: &str) -> Result<(), Status> {
     address::check(text).map_err(|fault| Status::invalid_argument(format!("node.peer_address: {fault}")))
 }
 
-/// Whether a node may still join with this token, as far as the rows show.
+/// Whether a node may still join with this token, according to this node's rows.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -81,7 +81,7 @@ pub(super) fn is_unspent(rows_now: &dyn View, token: &str) -> Result<bool, ViewF
     Ok(rows::join_token(rows_now, &token_digest(token))?.is_some())
 }
 
-/// The node whose place this token is for, if it is one for a replacement.
+/// Returns the node that this token replaces, if the token was issued for a replacement.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -90,7 +90,7 @@ pub(super) fn replaced(rows_now: &dyn View, request: &v1::JoinRequest) -> Result
     Ok(row.and_then(|row| row.replaces).map(|replaces| replaces.node.0))
 }
 
-/// The refusal of a name that another node answers to.
+/// Builds the error for a name that a running node already has.
 pub(super) fn name_in_use(name: &str, node: u64) -> Status {
     let help = "give this node another node.name, or let it take that one's place: `plantao member replace`";
     let text = format!(
@@ -100,7 +100,7 @@ pub(super) fn name_in_use(name: &str, node: u64) -> Status {
     error_status(Code::FailedPrecondition, text, code::NAME_IN_USE, help, true)
 }
 
-/// The command that spends a token. What the node may be follows from the token, not from what it says.
+/// Builds the command that spends a token. The token decides the node's role, whatever the node claims.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn redeem(request: &v1::JoinRequest) -> Result<Command, Status> {
     let country = request.country.as_str();
@@ -120,7 +120,7 @@ pub(crate) fn redeem(request: &v1::JoinRequest) -> Result<Command, Status> {
     Ok(Command::RedeemJoinToken { token: token_digest(&request.token), node, level: Some(request.format_max) })
 }
 
-/// The number that a spent token gave.
+/// Returns the node id that spending the token assigned.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn number(written: &Written) -> Result<NodeId, Status> {
     match &written.outcome {
@@ -130,7 +130,7 @@ pub(crate) fn number(written: &Written) -> Result<NodeId, Status> {
     }
 }
 
-/// The root key wrapped by the paper passphrase, as every node has it.
+/// Returns the root key wrapped by the recovery key. Every node has this slot.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -138,7 +138,7 @@ pub(crate) fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault
     rows::recovery_slot(view)
 }
 
-/// What the network `us` answers a new node, from the rows of all nodes.
+/// Builds the response of the cluster `us` to a new node, from the rows of all nodes.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn welcome(
     us: &NodeIdentity,
@@ -167,7 +167,7 @@ pub(crate) fn welcome(
     })
 }
 
-/// Who the new node `name` is from now on; `None`: the answer names no network.
+/// Returns the identity of the new node `name`, or `None` if the response names no cluster.
 pub fn identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
     Some(NodeIdentity {
         cluster: ClusterId::from_bytes(answer.cluster_id.as_ref().try_into().ok()?),
@@ -180,7 +180,7 @@ pub fn identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
     })
 }
 
-/// The root key of a rotation, for a unit that may fetch it.
+/// Returns the root key of a rotation, if `node` may fetch it.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn rotated_root(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
     let root = key_id("root_id", root_id).map_err(|error| status(&error))?;
@@ -193,12 +193,12 @@ pub(crate) fn rotated_root(requests: &Requests, node: u64, root_id: &[u8]) -> Re
     Ok(key.to_vec().into())
 }
 
-/// The note that the root key goes to this node.
+/// Builds the command that records the handover of the root key to `node`.
 pub(crate) fn note_root_handed(node: u64) -> Command {
     Command::NoteRootHanded { node: NodeId(node) }
 }
 
-/// Whether it changed anything, and so whether this is the one time.
+/// Whether the write changed anything. Only the first record of a root key's handover does.
 pub(crate) fn changed(written: &Written) -> bool {
     matches!(written.outcome, Outcome::Confirmed { changed: true, .. })
 }

@@ -1,14 +1,14 @@
-//! Open invitations. An invitation is a mailbox on this node, which the operator's tool and the new machine both poll.
+//! Open invitations. An invitation is a mailbox on this node, which the operator's CLI and the new server both poll.
 //!
 //! ```text
-//! tool: Invite(key) ─►│◄─ machine: Apply(request for a certificate)          both show a code; the operator compares
-//! tool: AcceptApplicant(token) ─► the machine has a number
-//! tool: Invite(key, certificate) ─►│─► machine: number, certificate, roots
+//! CLI: Invite(key) ─►│◄─ server: Apply(request for a certificate)          both show a code; the operator compares
+//! CLI: AcceptApplicant(token) ─► the server has a node id
+//! CLI: Invite(key, certificate) ─►│─► server: node id, certificate, roots
 //! ```
-//! The first machine that applies keeps the invitation. Nothing is stored, and nothing changes before the operator accepts.
+//! The first server that applies keeps the invitation. Nothing is stored, and nothing changes before the operator accepts.
 //!
-//! A machine cannot call a node behind NAT. The operator then names the machine's address, and this node calls it. The
-//! machine is still the TLS client on that connection, so all checks stay the same.
+//! A new server cannot call a node behind NAT. The operator then gives the server's address, and this node calls the server. The
+//! server is still the TLS client on that connection, so all checks stay the same.
 
 use plantao_client_core::identity::Identity;
 use plantao_client_core::transport::{Fingerprint, Network};
@@ -27,7 +27,7 @@ use tonic::Status;
 
 /// An invitation closes this long after the operator's command has ended.
 const OPEN_FOR: Duration = Duration::from_secs(10);
-/// The time of one call to a machine, and the pause between two. The machine listens only while it needs a connection.
+/// Both the timeout of a call to a new server and the pause between calls. The server listens only while it needs a connection.
 const CALL_EVERY: Duration = Duration::from_secs(1);
 const OPEN_MAX: usize = 64;
 const APPLICATION_BYTES_MAX: usize = 16 << 10;
@@ -36,7 +36,7 @@ const APPLICATION_BYTES_MAX: usize = 16 << 10;
 #[derive(Clone)]
 pub struct Invitations {
     tls: Arc<TlsReloader>,
-    /// Where calls to machines begin, and the peer port that serves them.
+    /// The IP network over which this node calls new servers, and the peer port that then serves those connections.
     calls: Option<(Network, Inlet)>,
     open: Arc<Mutex<BTreeMap<Vec<u8>, Open>>>,
 }
@@ -61,13 +61,12 @@ impl Open {
 }
 
 impl Invitations {
-    /// None are open.
     #[must_use]
     pub fn new(tls: Arc<TlsReloader>) -> Self {
         Self { tls, calls: None, open: Arc::default() }
     }
 
-    /// Also calls the machines that cannot call this node, and lets `peer_port` serve them.
+    /// Enables calls to new servers that cannot call this node. `peer_port` serves those connections.
     #[must_use]
     pub fn calling(self, network: Network, peer_port: Inlet) -> Self {
         Self { calls: Some((network, peer_port)), ..self }
@@ -135,7 +134,7 @@ impl Invitations {
         Ok(answer)
     }
 
-    /// What the machine said of itself, if it is the one that the operator saw.
+    /// Returns the applicant's join request, if the applicant is the one that the operator saw.
     pub(super) fn confirmed(&self, key: &[u8], seen: Option<Applicant>) -> Result<JoinRequest, Status> {
         let all = self.open();
         let open = all.get(key).filter(|open| open.applicant() == seen && open.joined.is_none());

@@ -1,4 +1,4 @@
-//! Admits new nodes: join tokens, node numbers, and the one-time transfer of the root key.
+//! Admits new nodes: join tokens, node ids, and the one-time transfer of the root key.
 //!
 //! ```text
 //! new node ── CallBack(address) ──► any member calls it there: before a token is spent

@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
 
-/// Far above any network: fifty nodes with long names.
+/// This limit is far above any cluster's needs; it fits fifty nodes with long names.
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
 fn path(data: &DataDir) -> PathBuf {
     data.root().join("seeds")
 }
 
-/// Keeps them, a line each: number and address.
+/// Writes the seeds to their file, one node id and address per line.
 pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
     let mut text = String::new();
     for Seed { node_id, peer_address } in seeds {
@@ -27,7 +27,7 @@ pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
     write_durably(&path(data), text.as_bytes())
 }
 
-/// The addresses by number. Without the file there are none: then somebody calls this node.
+/// Reads the addresses by node id. Without the file there are none, and this node waits for a member to call it.
 pub fn read(data: &DataDir) -> BTreeMap<u64, String> {
     let text = read_bounded(&path(data), FILE_BYTES_MAX).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_node_remembers_whom_to_call() {
+    fn seed_addresses_are_read_back() {
         let directory = tempfile::tempdir().unwrap();
         let data = DataDir::new(directory.path());
         assert!(read(&data).is_empty());

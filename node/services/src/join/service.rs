@@ -1,4 +1,4 @@
-//! The join service on the peer plane, and the operator's side of invitations.
+//! The join service on the peer port, and the operator's side of invitations.
 
 use super::Invitations;
 use super::{call_back, convert};
@@ -18,23 +18,22 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 
-/// Serves nodes that join.
 #[derive(Clone)]
 pub struct JoinServer {
     gate: Gate,
     requests: Requests,
     forwarder: Forwarder,
     node: Arc<NodeIdentity>,
-    /// This node's certificate identity, for what it proposes.
+    /// The identity under which this node proposes commands.
     identity: Identity,
-    /// Calls to nodes that want to join, one at a time.
+    /// Allows one call-back to a new node at a time.
     calling: Arc<Semaphore>,
     invitations: Invitations,
 }
 
 impl JoinServer {
-    /// Operators name nodes, as in `switchover --to`: two that work under one name would be mixed up. One that is gone may come
-    /// back under its name, and so may one that is being replaced.
+    /// Refuses a name that a responding member has, because operators select nodes by name, as in `switchover --to`. The name of
+    /// a node that is gone or being replaced may be reused.
     async fn check_name(&self, message: &v1::JoinRequest) -> Result<(), Status> {
         let rows = &**self.requests.state();
         let replaced = convert::replaced(rows, message).map_err(|fault| status(&fault.into()))?;
@@ -66,7 +65,7 @@ impl JoinServer {
         }
     }
 
-    /// Spends the token, and gives the node its number.
+    /// Spends the token, and assigns the node its id.
     async fn redeem(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
         self.requests.settle(Consistency::Linearizable).await.map_err(|e| status(&e))?;
         let level = self.requests.level().map_err(|e| status(&e))?;
@@ -90,7 +89,7 @@ impl JoinServer {
     }
 }
 
-/// Only a node that is to join may ask.
+/// Returns the caller's name, and refuses any caller that is not a new node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn new_node<T>(request: &Request<T>) -> Result<Slug, Status> {
     match &peer_identity(request)?.identity {
@@ -182,7 +181,7 @@ impl rpc::peer::JoinService for JoinServer {
                  (`plantaod unseal`)",
             );
         }
-        // First the note, then the key: a key that left unnoted would be worse than one that has to be typed in.
+        // Log the handover before sending the key. An unrecorded handover would be worse than having to type in the recovery key.
         let command = convert::note_root_handed(caller);
         let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
         if !convert::changed(&written) {

@@ -1,4 +1,4 @@
-//! How a unit gets a root key from the other units: its first one once, and that of each rotation.
+//! Fetches root keys from the other units: a unit's first root key, only once, and the new key of each rotation.
 
 use crate::keys::Fetch;
 use plantao_node_base::entropy::SharedEntropy;
@@ -18,7 +18,7 @@ use tracing::{error, info, warn};
 const PAUSE: Duration = Duration::from_millis(500);
 const CALL_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// The units that may have a root key for this one. Cheap to clone.
+/// Fetches a root key from the other units. Cheap to clone.
 #[derive(Clone)]
 pub struct RootKeyPeers {
     pub requests: Requests,
@@ -26,15 +26,15 @@ pub struct RootKeyPeers {
     pub channels: PeerChannels,
 }
 
-/// What the node needs to store the root key once it arrives.
+/// The parameters for storing the root key once it arrives.
 pub struct Unseal {
-    /// Whose slot it is.
+    /// Identifies the owner of the key slot.
     pub place: SlotPlace,
-    /// Where the slot goes.
+    /// The file to which the slot is written.
     pub slot: SlotFile,
-    /// What wraps it.
+    /// The secret that wraps the root key.
     pub secret: SlotSecret,
-    /// How hard a passphrase is stretched.
+    /// The cost of stretching a passphrase.
     pub cost: PassphraseCost,
     pub entropy: SharedEntropy,
 }
@@ -46,8 +46,8 @@ impl Unseal {
     }
 }
 
-/// Asks the members for the root key until one gives it, wraps it into the slot, and unseals. Ends when done, or when
-/// it is refused for good.
+/// Asks the members for the root key until one sends it, stores it in the slot, and unlocks the keyring. Also returns if the
+/// request is permanently refused.
 pub async fn fetch_root_key(requests: Requests, us: Affiliation, channels: PeerChannels, keep: Unseal) {
     RootKeyPeers { requests, us, channels }.unseal(keep).await;
 }
@@ -80,7 +80,7 @@ impl RootKeyPeers {
         }
     }
 
-    /// For the task that follows rotations, which asks again after a refusal too.
+    /// Returns the fetcher for the task that follows key rotations, which retries even after a refusal.
     pub fn for_rotations(self) -> Fetch {
         Arc::new(move |id| {
             let peers = self.clone();
@@ -88,7 +88,8 @@ impl RootKeyPeers {
         })
     }
 
-    /// Asks each unit once, for the root key with this id, or for the current one. An error is a refusal for good.
+    /// Asks each unit once for the root key `root_id`, or for the current key if the id is empty. An error is a permanent
+    /// refusal.
     async fn fetch(&self, root_id: &[u8]) -> Result<Option<RootKey>, Status> {
         let consensus = self.requests.consensus();
         let mut units = consensus.status().members;

@@ -1,4 +1,4 @@
-//! The task with which a unit follows a rotation. It keeps nothing but its slots, so it continues after any crash.
+//! The task with which a unit follows a key rotation. Its only state is the key slots, so it resumes after any crash.
 
 use super::RootSlots;
 use crate::monitoring::links;
@@ -18,19 +18,19 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// A unit that does not lead takes a step that has waited this long for each unit before it. Two units that take the same step
-/// do no harm.
+/// A unit that is not the leader takes a due step after this delay times its rank among the units. Two units that take the same
+/// step do no harm.
 const PATIENCE: Duration = Duration::from_secs(1);
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
 /// Asks the other units for the root key with this id.
 pub type Fetch = Arc<dyn Fn(KeyId) -> BoxFuture<'static, Option<RootKey>> + Send + Sync>;
 
-/// The root keys that a unit should hold. A network that never rotated has neither.
+/// The root keys that a unit should hold. A cluster that never rotated its keys has neither.
 #[derive(Clone, Copy)]
 pub(crate) struct WantedRoots {
     pub(crate) current: Option<KeyId>,
-    /// That of a proposed rotation, once some unit has got it from the paper.
+    /// The root key of a proposed rotation, once some unit has derived it from the recovery key.
     pub(crate) next: Option<KeyId>,
 }
 
@@ -46,24 +46,24 @@ impl WantedRoots {
     }
 }
 
-/// Whether a member unit may fetch this root key: it needs the key, and has never said that it has it.
+/// Whether the member unit `node` may fetch this root key: it needs the key, and has never reported having it.
 pub(crate) fn may_fetch(view: &dyn View, node: NodeId, root: KeyId) -> Result<bool, ViewFault> {
     let (WantedRoots { current, next }, held) = (WantedRoots::of(view)?, rows::root_held(view, node)?);
     let has_next = next.is_some() && held == next;
     Ok([current, next].contains(&Some(root)) && held != Some(root) && !has_next && layout::units(view)?.contains(&node))
 }
 
-/// Whether this unit is sealed because the keys were changed while it was away.
+/// Whether this unit lacks the current root key because the keys were rotated while it was offline.
 pub(crate) fn has_missed_rotation(requests: &Requests) -> bool {
     let view = &**requests.state();
     let current = WantedRoots::of(view).ok().and_then(|wanted| wanted.current);
     requests.keyring().is_sealed() && current.is_some() && requests.keyring().has_any_root()
 }
 
-/// A unit behind NAT needs some seconds to become callable from a node that has just started.
+/// A silent unit counts as a key source for this long, because a newly started node needs seconds to reach a unit behind NAT.
 const GIVER_SILENT_MAX: Duration = Duration::from_secs(10);
 
-/// Whether another unit answers that has the root key in use, as far as the rows tell.
+/// Whether another reachable unit has the current root key, according to the rows.
 pub(crate) fn has_giver(requests: &Requests) -> Result<bool, ViewFault> {
     let (view, consensus) = (&**requests.state(), requests.consensus());
     let WantedRoots { current, next } = WantedRoots::of(view)?;
@@ -81,7 +81,7 @@ pub(crate) fn has_giver(requests: &Requests) -> Result<bool, ViewFault> {
 #[derive(Clone, PartialEq, Eq)]
 enum Step {
     Switch(KeyId),
-    /// From this row on.
+    /// Rewrap the keys, starting at this row.
     Rewrap(Vec<u8>),
     SignList,
 }
@@ -129,7 +129,7 @@ impl KeyKeeper {
         }
     }
 
-    /// Fetches, stores and reports the root keys that the rows ask for. A unit that joins gets its first one elsewhere.
+    /// Fetches, stores and reports the root keys that the rows ask for. A joining unit gets its first root key in `join`.
     async fn keep_roots(&self) -> anyhow::Result<()> {
         let (WantedRoots { current, next }, keyring) = (WantedRoots::of(self.view())?, self.requests.keyring());
         let mut newest = None;
@@ -165,7 +165,7 @@ impl KeyKeeper {
         if let Some(row) = rows::rotation(view)?
             && row.minutes_left(view)? == Some(0)
         {
-            // A unit that answers but lacks the key would be sealed for a moment.
+            // Wait until every reachable unit has the new key, or the switch would briefly leave a unit without a root key.
             let mut is_ready = true;
             for unit in layout::units(view)? {
                 is_ready &= rows::root_held(view, unit)? == Some(row.root)
@@ -203,7 +203,7 @@ impl KeyKeeper {
         })
     }
 
-    /// Returns once this node has applied it. A refusal means that another unit was first.
+    /// Proposes `command`, and returns once this node has applied it. A rejection means that another unit took the step first.
     async fn submit(&self, command: Command) -> anyhow::Result<()> {
         self.requests.applied(propose_as_node(&self.requests, &self.identity, command).await?).await?;
         Ok(())

@@ -9,7 +9,7 @@ use plantao_node_store::storage::state::StateStore;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Each method but [`Self::next_root`] blocks.
+/// A unit's current and next root key slots. Every method except [`Self::next_root`] blocks the thread.
 pub struct RootSlots {
     cluster: ClusterId,
     node: NodeId,
@@ -21,12 +21,12 @@ pub struct RootSlots {
     keyring: Arc<Keyring>,
     /// Held while a slot is written.
     writing: Mutex<()>,
-    /// The key in `next`.
+    /// The id of the key in the slot `next`.
     next_root: Mutex<Option<KeyId>>,
 }
 
 impl RootSlots {
-    /// Gives the keyring the next root key, if a slot has one. A unit that cannot read it has to be unsealed with the paper.
+    /// Adds the next root key to the keyring, if its slot has one. A unit that cannot read that slot needs the recovery key.
     pub fn open(
         directory: &Path,
         node: NodeId,
@@ -45,7 +45,7 @@ impl RootSlots {
         Self { cluster, node, root, next, secret, cost, entropy, keyring, writing: Mutex::default(), next_root }
     }
 
-    /// Whether the unit has got its first root key.
+    /// Whether the unit has received its first root key.
     pub(super) fn has_root(&self) -> bool {
         self.root.exists()
     }
@@ -58,7 +58,7 @@ impl RootSlots {
         self.cost
     }
 
-    /// Stores the root key of a rotation, after the one in use has left that slot.
+    /// Stores a rotation's root key in `root-next`. If the key in that slot is in use, it is promoted first.
     pub(crate) fn store_next(&self, root: RootKey, state: &dyn StateStore) -> anyhow::Result<()> {
         self.promote(state)?;
         let _one = self.writing.lock().unwrap_or_else(PoisonError::into_inner);

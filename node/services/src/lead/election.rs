@@ -8,20 +8,20 @@ use plantao_node_raft::consensus::{Consensus, Status, TransferError};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Between two looks whether it was elected.
+/// The interval at which this node checks whether it has been elected.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
 
 /// The result of a forced election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ElectionOutcome {
     pub term: u64,
-    /// Whether it did not lead before.
+    /// `false` if this node was already the leader.
     pub changed: bool,
-    /// Since this node last heard a leader.
+    /// The time since this node last heard from a leader.
     pub leader_silent: Option<Duration>,
 }
 
-/// Refuses where too few voters are reached for one to be elected.
+/// Fails unless this node can reach a majority of the voters.
 fn majority(consensus: &Consensus, status: &Status) -> Result<(), Error> {
     let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let links = consensus.reachability().links(&voters, std::time::Instant::now());
@@ -30,7 +30,7 @@ fn majority(consensus: &Consensus, status: &Status) -> Result<(), Error> {
     if reached > voters.len() / 2 { Ok(()) } else { Err(Error::NoMajority { reached, voters: voters.len() }) }
 }
 
-/// Why it was not elected, as far as this node can tell.
+/// Returns why this node was not elected, as far as it can tell.
 fn unelected(consensus: &Consensus, status: &Status) -> Error {
     match (status.leader, majority(consensus, status)) {
         (Some(leader), _) => Error::LeaderHeard { leader },
@@ -40,7 +40,8 @@ fn unelected(consensus: &Consensus, status: &Status) -> Error {
     }
 }
 
-/// Has this node stand for election, and waits until it leads. Refused while a leader is heard: that one hands over.
+/// Starts an election, and waits until this node leads. Fails while a leader is heard, because a live leader must hand over
+/// instead.
 ///
 /// # Errors
 /// See [`Error`]; nothing changes then.
@@ -81,7 +82,7 @@ pub async fn stand(
             forced.clear();
             return Err(unelected(consensus, &now));
         }
-        // The others may have heard the old leader a moment longer than this node.
+        // Retry, because the other voters may have heard the old leader a moment longer than this node did.
         if tried.elapsed() >= lease {
             tried = Instant::now();
             consensus.stand().await?;

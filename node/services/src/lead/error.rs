@@ -8,52 +8,50 @@ use plantao_node_raft::consensus::TransferError;
 /// Why the leader did not change. Each variant calls for a different reaction from the operator.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// This node cannot hand over, or not to that one. Nothing was tried, unless it ran out of time.
+    /// This node cannot transfer leadership, or not to that target. No transfer was started, unless the error is a timeout.
     #[error(transparent)]
     Transfer(#[from] TransferError),
-    /// The plan was made for another leader.
+    /// The operator expected a different node to be the leader.
     #[error("{}", text!("code-OTHER_LEADER.detail", expected, actual))]
     OtherLeader {
-        /// As the operator saw it.
         expected: u64,
-        /// 0: none is known.
+        /// The actual leader, or 0 if none is known.
         actual: u64,
     },
-    /// Nobody would be left to lead.
+    /// The change would leave no voter that may lead.
     #[error("{}", text!("code-LAST_VOTER.detail", node))]
     LastVoter { node: u64 },
-    /// A leader that is heard hands over; an election against it would not be won.
+    /// A leader is alive, so an election would fail. That leader must hand over instead.
     #[error("{}", text!("code-LEADER_HEARD.detail", leader))]
     LeaderHeard { leader: u64 },
-    /// Too few voters are reached to be elected.
+    /// This node reaches too few voters to be elected.
     #[error("{}", text!("code-NO_MAJORITY.detail", reached, voters))]
     NoMajority {
-        /// With this node.
+        /// The number of voters reached, including this node.
         reached: usize,
-        /// All of them.
         voters: usize,
     },
-    /// It stood, and was not elected in time.
+    /// This node stood for election, and was not elected in time.
     #[error("{}", text!("code-NOT_ELECTED.detail", node))]
     NotElected { node: u64 },
-    /// An operator meant another node than the one that was asked.
+    /// The operator meant a different node from the one that received the request.
     #[error("{}", text!("code-OTHER_NODE.detail", node, wanted))]
     OtherNode {
-        /// Who was asked.
+        /// The node that received the request.
         node: u64,
-        /// Who was meant.
+        /// The node that the operator meant.
         wanted: u64,
     },
-    /// The network decided: no.
+    /// The rules rejected the command.
     #[error("{0}")]
     Rejected(Rejection),
-    /// The network could not be asked.
+    /// The request layer failed.
     #[error(transparent)]
     Request(#[from] requests::Error),
 }
 
 impl Error {
-    /// The number in `PLT-nnnn`.
+    /// Returns the number in the error code `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
             Self::Transfer(TransferError::NotLeader { .. }) => code::NOT_LEADER,

@@ -17,9 +17,9 @@ use tokio::time::Instant;
 /// A request for a switchover.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Handover {
-    /// To whom; `None`: to the voter that should and can.
+    /// The new leader. `None` selects the best voter that is able to lead.
     pub to: Option<NodeId>,
-    /// Refuse unless this node leads.
+    /// If set, the switchover is refused unless the given node is the leader.
     pub expect_leader: Option<NodeId>,
     pub cause: LeadCause,
     pub reason: String,
@@ -28,17 +28,17 @@ pub struct Handover {
 /// The result of a switchover.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HandoverOutcome {
-    /// Who led.
+    /// The former leader.
     pub from: u64,
-    /// Who leads; the same where it led already.
+    /// The new leader. It equals `from` if the target was already the leader.
     pub to: u64,
-    /// From when this node stopped taking writes until it saw the new leader.
+    /// The time from when this node stopped accepting writes until it saw the new leader.
     pub gap: Duration,
-    /// The term after it.
+    /// The term after the switchover.
     pub term: u64,
 }
 
-/// Where the lead belongs: on the preferred node, else on any with keys, which may be this one.
+/// Picks the node that should lead: the preferred node, or else one with the root key, which may be this node.
 async fn failback_target(requests: &Requests, deadline: Instant) -> Result<u64, Error> {
     let consensus = requests.consensus();
     let status = consensus.status();
@@ -50,10 +50,10 @@ async fn failback_target(requests: &Requests, deadline: Instant) -> Result<u64, 
     }
 }
 
-/// Hands the lead over from this node, which must lead, in the name of `actor`, whose right was checked.
+/// Transfers leadership from this node, which must be the leader. The caller has already authorized `actor`.
 ///
 /// # Errors
-/// See [`Error`]. Only where the transfer ran out of time may the lead move nevertheless.
+/// See [`Error`]. Leadership may still move only if the transfer timed out.
 pub async fn hand_over(
     requests: &Requests,
     actor: Actor,
@@ -87,14 +87,15 @@ pub async fn hand_over(
     let begun = Instant::now();
     match consensus.transfer_leader(to, deadline).await {
         Ok(()) => {}
-        // Two operators at once: the other one's plan came first.
+        // Two operators asked at once, and the other one's switchover came first.
         Err(TransferError::NotLeader { leader }) if wanted.expect_leader.is_some() => {
             return Err(Error::OtherLeader { expected: status.node, actual: leader.unwrap_or(0) });
         }
         Err(error) => return Err(error.into()),
     }
     let gap = begun.elapsed();
-    // The new leader calls itself a candidate until a majority has answered it. The lead has moved even if this read fails.
+    // The new leader reports itself as a candidate until a majority has answered it. Leadership has moved even if this read
+    // fails.
     let _ = requests.catch_up().await;
     tracing::info!(from = status.node, to, cause = ?wanted.cause, "leadership was transferred");
     Ok(HandoverOutcome { from: status.node, to, gap, term: consensus.status().term })

@@ -11,9 +11,9 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-/// Between two tries, while there is no leader that takes it.
+/// The retry delay while no leader accepts the entry.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Tries for one term: with the request layer's own patience, more than half an hour.
+/// The limit on attempts for one term. With the request layer's own timeouts, they last more than half an hour.
 const TRIES_MAX: u32 = 200;
 
 /// The operator and the reason behind a forced election, kept until this node leads. Clones share their state.
@@ -21,12 +21,12 @@ const TRIES_MAX: u32 = 200;
 pub struct ForcedElection(Arc<Mutex<Option<(Actor, String)>>>);
 
 impl ForcedElection {
-    /// The next term in which this node leads is this operator's doing.
+    /// Attributes the next term in which this node leads to this operator.
     pub(super) fn set(&self, actor: Actor, reason: &str) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
     }
 
-    /// It was not elected.
+    /// Forgets the operator, because this node was not elected.
     pub(super) fn clear(&self) {
         self.take();
     }
@@ -36,7 +36,7 @@ impl ForcedElection {
     }
 }
 
-/// For as long as the node runs. `tenures` must have been watched from the start of Raft on.
+/// Records each term that this node leads, while the node runs. `tenures` must have been subscribed since Raft started.
 pub async fn note_tenures(requests: Requests, identity: Identity, forced: ForcedElection, mut tenures: Tenures) {
     while let Some(tenure) = tenures.next().await {
         let mut told = leadership(NodeId(requests.consensus().node()), &tenure);
@@ -56,7 +56,7 @@ pub async fn note_tenures(requests: Requests, identity: Identity, forced: Forced
     }
 }
 
-/// Without a leader nothing could be written before: so the trail gets who asked for it as soon as there is one.
+/// Records who forced the election in the audit trail. This comes afterwards, because nothing can be written without a leader.
 async fn announce(requests: &Requests, actor: Actor, told: &Leadership, reason: String) {
     let command =
         Command::BeginHandover { to: told.to, term: told.term.saturating_sub(1), cause: LeadCause::Failover, reason };
@@ -69,7 +69,7 @@ async fn announce(requests: &Requests, actor: Actor, told: &Leadership, reason: 
     }
 }
 
-/// Another node may lead by now. The entry describes the past, so any leader can take it.
+/// Proposes the change of leader, with retries. The entry describes the past, so a later leader can accept it too.
 async fn note(requests: &Requests, identity: &Identity, told: Leadership) {
     for _ in 0..TRIES_MAX {
         match propose_as_node(requests, identity, Command::NoteLeadership(told)).await.map(|written| written.outcome) {
@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_term_is_told_by_what_came_before_it() {
+    fn kind_and_cause_of_a_leader_change_follow_from_the_previous_leadership() {
         let tenure = Tenure {
             term: 7,
             from: Some(2),

@@ -6,7 +6,7 @@ use plantao_domain::lead::LeadChange;
 use plantao_domain::{Actor, Command, Outcome, rows};
 use plantao_node_data::requests::Requests;
 
-/// Changes the policy in the name of `actor`, whose right was checked; `false`: it was so already.
+/// Changes the policy for `actor`, whom the caller has authorized. Returns `false` if the policy was already as requested.
 ///
 /// # Errors
 /// See [`Error`]; nothing changes then, unless the outcome is unknown.
@@ -25,7 +25,7 @@ pub async fn change_policy(
         }
     }
     let outcome = requests.propose_once(actor, Command::SetLead { change, reason }).await?.outcome;
-    // The heartbeats of this read tell the voters of the change, so that it holds if the leader stops right after the answer.
+    // This read's heartbeats carry the commit to the voters, so the change holds even if the leader stops right after responding.
     let _ = requests.up_to_date().await;
     match outcome {
         Outcome::Rejected(rejection) => Err(Error::Rejected(rejection)),

@@ -6,9 +6,9 @@
 //!            ─► paused: stands for no election by itself
 //!            ─► paused, maintenance, schedule ─► handover plan ─► LeaderTasks ─► hand_over
 //! ```
-//! A pause ends when this node's clock reaches its end, or when the node has known of it for its full length, whichever
-//! comes first. A node therefore needs no leader to learn that it may elect one. A pause must not leave the network
-//! without a leader either: once a leader has begun a handover, nodes stand for election until one of them leads.
+//! A pause ends when this node's clock reaches its end, or when the node has known of it for its full length, whichever comes
+//! first. A node therefore needs no leader to learn that it may elect one. A pause must not leave the cluster without a leader
+//! either: once a leader has begun a handover, nodes stand for election until one of them leads.
 
 use super::{Error, Handover, hand_over};
 use plantao_client_core::identity::Identity;
@@ -19,21 +19,20 @@ use plantao_node_raft::consensus::{HandoverDriver, HandoverPlan, LeaderPreferenc
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How much later than its announcement a transfer begins at most: it needs nothing more.
+/// A leadership transfer begins within this time of its announcement in the log, because it waits for nothing else.
 const HANDOVER_BEGINS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Applies the leadership policy to one node.
 pub struct LeadPolicyDriver {
     requests: Requests,
     identity: Identity,
-    /// The pause that was seen last, and when first.
+    /// The latest pause, and when this node first saw it.
     pause: Option<(Pause, Instant)>,
-    /// The term of the handover that was seen last in the log, and when first.
+    /// The term of the latest handover in the log, and when this node first saw it.
     announced: Option<(u64, Instant)>,
 }
 
 impl LeadPolicyDriver {
-    /// Nothing was seen yet.
     pub fn new(requests: Requests, identity: Identity) -> Self {
         Self { requests, identity, pause: None, announced: None }
     }
@@ -50,10 +49,10 @@ impl LeadPolicyDriver {
         holds(pause, now, at.saturating_duration_since(first))
     }
 
-    /// Tells Raft of a handover that the log announces, once that leader is silent. The request to take over, which tells the same,
-    /// may have reached nobody who is still there.
+    /// Tells Raft of a handover announced in the log, once the leader is silent. Raft's own transfer request may have reached no
+    /// surviving node.
     fn look_for_handover(&mut self, at: Instant) {
-        // Rows that cannot be read stop the node elsewhere.
+        // A read error can be ignored here, because unreadable rows stop the node.
         let announced = rows::handover(&**self.requests.state()).ok().flatten().map(|handover| handover.term);
         if announced != self.announced.map(|(term, _)| term) {
             self.announced = announced.map(|term| (term, at));
@@ -72,15 +71,15 @@ impl LeadPolicyDriver {
     }
 }
 
-/// Whether a handover that was announced `seen_for` ago has begun: its leader has been silent for longer than an election takes, since about
-/// then. A leader that was heard for longer did not come to it, and falls silent for another reason.
+/// Whether a handover announced `seen_for` ago has begun: the leader fell silent at about that time, and for longer than an
+/// election takes. A leader that was heard for longer never began the transfer, and is silent for another reason.
 fn has_begun(seen_for: Duration, silent_for: Option<Duration>, election_max: Duration) -> bool {
     // A node that has heard no leader since it started counts from when it read the announcement.
     let silent_for = silent_for.unwrap_or(seen_for);
     silent_for > election_max && seen_for <= silent_for + HANDOVER_BEGINS_WITHIN
 }
 
-/// `seen_for` is how long this node has known of the pause, which bounds it where the clock is wrong.
+/// Whether the pause is still in force. `seen_for`, the time that this node has known of it, bounds it if the clock is wrong.
 fn holds(pause: &Pause, now: ClusterTime, seen_for: Duration) -> bool {
     let length = u64::try_from(pause.until.millis().saturating_sub(pause.since.millis())).unwrap_or(0);
     pause.holds(now) && seen_for < Duration::from_millis(length)
@@ -95,7 +94,7 @@ fn wishes(policy: &LeadPolicy) -> LeaderPreference {
 
 impl HandoverDriver for LeadPolicyDriver {
     fn orders(&mut self) -> HandoverPlan {
-        // Rows that cannot be read stop the node elsewhere; until then nothing is to happen by itself.
+        // Unreadable rows stop the node elsewhere. Until then, start no automatic handover.
         let Ok(policy) = rows::lead_policy(&**self.requests.state()) else {
             return HandoverPlan { scheduled: None, hands_off: true };
         };
@@ -107,7 +106,7 @@ impl HandoverDriver for LeadPolicyDriver {
         let consensus = self.requests.consensus();
         consensus.set_wishes(wishes(&policy));
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
-        // The only voter has nobody to take the lead from it, and nobody to give it back.
+        // A sole voter ignores the pause, because no other node could take leadership or give it back.
         consensus.set_elections(!paused || voters <= 1 || consensus.is_lead_open());
         HandoverPlan {
             scheduled: policy
@@ -136,7 +135,7 @@ impl HandoverDriver for LeadPolicyDriver {
             Err(Error::OtherLeader { actual, .. }) => {
                 Err(TransferError::NotLeader { leader: (actual != 0).then_some(actual) })
             }
-            // Drained since, or no majority: the next look decides anew.
+            // The target was drained meanwhile, or there is no majority. The next check decides again.
             Err(_) => Err(TransferError::NoCandidate),
         }
     }
@@ -159,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handover_has_begun_when_its_leader_fell_silent_then() {
+    fn handover_has_begun_if_the_leader_fell_silent_at_its_announcement() {
         let (ms, max) = (Duration::from_millis, Duration::from_millis(1_200));
         assert!(!has_begun(ms(900), Some(ms(900)), max), "it may be under way");
         assert!(has_begun(ms(1_300), Some(ms(1_250)), max));

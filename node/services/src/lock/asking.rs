@@ -1,4 +1,5 @@
-//! How a closed box calls a keeper. An open unit tries its keepers with the same code, key and address.
+//! The calls from a locked server to an unlock server. An unlocked unit tests its unlock servers with the same code, key and
+//! address.
 
 use super::Secret;
 use plantao_client_core::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
@@ -9,10 +10,10 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tonic::transport::Channel;
 
-/// The keeper waits for other nodes before it answers.
+/// This timeout is long, because the unlock server consults other nodes before it responds.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(12);
 
-/// A closed box knows no relay, so it calls this address itself.
+/// An unlock server's address. A locked server knows no relay, so it connects to this address directly.
 #[derive(Clone, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize, minicbor::Encode, minicbor::Decode)]
 pub struct KeeperAddress {
     #[n(0)]
@@ -30,17 +31,17 @@ impl KeeperAddress {
     }
 }
 
-/// Holds the one key that a locked computer can use.
+/// A client for unlock servers. It holds the only key that a locked server can use.
 pub struct Asker(pub ClientTls);
 
 impl Asker {
-    /// `attempt` stays the same until the box is open.
+    /// Requests the secret from an unlock server. `attempt` must stay the same until the key store is unlocked.
     pub async fn ask(&self, keeper: &KeeperAddress, routers: Vec<String>, attempt: u64) -> Result<Secret, Closure> {
         let secret = self.call(keeper, UnlockRequest { routers, attempt, is_probe: false }).await?;
         secret[..].try_into().map_err(|_| Closure::NoAnswer)
     }
 
-    /// Succeeds if the keeper can be called and holds a secret for this box.
+    /// Succeeds if the unlock server is reachable and holds a secret for this key store.
     pub async fn probe(&self, keeper: &KeeperAddress) -> Result<(), Closure> {
         self.call(keeper, UnlockRequest { is_probe: true, ..UnlockRequest::default() }).await.map(drop)
     }

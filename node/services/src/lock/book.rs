@@ -1,5 +1,5 @@
-//! The file in which a node keeps its ledgers and the units' secrets, sealed under its storage key. It is in no log, snapshot or
-//! archive. If it is lost, the open units deposit their secrets again.
+//! The file in which a node stores its ledgers and the units' secrets, encrypted under its storage key. It is in no log, snapshot
+//! or archive. If it is lost, the unlocked units deposit their secrets again.
 
 use super::ledger::{Deposit, Ledger};
 use minicbor::{Decode, Encode};
@@ -15,14 +15,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tracing::warn;
 
 const FILE_BYTES_MAX: u64 = 8 << 20;
-/// The file is sealed like a row, under a key that no row can have.
+/// The file is encrypted like a row, under a row key that no real row can have.
 const PLACE: &[u8] = b"\xF0kept locks";
 
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Book {
     #[n(0)]
     pub(super) ledgers: BTreeMap<NodeId, Ledger>,
-    /// That of a removed unit stays without its secret, so that a thief's call is still noted.
+    /// A removed unit's deposit stays, without its secret, so that a thief's unlock request is still recorded.
     #[n(1)]
     pub(super) deposits: BTreeMap<NodeId, Deposit>,
     #[n(2)]
@@ -53,18 +53,18 @@ impl BookFile {
         Self { book: saved.clone().into(), disk: Arc::new(Disk { path, seal, saved }.into()) }
     }
 
-    /// Waits for no disk. A change is written with the next [`Self::save`].
+    /// Accesses the book in memory, without waiting for the disk. A change is written by the next [`Self::save`].
     pub(super) fn peek<T>(&self, visit: impl FnOnce(&mut Book) -> T) -> T {
         visit(&mut self.book.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Gives the result only once the change is synced. If that fails, the change still holds in memory.
+    /// Applies `change`, and returns once it is synced to disk. If the write fails, the change still holds in memory.
     pub(super) async fn change<T>(&self, change: impl FnOnce(&mut Book) -> T) -> anyhow::Result<T> {
         let result = self.peek(change);
         self.save().await.map(|()| result)
     }
 
-    /// Cancel safe: the write keeps the disk's turn until it has ended.
+    /// Writes the book to disk. Cancel safe: a started write holds the disk lock until it ends.
     pub(super) async fn save(&self) -> anyhow::Result<()> {
         let mut disk = Arc::clone(&self.disk).lock_owned().await;
         let book = self.peek(|book| book.clone());

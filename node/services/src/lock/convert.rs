@@ -1,4 +1,4 @@
-//! Both ends of the calls between units and keepers.
+//! The client and server sides of the calls between units and unlock servers.
 
 use super::KeeperAddress;
 use super::Locks;
@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status};
 const FAREWELL_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(4);
 
 impl Locks {
-    /// Enough for the orders about a thousand computers.
+    /// The request size limit, which fits the orders about a thousand servers.
     pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
     pub(super) fn channel(&self, node: NodeId) -> anyhow::Result<Channel> {
@@ -40,7 +40,8 @@ impl Locks {
         Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
     }
 
-    /// Whether that member of this network names this very node, and the incarnation that it belongs to.
+    /// Asks `member` whether this node was removed. Also returns the member's incarnation. Fails if it belongs to another
+    /// cluster.
     pub(super) async fn ask_if_removed(
         &self,
         member: &KeeperAddress,
@@ -93,7 +94,7 @@ impl rpc::peer::KeeperService for Locks {
         let answer = if is_probe {
             deposit.secret.map(|_| Vec::new()).ok_or(Closure::CardOnly)
         } else {
-            // A thief must not be able to make this node call the others and sync its disk without pause.
+            // Rate limit: a thief must not be able to make this node call its peers and sync its disk continuously.
             if !self.take_turn(unit) {
                 return Err(Status::resource_exhausted("that server has just asked to be unlocked"));
             }

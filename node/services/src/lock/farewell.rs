@@ -2,11 +2,11 @@
 //!
 //! ```text
 //! node without a majority ── was I removed? ──► a member that it knows, by TLS
-//!        stops, closes its box ◄── yes ──────────┘
+//!        stops, locks itself  ◄── yes ──────────┘
 //!                          ── closed ──────────► the board
 //! ```
-//! The node asks, so this works behind NAT and at any later time, and no call to a node can close it. Its certificate is revoked
-//! by then, so it calls with a key that it has posted as a member.
+//! The node itself asks, so this works behind NAT and at any later time, and no incoming call can lock a node. Its certificate is
+//! revoked by then, so it authenticates with a farewell key that it posted while it was a member.
 
 use super::{KeeperAddress, Locks};
 use crate::monitoring::board::Fact;
@@ -25,28 +25,28 @@ use tracing::{debug, error};
 use zeroize::Zeroizing;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// The pause between two questions grows with the outage.
+/// The longest pause between two removal checks. The pause grows with the length of the outage.
 const ASK_EVERY_MAX: Duration = Duration::from_secs(20);
 const PAGE_LEARNS_WITHIN: Duration = Duration::from_secs(10);
 const CONFIRMATIONS_MAX: usize = 30;
 
-/// When a removed node confirmed that it has closed. After a restore, another computer may have had its number.
+/// Returns when a removed node confirmed that it had locked itself. Ignores a server that had the same id before a restore.
 pub(crate) fn closed_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
     let joined_at = rows::node(view, node)?.map(|row| row.joined_at);
     Ok(Fact::Closed(node).read(view)?.map(|(_, at)| at).filter(|at| is_removed(view, node.0) && Some(*at) > joined_at))
 }
 
-/// This node was removed.
+/// The state that a node needs to shut down and confirm, once it has learned of its removal.
 pub struct Farewell {
     locks: Locks,
     tls: ClientTls,
     members: Vec<KeeperAddress>,
-    /// The number of the first node that joins after those that this node knows.
+    /// The lowest node id that this node does not know. Nodes from this id on joined later.
     next_node: u64,
 }
 
 impl Farewell {
-    /// Closes the box, tells the page, runs `stop`, and only then confirms.
+    /// Locks the key store, notifies the web app, runs `stop`, and only then confirms to the members.
     pub async fn close(self, stop: impl Future<Output = bool>) {
         let folder = self.locks.folder();
         let closed = blocking(move || folder.map_or(Ok(()), |folder| folder.call(&Request::Close))).await;
@@ -68,7 +68,7 @@ impl Farewell {
         futures_util::future::join_all(asking).await.into_iter().flatten().collect()
     }
 
-    /// Asks a member, or a node that has joined since and taken its address, as a new hub does.
+    /// Asks `member` about the removal, or else a newer node that has taken its address, as a new relay does.
     async fn ask_at(&self, member: &KeeperAddress, has_closed: bool) -> Option<bool> {
         let own = self.locks.0.parts.us.incarnation;
         if let Ok((is_removed, incarnation)) = self.locks.ask_if_removed(member, &self.tls, has_closed).await {
@@ -77,7 +77,7 @@ impl Farewell {
         let node = self.tls.node_at(&member.address).await.filter(|node| *node >= self.next_node)?;
         let newer = KeeperAddress { node, ..member.clone() };
         let (is_removed, incarnation) = self.locks.ask_if_removed(&newer, &self.tls, has_closed).await.ok()?;
-        // The rehearsal of a restore has newer nodes too, and counts every real node as removed.
+        // Trust only this incarnation. The rehearsal of a restore has newer nodes too, and counts every real node as removed.
         (incarnation == own).then_some(is_removed)
     }
 }
@@ -87,7 +87,7 @@ impl Locks {
         self.0.has_left.load(Ordering::Relaxed)
     }
 
-    /// Keeps this node's key posted, and returns when a member says that this node was removed.
+    /// Keeps this node's farewell key posted, and returns when a member reports that this node was removed.
     pub async fn removal(self) -> Farewell {
         loop {
             match self.look_for_removal().await {
@@ -106,7 +106,7 @@ impl Locks {
         if is_well && self.0.posted_for.load(Ordering::Relaxed) == parts.tls.server().generation() {
             return Ok(None);
         }
-        // It follows from the node's private key, so a thief of a closed box cannot confirm anything.
+        // The farewell key derives from the node's private key, so the thief of a locked server cannot confirm anything.
         let (this, generation) = (self.clone(), parts.tls.server().generation());
         let tls = blocking(move || {
             let (parts, network) = (&this.0.parts, this.0.parts.tls.identity().cluster().to_string());
@@ -131,11 +131,11 @@ impl Locks {
         let farewell = Farewell { locks: self.clone(), tls, members: members.collect(), next_node };
         let answers =
             if Fact::FarewellKey(own).read(self.view())?.is_some() { farewell.ask(false).await } else { Vec::new() };
-        // One member's word does not count against another's.
+        // The node counts as removed only if no responding member disagrees.
         Ok((answers.contains(&true) && !answers.contains(&false)).then_some(farewell))
     }
 
-    /// The keys that all nodes have posted, also the removed ones.
+    /// Returns the farewell keys of all nodes, including removed ones.
     pub(super) fn farewell_keys(&self) -> Result<Vec<(NodeId, [u8; 32])>, ViewFault> {
         let mut keys = Vec::new();
         for (node, _) in rows::every_node(self.view())? {
@@ -147,7 +147,7 @@ impl Locks {
         Ok(keys)
     }
 
-    /// The holder of this key, if it was removed. Until it has left the membership, it may have to vote on its own removal.
+    /// Returns this key's node if it was removed and has left Raft's membership. Until then it may have to vote on its removal.
     pub(super) async fn answer_farewell(&self, key: &[u8; 32], has_closed: bool) -> Result<Option<NodeId>, Error> {
         let status = self.requests().consensus().status();
         let has_left =

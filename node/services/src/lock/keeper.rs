@@ -1,4 +1,4 @@
-//! A keeper: it takes the deposits of open units, answers closed ones, and counts their silence.
+//! An unlock server. It stores the deposits of unlocked units, answers locked ones, and tracks how long each has been silent.
 
 use super::book::Book;
 use super::ledger::{Call, Circumstances, Deposit, OPEN_WITHIN_MS, ROUTERS_MAX};
@@ -16,17 +16,17 @@ use tracing::{debug, info};
 
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 const ASK_PAUSE_MIN: Duration = Duration::from_secs(1);
-/// An opening after a shorter silence is a restart, which no thief could manage.
+/// An unlock after a shorter silence sends no e-mail. It is a restart, because no thief could be that fast.
 const SILENCE_TOLD_MS: i64 = 10 * 60_000;
-/// Three deposits.
+/// An unlock server's notes are stale if they lag another's by more than three deposit intervals.
 const STALE_MS: i64 = 3 * 60_000;
-/// One for each unit after a common power cut. Beyond it the oldest goes; the ledgers keep the events.
+/// The queue fits one e-mail per unit after a shared power cut. Beyond that the oldest is dropped; the ledgers keep the events.
 const UNSENT_MAX: usize = 64;
 /// A restart forgets at most this much running time.
 const SAVE_EVERY: Duration = Duration::from_secs(60);
 
 impl Locks {
-    /// Runs on every node, because any node may hold a person's order that the log lacks.
+    /// Runs the unlock server. Every node runs it, because any node may hold a person's order that is not in the log yet.
     pub async fn keep_others(self) {
         let (mut counted, mut saved) = (Instant::now(), None::<Instant>);
         loop {
@@ -36,7 +36,7 @@ impl Locks {
             if self.destroy_unwanted() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
                 saved = self.0.book.save().await.ok().map(|()| Instant::now());
             }
-            // Rows that cannot be read stop the node.
+            // A read error can be ignored here, because unreadable rows stop the node.
             for (_, key) in self.farewell_keys().unwrap_or_default() {
                 self.0.parts.tls.server().admissions().pin_locked(key);
             }
@@ -47,7 +47,7 @@ impl Locks {
         }
     }
 
-    /// For how long keepers open this unit after its last contact, as far as this node knows the settings.
+    /// Returns for how long after its last contact `unit` is unlocked automatically, by the settings that this node knows.
     pub(crate) fn open_within_ms(&self, unit: NodeId) -> Result<Option<i64>, ViewFault> {
         let of_unit = self.0.book.peek(|book| book.deposits.get(&unit)?.open_within_ms);
         let within_ms =
@@ -55,7 +55,7 @@ impl Locks {
         Ok(lock(self.view(), unit)?.filter(|row| !row.lock.keepers.is_empty()).map(|_| within_ms))
     }
 
-    /// Forgets the secrets of units that were removed or have no such lock any more. Gives whether there were any.
+    /// Destroys the secrets of units that were removed or no longer use this unlock server. Returns whether there were any.
     fn destroy_unwanted(&self) -> bool {
         let mut unwanted = self.0.book.peek(|book| book.deposits.clone());
         unwanted.retain(|unit, deposit| {
@@ -81,7 +81,7 @@ impl Locks {
         let (key, name, now_ms) = (deposit.key, self.name_of(unit), self.now_ms());
         let taking = self.0.book.change(|book| {
             let former = book.deposits.remove(&unit).filter(|former| former.key == key);
-            // A router that is restarting has not gone away.
+            // Keep the former routers if the deposit only lacks some, because a missing router may just be restarting.
             if let Some(former) =
                 former.as_ref().filter(|former| deposit.routers.iter().all(|one| former.routers.contains(one)))
             {
@@ -97,31 +97,32 @@ impl Locks {
         Ok(())
     }
 
-    /// A computer that has joined again has its key under two numbers, and the later one counts.
+    /// Finds the deposit for `key`. A server that has rejoined has its key under two node ids, and the later id counts.
     pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, Deposit)> {
         self.0
             .book
             .peek(|book| book.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone())))
     }
 
-    /// Whether this unit may ask again already.
+    /// Rate-limits unlock requests. Returns whether `unit` may make one now.
     pub(super) fn take_turn(&self, unit: NodeId) -> bool {
         let mut asked = self.0.asked.lock().unwrap_or_else(PoisonError::into_inner);
         asked.retain(|_, at| at.elapsed() < ASK_PAUSE_MIN);
         !asked.contains_key(&unit) && asked.insert(unit, Instant::now()).is_none()
     }
 
-    /// No answer leaves before its note is synced.
+    /// Decides an unlock request. The decision is synced to disk before it is returned.
     pub(super) async fn answer(
         &self,
         unit: NodeId,
         deposit: &Deposit,
         call: &Call,
     ) -> anyhow::Result<Result<Secret, Closure>> {
-        // This node may have been away when a person blocked the unit. And if the unit itself answers, the caller is a copy.
+        // Ask the others first: this node may have missed an order to block the unit. If the unit itself responds, the caller is
+        // a clone.
         let (keepers, leader) = (self.keepers_of(unit)?, self.requests().consensus().leader().map(NodeId));
         let answers = self.share(&[unit], keepers.iter().copied().chain([unit]).chain(leader).collect()).await?;
-        // A keeper that has missed deposits may know a former router, so it leaves the answer to one that has not.
+        // An unlock server that has missed deposits may know an outdated router, so it leaves the decision to an up-to-date one.
         let silence = |keeper: &NodeId| {
             answers.get(keeper)?.get(&unit).filter(|one| one.heard_ms.is_some()).map(|one| one.silence_ms)
         };

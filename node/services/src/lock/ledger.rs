@@ -1,4 +1,4 @@
-//! What a node knows of one locked unit, and the rules by which a keeper answers. Nothing here reads a clock or a disk.
+//! A node's state about one locked unit, and the rules by which an unlock server decides. Nothing here reads a clock or a disk.
 
 use super::Secret;
 use minicbor::{Decode, Encode};
@@ -7,37 +7,37 @@ use plantao_text::lock::Closure;
 
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
-/// A long weekend.
+/// The default time offline after which a server needs its unlock code. It covers a long weekend.
 pub(super) const OPEN_WITHIN_MS: i64 = 5 * DAY_MS;
-/// A lost answer can be fetched again for this long.
+/// A server whose response was lost can repeat the same unlock attempt for this long.
 const REPEAT_MS: i64 = 10 * 60_000;
-/// Of each kind, so that refusals cannot push an opening out.
+/// The limit applies to each kind of event separately, so that refusals cannot evict the record of an unlock.
 const EVENTS_MAX: usize = 16;
-/// A unit has two lines at most, and each further address would be a further guess.
+/// A unit has at most two internet links, and each further router address would give a thief another guess.
 pub(super) const ROUTERS_MAX: usize = 2;
 
-/// What the nodes must agree on without a majority. Each field only grows, so two nodes merge by taking the greater.
+/// The state that nodes must agree on without a majority. Each field only grows, so two nodes merge by taking the maximum.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub(crate) struct Orders {
     #[n(0)]
     pub(crate) order: Order,
-    /// A person has allowed one opening, unless `spent` is as great.
+    /// A person has allowed one unlock if this is greater than `spent`.
     #[n(1)]
     allowed: i64,
     #[n(2)]
     spent: i64,
-    /// It has called from behind another router, unless `returned` is as great.
+    /// The server has called from behind a different router if this is greater than `returned`.
     #[n(3)]
     moved: i64,
     #[n(4)]
     returned: i64,
-    /// The box that they are about. After a restore, a new computer may have the number of a stolen one.
+    /// The key store that these orders apply to. After a restore, a new server may have the node id of a stolen one.
     #[cbor(n(5), with = "minicbor::bytes")]
     key: [u8; 32],
 }
 
 impl Orders {
-    /// A person's order, which replaces these.
+    /// Returns the state after a person's new order to block or to allow unlocking.
     pub(super) fn next(self, blocks: bool, now_ms: i64) -> Self {
         let order = Order { serial: now_ms.max(self.order.serial.saturating_add(1)), blocks };
         if blocks {
@@ -52,23 +52,23 @@ impl Orders {
     }
 }
 
-/// What an open unit leaves with a keeper. It never goes further.
+/// The secret and facts that an unlocked unit leaves with an unlock server, which never passes them on.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub(super) struct Deposit {
-    /// The fingerprint of the key with which the closed box calls.
+    /// The fingerprint of the key with which the locked server calls.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub(super) key: [u8; 32],
-    /// `None` once it is destroyed, and if only the card may open the box.
+    /// `None` once the secret is destroyed, or if only the unlock code may unlock the key store.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub(super) secret: Option<Secret>,
     #[n(2)]
     pub(super) routers: Vec<String>,
     #[n(3)]
     pub(super) open_within_ms: Option<i64>,
-    /// Random for each opening of the box.
+    /// A random value that changes each time the key store is unlocked.
     #[n(4)]
     pub(super) opening: u64,
-    /// How often the card has opened it.
+    /// The number of times that the unlock code has been used.
     #[n(5)]
     pub(super) card_openings: u64,
 }
@@ -94,7 +94,7 @@ pub(crate) struct Event {
     pub(crate) address: String,
 }
 
-/// A node's notes on one unit. Other nodes may read them.
+/// A node's notes on one locked unit. Other nodes may read them.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Encode, Decode)]
 pub(super) struct Ledger {
     #[n(0)]
@@ -102,48 +102,48 @@ pub(super) struct Ledger {
     /// When this node learned of `orders.allowed`.
     #[n(1)]
     allowed_ms: i64,
-    /// The last deposit. `None` on a node that is no keeper of this unit.
+    /// The time of the last deposit. `None` if this node is not an unlock server of the unit.
     #[n(2)]
     pub(super) heard_ms: Option<i64>,
-    /// Since the last deposit. Asking does not end it, and no clock shortens it.
+    /// The time since the last deposit. An unlock request does not reset it, and setting a clock back does not shorten it.
     #[n(3)]
     pub(super) silence_ms: i64,
     #[n(4)]
     pub(super) has_router: bool,
-    /// The oldest first.
+    /// The events, oldest first.
     #[n(5)]
     pub(super) events: Vec<Event>,
-    /// The word of the last refusal, until the unit opens.
+    /// The keyword of the last refusal. It is cleared when the unit is unlocked.
     #[n(6)]
     pub(super) refusal: Option<String>,
-    /// The attempt that got the last answer, and `silence_ms` then.
+    /// The last attempt that received the secret, and `silence_ms` at that time.
     #[n(7)]
     answered: Option<(u64, i64)>,
-    /// This keeper has taken no secret.
+    /// This unlock server holds no secret, so only the unlock code works.
     #[n(8)]
     pub(super) is_card_only: bool,
 }
 
-/// A closed box asks for its secret.
+/// A locked server's request for its secret.
 pub(super) struct Call {
     pub(super) routers: Vec<String>,
     pub(super) attempt: u64,
     pub(super) address: String,
 }
 
-/// What the keeper knows beside its notes.
+/// The facts outside the ledger that an unlock decision needs.
 #[derive(Clone, Copy)]
 pub(super) struct Circumstances {
     pub(super) now_ms: i64,
     pub(super) is_member: bool,
-    /// The unit's node has just answered.
+    /// The unit's node has just responded, so the caller must be a clone.
     pub(super) is_running: bool,
-    /// The keeper's own setting.
+    /// The unlock server's own `lock.open_within` setting.
     pub(super) open_within_ms: Option<i64>,
 }
 
 impl Ledger {
-    /// Takes the order in the log. Orders about another box end.
+    /// Adopts the order from the log. Discards orders that apply to a different key store.
     pub(super) fn follow(&mut self, key: [u8; 32], order: Order) {
         if self.orders.key != key {
             self.orders = Orders { key, ..Orders::default() };
@@ -169,7 +169,7 @@ impl Ledger {
         };
     }
 
-    /// The keeper has run for `ran_ms` more. The larger of running time and calendar counts.
+    /// Advances the silence by `ran_ms` of running time, or to the wall-clock time since the last deposit if that is more.
     pub(super) fn pass_time(&mut self, ran_ms: i64, now_ms: i64) {
         if let Some(heard_ms) = self.heard_ms {
             self.silence_ms = self.silence_ms.saturating_add(ran_ms).max(now_ms.saturating_sub(heard_ms));
@@ -179,7 +179,7 @@ impl Ledger {
         }
     }
 
-    /// The open unit has made a deposit. Gives whether its card has opened it since the `former` one.
+    /// Records a deposit by the unlocked unit. Returns whether the unlock code was used since the `former` deposit.
     pub(super) fn hear(&mut self, former: Option<&Deposit>, new: &Deposit, address: &str, now_ms: i64) -> bool {
         (self.heard_ms, self.silence_ms, self.answered) = (Some(now_ms), 0, None);
         (self.has_router, self.is_card_only) = (!new.routers.is_empty(), new.secret.is_none());
@@ -194,7 +194,7 @@ impl Ledger {
         is_by_card
     }
 
-    /// Gives the answer, and whether it is news. A computer that waits asks again and again.
+    /// Decides an unlock request. Also returns whether the decision is a new event, because a waiting server repeats its request.
     pub(super) fn answer(
         &mut self,
         deposit: &Deposit,
@@ -272,17 +272,17 @@ impl Ledger {
     }
 }
 
-/// Whether a thief may have got a computer opened.
+/// Whether a thief may have had a server unlocked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Verdict {
     NotOpened,
     Opened,
-    /// A keeper does not answer.
+    /// At least one unlock server does not respond.
     Unknown,
 }
 
-/// Whether one of the `events` may be a thief's opening. Without the time of the theft, the computer's last days of work count too,
-/// because a thief who got it opened may have left it running.
+/// Whether one of `events` may be an unlock by a thief. If the time of the theft is unknown, the server's last days of operation
+/// count too, because a thief who had it unlocked may have left it running.
 pub(super) fn may_be_opened(events: &[Event], last_open_ms: i64, stolen_ms: Option<i64>) -> bool {
     let since_ms = stolen_ms.unwrap_or(last_open_ms - OPEN_WITHIN_MS);
     events.iter().any(|event| event.kind != EventKind::Refused && event.at_ms >= since_ms)

@@ -1,4 +1,4 @@
-//! The rules by which a keeper answers.
+//! Tests of the rules by which an unlock server decides.
 
 use super::*;
 
@@ -29,7 +29,7 @@ impl Keeper {
         Self { ledger, deposit, now, attempt: 0 }
     }
 
-    /// `None` if it opens.
+    /// Requests an unlock, and returns the refusal, or `None` if the secret is given.
     fn refusal(&mut self, routers: &[&str]) -> Option<Closure> {
         self.attempt += 1;
         let call = Call {
@@ -53,7 +53,7 @@ impl Keeper {
 }
 
 #[test]
-fn a_slow_router_means_retry_and_nobody_guesses_twice() {
+fn missing_router_allows_a_retry_but_a_wrong_router_blocks_further_guesses() {
     let mut keeper = Keeper::new();
     assert_eq!([keeper.refusal(&[]), keeper.refusal(&["second line", "home"])], [Some(Closure::NoRouter), None]);
     assert_eq!([keeper.refusal(&["a", "b", "home"]), keeper.refusal(HOME)], [Some(Closure::OtherRouter); 2]);
@@ -64,7 +64,7 @@ fn a_slow_router_means_retry_and_nobody_guesses_twice() {
 }
 
 #[test]
-fn the_card_ends_a_block_for_a_router_but_not_a_persons() {
+fn unlock_code_clears_a_router_block_but_not_a_block_ordered_by_a_person() {
     let mut keeper = Keeper::new();
     keeper.refusal(&["new"]);
     keeper.hear_of_card();
@@ -75,7 +75,7 @@ fn the_card_ends_a_block_for_a_router_but_not_a_persons() {
 }
 
 #[test]
-fn neither_asking_nor_a_clock_shortens_the_silence() {
+fn neither_unlock_requests_nor_clock_changes_shorten_the_silence() {
     let mut by_calendar = Keeper::new();
     for (day, refusal) in [(4, None), (5, Some(Closure::SilentTooLong)), (0, Some(Closure::SilentTooLong))] {
         by_calendar.now.now_ms = START_MS + day * DAY_MS;
@@ -87,7 +87,7 @@ fn neither_asking_nor_a_clock_shortens_the_silence() {
 }
 
 #[test]
-fn an_allowance_opens_once_within_an_hour_and_its_answer_can_be_repeated() {
+fn allowance_unlocks_once_within_an_hour_and_the_attempt_can_be_repeated() {
     let mut keeper = Keeper::new();
     keeper.now.now_ms += 9 * DAY_MS;
     keeper.order(false);
@@ -100,7 +100,7 @@ fn an_allowance_opens_once_within_an_hour_and_its_answer_can_be_repeated() {
 }
 
 #[test]
-fn no_allowance_opens_a_copy_a_removed_computer_or_one_for_the_card_only() {
+fn allowance_never_unlocks_a_clone_a_removed_server_or_a_code_only_server() {
     let now = Keeper::new().now;
     for (now, refusal) in [
         (Circumstances { is_running: true, ..now }, Closure::Copy),
@@ -114,7 +114,7 @@ fn no_allowance_opens_a_copy_a_removed_computer_or_one_for_the_card_only() {
 }
 
 #[test]
-fn no_number_of_refusals_hides_an_opening() {
+fn refusals_never_evict_an_unlock_event() {
     let mut keeper = Keeper::new();
     keeper.now.now_ms += HOUR_MS;
     keeper.refusal(HOME);
@@ -130,7 +130,7 @@ fn no_number_of_refusals_hides_an_opening() {
 }
 
 #[test]
-fn a_block_does_not_pass_to_another_box_under_the_same_number() {
+fn block_does_not_apply_to_another_key_store_with_the_same_node_id() {
     let mut keeper = Keeper::new();
     keeper.order(true);
     let of_stolen = keeper.ledger.orders;

@@ -1,9 +1,10 @@
-//! A running node's part in locked computers (docs/decisions/security.md). `plantaod unlock` owns the box itself.
+//! A running node's part in locking and unlocking servers (docs/decisions/security.md). `plantaod unlock` owns the key store
+//! itself.
 //!
 //! ```text
-//! own      an open unit    ── Deposit: secret, routers ──►  keeper   answers by the rules of `ledger`, and notes it in `book`
-//! asking   a closed box    ── Unlock ────────────────────►     ▲
-//! orders   a person's node ── ShareLedgers: blocks, notes ─────┘
+//! own      an unlocked unit ── Deposit: secret, routers ──► keeper   decides by the rules of `ledger`, and records it in `book`
+//! asking   a locked server  ── Unlock ────────────────────►    ▲
+//! orders   a person's node  ── ShareLedgers: blocks, notes ────┘
 //! ```
 
 mod asking;
@@ -45,7 +46,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The secret that opens one keeper's slot of a box.
+/// The secret that decrypts one unlock server's slot in a key store.
 pub type Secret = [u8; 32];
 
 pub struct Parts {
@@ -60,18 +61,18 @@ pub struct Parts {
     pub tls_key: PathBuf,
     pub settings: LockSettings,
     pub zone: Zone,
-    /// Of this computer's own box, if it has one.
+    /// The key files that may be in this server's own key store, if it has one.
     pub key_files: Vec<PathBuf>,
 }
 
-/// Cheap to clone.
+/// This node's part in locking, both for its own server and as an unlock server for others. Cheap to clone.
 #[derive(Clone)]
 pub struct Locks(Arc<Shared>);
 
 struct Shared {
     parts: Parts,
     book: book::BookFile,
-    /// When each closed box last asked.
+    /// The time of each locked server's last unlock request, for rate limiting.
     asked: Mutex<BTreeMap<NodeId, Instant>>,
     own: watch::Sender<own::Condition>,
     has_left: AtomicBool,
@@ -80,7 +81,7 @@ struct Shared {
 }
 
 impl Locks {
-    /// Reads what this node keeps for others from `file`. Blocks.
+    /// Loads from `file` the secrets and ledgers that this node holds for other units. Blocks the thread.
     pub fn open(parts: Parts, file: PathBuf, seal: Arc<StorageSeal>) -> Self {
         let book = book::BookFile::load(file, seal);
         book.peek(|book| book.deposits.values().for_each(|one| parts.tls.server().admissions().pin_locked(one.key)));
@@ -98,17 +99,17 @@ impl Locks {
         &self.0.parts.requests
     }
 
-    /// This keeper's e-mails that not all recipients have yet.
+    /// Returns this unlock server's e-mails that have not reached all recipients yet.
     pub(crate) fn unsent(&self) -> Vec<Notice> {
         self.0.book.peek(|book| book.unsent.clone())
     }
 
     pub(crate) async fn note_sent(&self, id: &str) {
-        // Other tasks report a failing disk.
+        // A write error can be ignored here, because other tasks report a failing disk.
         let _ = self.0.book.change(|book| book.unsent.retain(|notice| notice.id != id)).await;
     }
 
-    /// `None` for a computer that is not locked.
+    /// Whether the server of `node` may still hold old keys. Returns `None` if that server has no lock.
     pub(crate) fn may_hold_old_keys(&self, node: u64) -> Result<Option<bool>, ViewFault> {
         Ok(lock::rows::lock(self.view(), NodeId(node))?.map(|row| row.lock.may_hold_old_keys))
     }
@@ -117,7 +118,7 @@ impl Locks {
         self.0.parts.tls.identity()
     }
 
-    /// Also of a removed node.
+    /// Returns the name of `node`, even if it was removed.
     pub(crate) fn name_of(&self, node: NodeId) -> String {
         rows::node(self.view(), node).ok().flatten().map_or_else(|| node.to_string(), |row| row.description.name)
     }
@@ -135,7 +136,7 @@ impl Locks {
         self.0.parts.outages.condition().is_confirmed
     }
 
-    /// The clock, but never before the last time that a majority agreed on.
+    /// Returns the clock's time, but never a time before the last one that a majority agreed on.
     fn now_ms(&self) -> i64 {
         unix_ms(self.0.parts.tls.floor().raise(system_time(self.requests().clock().now())))
     }

@@ -1,4 +1,4 @@
-//! Carries a person's order to the keepers, and collects their notes. Neither needs a majority.
+//! Delivers a person's block or allow order to the unlock servers, and collects their ledgers. Neither needs a majority.
 
 use super::Locks;
 use super::ledger::{Event, Ledger, Orders, Verdict, may_be_opened};
@@ -12,26 +12,26 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// For each step that may meet a silent node, a hanging disk or a lost majority. A person waits for two of them.
+/// Timeout of each step that may meet a silent node, a hanging disk or a lost majority. A person waits for two such steps.
 const STEP_TIME_MAX: Duration = Duration::from_millis(2_500);
 
-/// By the number of the locked unit.
+/// Ledgers, keyed by the node id of the locked unit.
 pub(super) type Ledgers = BTreeMap<NodeId, Ledger>;
-/// By the number of the node that has answered.
+/// Each responding node's ledgers, keyed by its node id.
 type Answers = BTreeMap<NodeId, Ledgers>;
 
-/// What the keepers say of one locked unit.
+/// A summary of what the unlock servers report about one locked unit.
 pub(crate) struct Survey {
     pub(crate) orders: Orders,
     pub(crate) is_running: bool,
     pub(crate) has_router: bool,
-    /// No keeper has a secret.
+    /// No unlock server holds a secret, so only the unlock code works.
     pub(crate) is_card_only: bool,
-    /// With whether each has answered.
+    /// The unit's unlock servers, each with whether it responded.
     pub(crate) keepers: Vec<(NodeId, bool)>,
     pub(crate) verdict: Verdict,
     pub(crate) last_open_ms: i64,
-    /// The newest first.
+    /// The events, newest first.
     pub(crate) events: Vec<Event>,
 }
 
@@ -41,7 +41,7 @@ impl Locks {
         units: &[NodeId],
         stolen_ms: Option<i64>,
     ) -> Result<BTreeMap<NodeId, Survey>, ViewFault> {
-        // All members, because a thief who has opened a unit can strike its keepers from the row.
+        // Ask all members, because a thief who has unlocked a unit can remove its unlock servers from the row.
         let members = self.requests().consensus().status().members;
         let nodes = members.iter().map(|member| NodeId(member.id)).filter(|_| !units.is_empty()).collect();
         let answers = self.share(units, nodes).await?;
@@ -72,16 +72,17 @@ impl Locks {
         })
     }
 
-    /// Gives what the keepers say afterwards, and whether the log has the order.
+    /// Blocks or allows the unlocking of `unit`. Returns the unlock servers' state afterwards, and whether the order is in the
+    /// log.
     pub(crate) async fn order(
         &self,
         actor: Actor,
         unit: NodeId,
         blocks: bool,
     ) -> Result<(Option<Survey>, bool), ViewFault> {
-        // The order must replace those that only a keeper has.
+        // Collect the unlock servers' orders first, because the new order must supersede any that only they have.
         let answers = self.share(&[unit], self.keepers_of(unit)?.into_iter().collect()).await?;
-        // If this node's clock is behind, a keeper would take the order's hour for over.
+        // Use the latest known clock. If this node's is behind, an unlock server would treat the one-hour allowance as expired.
         let clocks = answers
             .values()
             .filter_map(|all| all.get(&unit))
@@ -93,7 +94,7 @@ impl Locks {
         Ok((surveys?.remove(&unit), is_logged))
     }
 
-    /// Tries again with the orders that the log lacks.
+    /// Retries the orders that are not in the log yet.
     pub(super) async fn pass_orders_on(&self) -> Result<(), Error> {
         for unit in self.0.book.peek(|book| Vec::from_iter(book.ledgers.keys().copied())) {
             let orders = self.orders_of(unit)?;
@@ -113,7 +114,8 @@ impl Locks {
             .is_ok_and(|written| written.and_then(|written| written.confirmed()).is_ok())
     }
 
-    /// Gives `nodes` this node's orders about `units`, and takes theirs. A node that answers, also this one, has synced them.
+    /// Exchanges the orders about `units` with `nodes`. Every node that responds, including this one, has synced the orders to
+    /// disk.
     pub(super) async fn share(&self, units: &[NodeId], mut nodes: BTreeSet<NodeId>) -> Result<Answers, ViewFault> {
         let own = self.requests().node();
         nodes.extend(units.first().map(|_| own));
@@ -135,7 +137,7 @@ impl Locks {
     }
 
     pub(super) async fn take_orders(&self, orders: &BTreeMap<NodeId, Orders>) -> anyhow::Result<Ledgers> {
-        // A keeper asks whether this unit runs, which it also does with a hanging disk.
+        // An unlock server only wants to know whether this unit runs. Skip the disk, so that a hanging disk cannot hide that.
         if orders.keys().all(|unit| *unit == self.requests().node()) {
             return Ok(Ledgers::new());
         }
@@ -146,7 +148,7 @@ impl Locks {
         Ok(ledgers)
     }
 
-    /// Of this node's book and its rows together.
+    /// Returns the orders about `unit`, merged from this node's book and the replicated rows.
     pub(crate) fn orders_of(&self, unit: NodeId) -> Result<Orders, ViewFault> {
         if let Some(row) = lock(self.view(), unit)? {
             self.0.book.peek(|book| book.ledgers.entry(unit).or_default().follow(row.lock.key.0, row.order));

@@ -1,7 +1,8 @@
-//! An open unit chooses its keepers, and keeps them supplied.
+//! An unlocked unit chooses its unlock servers, and deposits its secrets with them. A node becomes an unlock server in these
+//! steps:
 //!
 //! ```text
-//! it can be called ─► the row names it ─► the box has its slot ─► it has the secret ─► the closed box's call reaches it
+//! it is reachable ─► the row names it ─► the key store has its slot ─► it has the secret ─► a test unlock request reaches it
 //! ```
 
 use super::ledger::Deposit;
@@ -24,38 +25,38 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// The keepers count the unit's silence from its last deposit.
+/// Deposits repeat at this interval, because the unlock servers measure a unit's silence from its last deposit.
 const DEPOSIT_EVERY: Duration = Duration::from_secs(60);
-/// A probe needs a connection of its own, and so does the call to a possible keeper.
+/// The longest pause between probes, and between calls to a candidate unlock server. Each needs its own connection.
 const CALL_EVERY_MAX: Duration = Duration::from_secs(3_600);
 const CALL_TIME_MAX: Duration = Duration::from_secs(5);
-/// A second keeper stands in for the first. Each further one is a node that a block must reach.
+/// A second unlock server covers for the first. Each further one is another node that an order to block must reach.
 const KEEPERS_WANTED: usize = 2;
-/// There are more if an off-site node joins later, or if none of them answers.
+/// A unit gets extra unlock servers if an off-site node joins later, or if none of the current ones responds.
 const KEEPERS_MAX: usize = 4;
 
-/// What `plantaod unlock` tells the node of its open box.
+/// The state of the unlocked key store, as `plantaod unlock` reports it to the node.
 #[derive(Serialize, Deserialize)]
 pub struct BoxState {
-    /// Yields the key with which the closed box calls.
+    /// The seed of the key with which the locked server calls unlock servers.
     pub seed: [u8; 32],
     pub keepers: Vec<(KeeperAddress, Secret)>,
     pub routers: Vec<String>,
-    /// A thief would take one of them along.
+    /// One of the routers is portable, so a thief could take it along.
     #[serde(default)]
     pub has_portable_router: bool,
-    /// Random for each opening.
+    /// A random value that changes each time the key store is unlocked.
     pub opening: u64,
     pub card_openings: u64,
     pub card_checked_ms: i64,
     pub may_hold_old_keys: bool,
-    /// The identities of the operators whose keys it holds.
+    /// The identities of the operators whose keys the key store holds.
     pub operators: Vec<String>,
-    /// Why the lock does not keep its promise, as a sentence.
+    /// A sentence that says why the lock does not protect the server as promised.
     pub fault: Option<String>,
 }
 
-/// What this node warns of.
+/// The facts about this server's own lock from which `status` builds warnings.
 #[derive(Clone, Default)]
 pub(super) struct Condition {
     pub(super) lacks_keeper: bool,
@@ -65,9 +66,9 @@ pub(super) struct Condition {
 
 #[derive(Default)]
 struct Memory {
-    /// The keepers that work.
+    /// The unlock servers that hold a working deposit.
     supplied: BTreeMap<u64, Supplied>,
-    /// When a member that could not be called is tried again, and the last pause.
+    /// For each unreachable member: when to retry, and the last retry delay.
     uncallable: BTreeMap<(u64, String), (Instant, Duration)>,
 }
 
@@ -78,7 +79,7 @@ struct Supplied {
 }
 
 impl Locks {
-    /// Runs on every unit, because the row must also show that a lock is gone.
+    /// Maintains this server's own lock. Every unit runs this, because the row must also show when a lock was removed.
     pub async fn keep_own(self) {
         let mut memory = Memory::default();
         loop {
@@ -98,7 +99,7 @@ impl Locks {
         let network = tls.identity().cluster().to_string();
         let asker = Asker(may_block(|| locked_tls(&state.seed, &network, &self.0.parts.roots, tls.floor().clone()))?);
         let key = *asker.0.credentials().leaf().key.as_bytes();
-        // The slots go at once, because a keeper that is away would not hear of the setting.
+        // With `open_within` at 0, remove the slots at once, because an offline unlock server would not learn of the setting.
         let is_card_only = self.0.parts.settings.open_within_ms() == Some(0);
         if is_card_only && !state.keepers.is_empty() {
             state = self.ask_box(&folder, Some("[]".to_owned())).await?;
@@ -142,7 +143,8 @@ impl Locks {
         Ok(())
     }
 
-    /// A keeper stays one for as long as it is a member. Off-site nodes come first, because they are never locked themselves.
+    /// An unlock server is kept for as long as it is a member. Off-site nodes come first, because they are never locked
+    /// themselves.
     async fn choose_keepers(&self, held: &[KeeperAddress], memory: &mut Memory) -> anyhow::Result<Vec<KeeperAddress>> {
         let site = |node| rows::node(self.view(), NodeId(node)).ok().flatten().map(|row| row.description.site);
         let status = self.requests().consensus().status();
@@ -197,7 +199,8 @@ impl Locks {
         self.0.own.send_modify(|own| own.lacks_keeper = memory.supplied.is_empty() && open_within_ms != Some(0));
     }
 
-    /// `None` if this keeper could not open the box now.
+    /// Deposits the secret with one unlock server and probes it. Returns `None` if that server could not unlock the key store
+    /// now.
     async fn supply(&self, asker: &Asker, what: (KeeperAddress, Deposit), last: Option<Supplied>) -> Option<Supplied> {
         let ((keeper, deposit), last) = (&what, last.filter(|last| last.what == what));
         let is_heard = self.requests().consensus().reachability().silent_for(keeper.node).is_none();

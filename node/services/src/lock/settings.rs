@@ -1,4 +1,4 @@
-//! Settings of locked computers.
+//! Settings of locked servers.
 
 use plantao_node_base::config::forms::duration;
 use plantao_node_base::config::settings;

@@ -1,4 +1,4 @@
-//! What `plantao status` says about locks.
+//! The warnings about locks in `plantao status`.
 
 use super::Locks;
 use crate::monitoring::warnings::Raised;
@@ -9,7 +9,7 @@ use plantao_node_raft::consensus::Status;
 use plantao_text::lock::Closure;
 use plantao_text::warnings as table;
 
-/// As for the paper.
+/// The unlock code should be checked every six months, like the recovery key.
 const CARD_CHECK_MS: i64 = 183 * 86_400_000;
 
 impl Locks {
@@ -24,7 +24,7 @@ impl Locks {
         if let Some(fault) = own.fault {
             raised.add(table::LOCK_FAULT.with([&fault]));
         }
-        // Rows that cannot be read stop the node.
+        // A read error can be ignored here, because unreadable rows stop the node.
         let _ = self.warn_of_others(status, raised);
     }
 

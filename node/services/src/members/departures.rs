@@ -1,5 +1,5 @@
-//! Watches the files of the nodes that are leaving. Counting them reads a row for each file of the cluster, so the leader does it
-//! here, beside the task that changes the members.
+//! Counts the files that rely on leaving nodes. A count reads a row for each file of the cluster, so the leader does it here,
+//! separately from the task that changes the membership.
 
 use super::judge::{Files, Haste};
 use super::plan::answering;
@@ -13,11 +13,11 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
-/// The least pause between two counts. After a long count, the leader rests as long as it has worked.
+/// The minimum pause between two counts. After a long count, the leader pauses for as long as the count took.
 const PAUSE: Duration = Duration::from_millis(300);
 /// The verification of copies is interrupted after this time, to show the progress.
 const VERIFY_TIME_MAX: Duration = Duration::from_secs(5);
-/// A shorter silence may be a restart or a busy link.
+/// A leaving node counts as lost only after this much silence. A shorter silence may be a restart or a busy link.
 const LOST_AFTER: Duration = Duration::from_secs(5);
 
 /// The last count for a node that is leaving.
@@ -28,7 +28,7 @@ pub(super) struct Departure {
     pub(super) release: ReleaseMember,
 }
 
-/// Cheap to clone.
+/// The latest file count for each leaving node. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Departures {
     requests: Requests,
@@ -45,7 +45,7 @@ impl Departures {
         self.counted().get(&node).copied()
     }
 
-    /// Runs for as long as the node does. `silence` says for how long this leader has not heard a node.
+    /// Runs for as long as the node does. `silence` returns for how long this leader has not heard from a node.
     pub(super) async fn run(&self, silence: impl Fn(u64) -> Duration) {
         let mut verified = BTreeSet::new();
         loop {
@@ -85,7 +85,7 @@ impl Departures {
                     }
                 }
             }
-            // A node that has not answered since it began to leave is no source, so the cluster does not wait for it.
+            // A node that has been silent since it began to leave cannot supply files, so the cluster does not wait for it.
             let leaving_for = u64::try_from(consensus.time().millis() - since.millis()).unwrap_or(0);
             let is_lost = silence(node.0) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
             let files = Files { reliance, haste: if is_lost { Haste::AtOnce } else { Haste::AfterCopying } };

@@ -1,5 +1,5 @@
-//! Judges every change of members, whether an operator or the leader starts it. The rules know how many nodes will vote. Only the
-//! leader knows which of them answer, and which files rely on a node.
+//! Checks the safety of every membership change, whether an operator or the leader starts it. The rules know how many nodes will
+//! vote. Only the leader knows which of them respond, and which files rely on a node.
 
 use super::plan::{DesiredMembership, Wait, answers, has_quorum, ready};
 use plantao_client_core::topology::crowded_site;
@@ -12,15 +12,15 @@ use plantao_node_data::requests::Error;
 use plantao_node_raft::consensus::Status;
 use std::collections::BTreeSet;
 
-/// How soon the nodes of a change are to be removed.
+/// How soon a membership change removes its nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum Haste {
-    /// Once other nodes have their files.
+    /// Remove the nodes once other nodes have copied their files.
     #[default]
     AfterCopying,
-    /// Now, unless that loses a file.
+    /// Remove the nodes now, unless that loses a file.
     AtOnce,
-    /// Now, also if that loses files.
+    /// Remove the nodes now, even if that loses files.
     AcceptingLoss,
 }
 
@@ -36,41 +36,41 @@ pub(super) struct Files {
 pub struct Verdict {
     /// The nodes that vote afterwards.
     pub voters: BTreeSet<u64>,
-    /// The site that then has a majority of the votes, and their number.
+    /// The site that will have a majority of the votes, if any, and its number of votes.
     pub crowded_site: Option<(String, usize)>,
-    /// The change must wait until so many files are copied.
+    /// The number of files that must be copied before the change can proceed.
     pub(super) awaited_files: u64,
 }
 
 /// Why a change is not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
-    /// The rules say no.
+    /// The domain rules reject the change.
     #[error("{0}")]
     Rules(Rejection),
-    /// Only a majority can commit anything.
+    /// Too few of the remaining voters respond to form a majority.
     #[error("{}", text!("code-NO_QUORUM.detail", voters, answering))]
     NoQuorum {
-        /// That would be left.
+        /// The number of voters that would remain.
         voters: usize,
         answering: usize,
     },
-    /// One step at a time.
+    /// Another membership change is still in progress.
     #[error("{}", Phrase("code-MEMBER_CHANGE_UNDER_WAY"))]
     UnderWay,
-    /// Its vote would count against a majority.
+    /// A node that would become a voter is silent, so its vote would only make a majority harder to reach.
     #[error("{}", text!("code-NEW_VOTER_SILENT.detail", node))]
     Silent { node: u64 },
-    /// Somebody must lead.
+    /// The leader would lose its vote, and no other voter could take over.
     #[error("{}", text!("code-NO_SUCCESSOR.detail", node))]
     NoSuccessor {
-        /// The leader.
+        /// The current leader.
         node: u64,
     },
-    /// Only a person may give up a file.
+    /// The change would lose files, which only a person may accept.
     #[error("{}", text!("code-LOSES_FILES.detail", files))]
     LosesFiles { files: u64 },
-    /// Nothing was looked at.
+    /// The request layer failed before the change was checked.
     #[error(transparent)]
     Request(#[from] Error),
 }
@@ -82,7 +82,7 @@ impl From<ViewFault> for Refusal {
 }
 
 impl Refusal {
-    /// The number in `PLT-nnnn`.
+    /// Returns the number in the error code `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
             Self::Rules(rejection) => rejection.code(),
@@ -96,7 +96,7 @@ impl Refusal {
     }
 }
 
-/// Asks about the votes, the files and the sites after `changes`, on a leader with this status.
+/// Checks the votes, files and sites that would result from `changes`. `status` must be the leader's.
 pub(super) fn judge(
     wanted: &DesiredMembership,
     status: &Status,
@@ -116,7 +116,7 @@ pub(super) fn judge(
     if let Some(node) = voters.difference(&had).find(|id| !answers(status, **id)) {
         return Err(Refusal::Silent { node: *node });
     }
-    // The only voter promotes its successor first.
+    // A sole voter promotes its successor first, so the successor need not be a voter yet.
     let can_lead = |id: &u64| {
         (had.len() == 1 || status.member(*id).is_some_and(|member| member.voter)) && ready(status, *id) == Wait::Next
     };

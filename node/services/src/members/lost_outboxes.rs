@@ -1,10 +1,10 @@
-//! Opens a pending item when a unit's node leaves the network while it is silent, because its outbox may be lost with it.
+//! Opens a pending item when a unit's node leaves the cluster while it is silent, because its outbox may be lost with it.
 //!
 //! ```text
 //! last heard ─────────── silent: it may take provisional work ─────────── removed, replaced, or left out by a recovery
 //! ```
-//! Every node with the root key watches, since the leader may be the off-site node. The log takes one item for each node.
-//! A restore opens these items itself.
+//! Every node with the root key watches, since the leader may be the off-site node. The rules accept one item for each node. A
+//! restore opens these items itself.
 
 use crate::monitoring::links;
 use crate::monitoring::outages::earlier;
@@ -22,17 +22,17 @@ use tracing::{debug, info};
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// A greeting is sent each second and fails after two, so a node was last heard this long before its link counts as down.
 const NOTICED_AFTER: Duration = Duration::from_secs(3);
-/// The survivor of a recovery needs this long to report its own outage, which tells when the others were lost.
+/// The survivor of a quorum recovery needs this long to report its own outage, which shows when the other nodes were lost.
 const OUTAGE_REPORTED_AFTER: Duration = Duration::from_secs(5);
 
-/// What the leader's link to a member showed while that member still belonged to the network.
+/// The last state of the leader's link to a member, seen while that member still belonged to the cluster.
 #[derive(Clone, Copy)]
 enum Contact {
     Answers,
     SilentSince(ClusterTime),
 }
 
-/// How a node left the network.
+/// How a node left the cluster.
 #[derive(Clone, Copy)]
 enum Departure {
     Removed(ClusterTime),
@@ -74,7 +74,7 @@ impl LostOutboxes {
                 continue;
             };
             let Some(Interval { start, end }) = self.silence(node, departure)? else { continue };
-            // No node took provisional work before it joined, or at an older level.
+            // A node cannot have accepted provisional work before it joined, or at an older format level.
             let period = Interval { start: start.max(row.joined_at).max(since), end };
             if period.start < period.end && !requests.has_noted_lost_outbox(node)? {
                 requests.note_lost_outbox(&self.identity, node, unit, period).await?;
@@ -84,7 +84,8 @@ impl LostOutboxes {
         Ok(())
     }
 
-    /// Only the leader's link counts: a node that was cut off itself would take all others for silent.
+    /// Records whether the leader reaches `node`. Only the leader's link counts, because a cut-off node sees all others as
+    /// silent.
     fn observe(&mut self, leader: u64, node: NodeId) {
         let consensus = self.requests.consensus();
         let links = links::known(consensus, &consensus.status());
@@ -93,7 +94,7 @@ impl LostOutboxes {
             Some(link) if link.reachable => Contact::Answers,
             Some(link) => {
                 let since = earlier(consensus.time(), link.lasting);
-                // A leader that has restarted knows only the end of the silence.
+                // Keep the earliest start, because a restarted leader has seen only the last part of the silence.
                 match self.contacts.get(&node) {
                     Some(Contact::SilentSince(known)) => Contact::SilentSince(since.min(*known)),
                     _ => Contact::SilentSince(since),
@@ -104,11 +105,11 @@ impl LostOutboxes {
         self.contacts.insert(node, contact);
     }
 
-    /// From when a node was last heard until it left. `None` if it answered to the end, or if that is not known yet.
+    /// Returns the time from a node's last contact to its departure. `None` if it responded to the end, or if not yet known.
     fn silence(&self, node: NodeId, departure: Departure) -> Result<Option<Interval>, Error> {
         let view = &**self.requests.state();
         let (Departure::Removed(end) | Departure::LeftOutByRecovery(end)) = departure;
-        // Only a network that sends e-mail has this row. It outlasts restarts.
+        // This row survives restarts, but exists only in a cluster that sends e-mail.
         let incident = rows::incident(view, &format!("silent-{}", node.0))?;
         let incident = incident.filter(|one| one.since < end && one.ended.is_none_or(|ended| ended >= end));
         let reported = incident.as_ref().map(|one| one.since);
@@ -122,14 +123,14 @@ impl LostOutboxes {
             }
             (_, Some(Contact::Answers)) => None,
             (_, Some(Contact::SilentSince(seen))) => Some(reported.map_or(*seen, |since| since.min(*seen))),
-            // An incident stays open for a while after its node is back, so only its end tells.
+            // An incident stays open for a while after its node is back, so only an ended incident is reliable.
             (_, None) => incident.filter(|one| one.ended.is_some()).map(|one| one.since),
         };
         Ok(since.filter(|since| *since < end).map(|since| Interval { start: earlier(since, NOTICED_AFTER), end }))
     }
 }
 
-/// `None` for a node that still belongs to the network.
+/// Returns how `node` left, or `None` if it still belongs to the cluster.
 fn departure(view: &dyn View, node: NodeId) -> Result<Option<Departure>, Error> {
     if let Some(row) = rows::standing(view, node)?.filter(|row| row.standing == Standing::Removed) {
         return Ok(Some(Departure::Removed(row.changed_at)));
@@ -139,7 +140,7 @@ fn departure(view: &dyn View, node: NodeId) -> Result<Option<Departure>, Error> 
     Ok(first.map(|row| Departure::LeftOutByRecovery(row.at)))
 }
 
-/// The start of the outage that a recovery at this time has ended.
+/// Returns the start of the outage that the quorum recovery at `recovered_at` ended.
 fn majority_lost_at(view: &dyn View, recovered_at: ClusterTime) -> Result<Option<ClusterTime>, Error> {
     let starts = rows::outages(view, recovered_at)?.into_iter().map(|outage| outage.during.start);
     Ok(starts.filter(|start| *start < recovered_at).min())

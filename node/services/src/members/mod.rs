@@ -26,7 +26,7 @@ use plantao_domain::NodeId;
 use plantao_domain::cluster::NodeDescription;
 use plantao_node_raft::consensus::Status;
 
-/// Where a node is called: the membership follows a node that moves, its row keeps what it said when it joined.
+/// Returns a node's current peer address. Raft's membership follows a node that moves; its row keeps the original address.
 pub fn peer_address(status: &Status, node: NodeId, joined: &NodeDescription) -> String {
     let member = status.member(node.0).map(|member| &member.member.peer_address);
     member.unwrap_or(&joined.peer_address).clone()

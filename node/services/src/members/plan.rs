@@ -24,7 +24,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// A node that answered a heartbeat so lately counts as one that answers: eight heartbeats of the slow timers.
+/// A node counts as responding if it answered a heartbeat within this time, which is eight heartbeats with the slow timers.
 const ANSWERS: Duration = Duration::from_secs(2);
 
 /// The desired state of one node.
@@ -34,18 +34,18 @@ pub(super) struct DesiredMember {
     pub(super) replaces: Option<u64>,
     pub(super) member: Member,
     pub(super) site: String,
-    /// An operator has decided its standing, so the leader gives it a vote only in the place of a silent voter.
+    /// An operator chose this node's role, so the leader promotes it only to replace a silent voter.
     pub(super) is_by_operator: bool,
-    /// What it becomes when its replacement has caught up.
+    /// The role that this node gets once its replacement has caught up.
     pub(super) exit: Standing,
-    /// The last count of its files, if it is leaving.
+    /// The latest count of the node's files, if the node is leaving.
     pub(super) departure: Option<Departure>,
 }
 
 /// The desired state of every node that ever joined.
 pub(super) type DesiredMembership = BTreeMap<u64, DesiredMember>;
 
-/// Reads it from the rows. `actor_of` gives the name under which a node proposes.
+/// Reads the desired membership from the rows. `actor_of` returns the actor id under which a node proposes.
 pub(super) fn wanted(
     view: &dyn View,
     actor_of: impl Fn(NodeId) -> ActorId,
@@ -74,61 +74,57 @@ pub(super) fn wanted(
 /// One change of Raft's membership, or of the rows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Step {
-    /// A node that joined becomes a learner.
-    Add {
-        node: u64,
-        /// What the membership says of it.
-        member: Member,
-    },
-    /// A learner gets a vote.
+    /// Add a node that has joined as a learner.
+    Add { node: u64, member: Member },
+    /// Promote a learner to a voter.
     Promote { node: u64 },
-    /// A voter loses its vote and stays.
+    /// Demote a voter to a learner.
     Demote { node: u64 },
-    /// A learner gets the vote of another.
+    /// Promote a learner and demote a voter in one joint change.
     Swap {
-        /// Who comes.
+        /// The learner to promote.
         comes: u64,
-        /// Who goes.
+        /// The voter to demote.
         goes: u64,
     },
-    /// A learner leaves.
+    /// Remove a learner from Raft's membership.
     Remove { node: u64 },
-    /// This leader is to go: one of these leads first.
+    /// Transfer leadership, because this leader is to lose its vote.
     HandOver {
-        /// Voters that stay and could lead now.
+        /// The voters that stay and could lead now.
         to: BTreeSet<u64>,
     },
-    /// A node has caught up and takes the place of another; said to the log first.
+    /// Record in the log that a caught-up node takes the place of another. Raft's membership changes afterwards.
     Succeed {
-        /// Who goes.
+        /// The node being replaced.
         old: u64,
-        /// Who comes.
+        /// The replacement.
         new: u64,
-        /// Whether the old one stays as a learner.
+        /// Whether the old node stays as a learner.
         keep_old: bool,
     },
-    /// A node that is leaving is removed in the rows.
+    /// Mark a leaving node as removed in the rows.
     Release(ReleaseMember),
 }
 
-/// What a pending change waits for.
+/// The condition that a pending change waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Wait {
-    /// Nothing: it is the next step.
+    /// The change waits for nothing, and is the next step.
     Next,
-    /// The node lacks so many entries.
+    /// The node is `lag` entries behind the leader.
     CatchingUp { lag: u64 },
     /// The node does not answer.
     Silent,
-    /// Too few of those that would vote answer.
+    /// Too few of the future voters respond.
     Unsafe,
     /// Another step comes first.
     Later,
-    /// This leader is to go, and nobody could lead.
+    /// This leader is to lose its vote, and no other node could lead.
     NoSuccessor,
-    /// Other nodes still copy so many files.
+    /// Other nodes still have to copy this number of files.
     Copying { files: u64 },
-    /// The node is lost, and has the only copy of so many files.
+    /// The node is lost, and has the only copy of this number of files.
     OnlyCopy { files: u64 },
 }
 
@@ -136,7 +132,7 @@ pub enum Wait {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Pending {
     pub node: u64,
-    /// What it is to be.
+    /// The role that the node is to get.
     pub to: Standing,
     pub wait: Wait,
 }
@@ -144,9 +140,9 @@ pub struct Pending {
 /// The next step and all pending changes.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Plan {
-    /// Now; `None`: nothing, or nothing that is safe.
+    /// The step to take now, or `None` if there is none or none is safe.
     pub next: Option<Step>,
-    /// All that is not yet as it was decided.
+    /// Every decided change that is not complete yet.
     pub pending: Vec<Pending>,
 }
 
@@ -163,20 +159,20 @@ impl Plan {
 /// When a learner replaces a silent voter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct SilentVoterPolicy {
-    /// After so long; `None`: never.
+    /// A voter is replaced after this much silence. `None` turns replacement off.
     pub(super) after: Option<Duration>,
-    /// How long this node leads: what it never heard was silent for at least so long.
+    /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
     pub(super) leading_for: Duration,
 }
 
 impl SilentVoterPolicy {
-    /// While automation is paused, or nodes are worked on, silence means nothing.
+    /// Turns replacement off while automation is paused or nodes are under maintenance, because silence then proves nothing.
     pub(super) fn under(policy: &LeadPolicy, now: ClusterTime, after: Option<Duration>, leading_for: Duration) -> Self {
         Self { after: after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now)), leading_for }
     }
 }
 
-/// Whether a member answers this leader, itself included.
+/// Whether a member responds to this leader. The leader itself always counts.
 pub(super) fn answers(status: &Status, id: u64) -> bool {
     id == status.node || status.member(id).and_then(|member| member.silent_for).is_some_and(|silent| silent <= ANSWERS)
 }
@@ -186,7 +182,7 @@ pub(super) fn answering(status: &Status) -> BTreeSet<NodeId> {
     status.members.iter().filter(|member| answers(status, member.id)).map(|member| NodeId(member.id)).collect()
 }
 
-/// Whether a member answers and lacks almost nothing; else what for it is waited.
+/// Returns `Wait::Next` if a member responds and has nearly caught up, or else the reason to wait for it.
 pub(super) fn ready(status: &Status, id: u64) -> Wait {
     if !answers(status, id) {
         return Wait::Silent;
@@ -197,12 +193,12 @@ pub(super) fn ready(status: &Status, id: u64) -> Wait {
     }
 }
 
-/// Whether enough of these voters answer to go on.
+/// Whether a majority of `voters` responds.
 pub(super) fn has_quorum(status: &Status, voters: &BTreeSet<u64>) -> bool {
     voters.iter().filter(|id| answers(status, **id)).count() > voters.len() / 2
 }
 
-/// What a leader with this status has to do.
+/// Computes the next step and the pending changes for a leader with this status.
 pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoterPolicy) -> Plan {
     let mut plan = Plan::default();
     leader_without_vote(wanted, status, &mut plan);
@@ -220,7 +216,7 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
         }
     }
     departures(wanted, status, &mut plan);
-    // Copying may take days.
+    // Changes that wait for files do not hold up moving a vote, because copying may take days.
     if plan.pending.iter().all(|pending| matches!(pending.wait, Wait::Copying { .. } | Wait::OnlyCopy { .. }))
         && let Some((old, new)) = moved_vote(wanted, status, stand_in)
     {
@@ -233,7 +229,7 @@ pub(super) fn plan(wanted: &DesiredMembership, status: &Status, stand_in: Silent
     plan
 }
 
-/// A node can be elected while the loss of its vote is not committed yet. Raft then lets it lead for ever.
+/// Plans a handover if the leader is no voter. A node can be elected before its demotion commits, and then leads forever.
 fn leader_without_vote(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     let Some(want) = wanted.get(&status.node).filter(|want| want.standing != Standing::Voter) else { return };
     if status.member(status.node).is_some_and(|member| !member.voter) {
@@ -248,7 +244,7 @@ fn hand_over(status: &Status, voters: impl Iterator<Item = u64>) -> (Wait, Optio
     if to.is_empty() { (Wait::NoSuccessor, None) } else { (Wait::Next, Some(Step::HandOver { to })) }
 }
 
-/// Nodes that joined in the place of others.
+/// Plans the steps for nodes that joined to replace others.
 fn succession(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for (new, want) in wanted {
         let Some(old) = want.replaces.filter(|_| want.standing == Standing::Learner) else { continue };
@@ -262,7 +258,7 @@ fn succession(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     }
 }
 
-/// Nodes that are leaving, and have given up their votes.
+/// Plans the removal of leaving nodes that have already given up their votes.
 fn departures(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for (id, want) in wanted {
         if want.standing == Standing::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
@@ -276,7 +272,7 @@ const fn change(node: u64, to: Standing) -> MemberChange {
     MemberChange { node: NodeId(node), to }
 }
 
-/// What a change that the leader wants to make waits for.
+/// Returns what a change that the leader itself starts must wait for.
 fn wait_for(wanted: &DesiredMembership, status: &Status, changes: &[MemberChange]) -> Wait {
     let removed = changes.iter().find(|change| change.to == Standing::Removed);
     let files = removed.map_or(Some(Files::default()), |change| Some(wanted.get(&change.node.0)?.departure?.files));
@@ -292,7 +288,7 @@ fn wait_for(wanted: &DesiredMembership, status: &Status, changes: &[MemberChange
 }
 
 fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
-    // Who is in no row yet stays what it is: this node's rows may be a moment behind.
+    // A member without a row keeps its role, because this node's rows may be a moment behind.
     let to_vote = |member: &&MemberStatus| wanted.get(&member.id).map(|want| want.standing == Standing::Voter);
     let voters: BTreeSet<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let come = status.members.iter().filter(|member| !member.voter && to_vote(member) == Some(true));
@@ -320,7 +316,7 @@ fn votes(wanted: &DesiredMembership, status: &Status, plan: &mut Plan) {
     for id in &come {
         match (comes == Some(*id), ready(status, *id)) {
             (true, _) if wait == Wait::Next && goes.is_some() => {
-                // Told with the one that goes, which is the other half of the same step.
+                // The step itself is added with the demoted voter, which is the other half of the same swap.
                 plan.pending.push(Pending { node: *id, to: Standing::Voter, wait });
             }
             (true, _) => plan.add(*id, Standing::Voter, wait, step.take()),
@@ -346,7 +342,7 @@ fn moved_vote(wanted: &DesiredMembership, status: &Status, stand_in: SilentVoter
     let mut moves = Vec::new();
     for old in voters() {
         let is_silent = old.id != status.node && old.silent_for.unwrap_or(stand_in.leading_for) >= after;
-        // One off-site vote is enough: more would let the network decide without the units.
+        // One off-site vote is enough. More would let the cluster commit without the units.
         let may_be_off_site = !old.member.keyed || voters().all(|voter| voter.member.keyed);
         for (new, want) in wanted.iter().filter(|_| is_silent || crowding_now > 0) {
             let is_free = want.standing == Standing::Learner && ready(status, *new) == Wait::Next;

@@ -1,4 +1,4 @@
-//! The plan on made-up memberships, and on networks of fifty nodes until nothing is left to be done.
+//! Tests the plan on example memberships, and on simulated clusters of fifty nodes until no step is left.
 #![allow(clippy::unwrap_used)]
 
 use super::*;
@@ -14,7 +14,7 @@ fn member(id: u64) -> Member {
     Member { name: format!("n{id}"), peer_address: "127.0.0.1:1".to_owned(), keyed: true }
 }
 
-/// Node 1 leads; each other node: whether it votes, seconds of silence, lag.
+/// Builds the status of leader 1. Each tuple is a node's id, whether it votes, its seconds of silence, and its lag.
 fn seen(nodes: &[(u64, bool, u64, u64)]) -> Status {
     seen_by(1, nodes)
 }
@@ -85,11 +85,11 @@ fn one_step_at_a_time_and_nothing_when_all_is_as_decided() {
 }
 
 #[test]
-fn who_comes_takes_the_vote_of_who_goes_in_one_change() {
+fn promotion_and_demotion_happen_in_one_joint_change() {
     let (next, pending) = step(&[V, V, R, V, L], &FIVE);
     assert_eq!(next, Some(Step::Swap { comes: 4, goes: 3 }));
     assert_eq!(pending, [(4, Wait::Next), (3, Wait::Next)]);
-    // Nobody goes before somebody can come.
+    // No voter is demoted before its successor can be promoted.
     let mut lagging = FIVE;
     lagging[3].3 = 5_000;
     assert_eq!(step(&[V, V, R, V, L], &lagging), (None, vec![(4, Wait::CatchingUp { lag: 5_000 }), (3, Wait::Later)]));
@@ -98,36 +98,36 @@ fn who_comes_takes_the_vote_of_who_goes_in_one_change() {
 }
 
 #[test]
-fn no_vote_is_taken_when_those_that_are_left_would_be_no_majority() {
+fn no_demotion_if_the_remaining_voters_lack_a_responding_majority() {
     let five = [(1, true, 0, 0), (2, true, 0, 0), (3, true, 9, 0), (4, true, 9, 0), (5, true, 0, 0)];
-    // Of 1, 2, 3, 4 without 5 only two answer.
+    // Without node 5, only two of the voters 1 to 4 respond.
     assert_eq!(step(&[V, V, V, V, L], &five), (None, vec![(5, Wait::Unsafe)]));
-    // The silent ones may go: the first of them.
+    // Silent voters may be demoted, starting with the first.
     assert_eq!(step(&[V, V, L, L, V], &five).0, Some(Step::Demote { node: 3 }));
     let two = [(1, true, 0, 0), (2, true, 9, 0), (3, false, 0, 0)];
     assert_eq!(step(&[V, V, V], &two).0, Some(Step::Promote { node: 3 }), "two of three answer then");
 }
 
 #[test]
-fn a_leader_that_is_to_go_hands_over_to_one_that_stays() {
+fn departing_leader_hands_over_to_a_remaining_voter() {
     let hand_over = |to: &[u64]| Some(Step::HandOver { to: to.iter().copied().collect() });
     assert_eq!(step(&[R, V, V, V, L], &FIVE).0, hand_over(&[2, 3]));
     assert_eq!(step(&[L, V, V], &FIVE[..3]), (hand_over(&[2, 3]), vec![(1, Wait::Next)]));
     let mut behind = FIVE;
     (behind[1].3, behind[2].3) = (5_000, 5_000);
     assert_eq!(step(&[R, V, V], &behind[..3]), (None, vec![(1, Wait::NoSuccessor)]));
-    // It was elected while its vote was being taken.
+    // The leader was elected while it was being demoted.
     let without_vote = [(1, false, 0, 0), (2, true, 0, 0), (3, true, 9, 0), (4, true, 0, 0)];
     for standing in [L, R] {
         assert_eq!(step(&[standing, V, V, V], &without_vote), (hand_over(&[2, 4]), vec![(1, Wait::Next)]));
     }
     assert_eq!(step(&[V, V, V, V], &without_vote).0, Some(Step::Promote { node: 1 }));
-    // Others go first.
+    // Other voters are demoted before the leader.
     assert_eq!(step(&[R, R, V, V, V], &FIVE).0, Some(Step::Swap { comes: 4, goes: 2 }));
 }
 
 #[test]
-fn a_replacement_is_told_to_the_log_once_it_has_caught_up() {
+fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
     let mut wanted = wants(&[V, V, V, L]);
     wanted.get_mut(&4).unwrap().replaces = Some(2);
     let told = Step::Succeed { old: 2, new: 4, keep_old: false };
@@ -142,7 +142,7 @@ fn a_replacement_is_told_to_the_log_once_it_has_caught_up() {
 }
 
 #[test]
-fn a_voter_that_is_silent_for_too_long_gets_a_stand_in_if_there_is_one() {
+fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
     let after = |seconds| SilentVoterPolicy { after: Some(SECOND * seconds), leading_for: SECOND * 100 };
     let mut nodes = FIVE;
     nodes[2].2 = 50;
@@ -154,13 +154,13 @@ fn a_voter_that_is_silent_for_too_long_gets_a_stand_in_if_there_is_one() {
     assert_eq!(next(&nodes, after(50)), Some(Step::Succeed { old: 3, new: 5, keep_old: true }));
     nodes[4].3 = 5_000;
     assert_eq!(next(&nodes, after(50)), None, "nobody is there who could");
-    // A leader that never heard of it has waited as long as it leads.
+    // If the leader never heard from the voter, the silence counts from the start of its leadership.
     let mut unheard = seen(&FIVE);
     unheard.members[2].silent_for = None;
     let wanted = wants(&[V, V, V, L, L]);
     assert_eq!(plan(&wanted, &unheard, after(101)).next, None);
     assert!(plan(&wanted, &unheard, after(100)).next.is_some());
-    // A unit's vote goes off-site only while no other vote is there.
+    // A unit's vote moves to an off-site node only if no off-site node votes yet.
     let (mut off_site, mut wanted) = (seen(&nodes), wanted);
     off_site.members[4].matched = Some(10_000);
     wanted.get_mut(&5).unwrap().member.keyed = false;
@@ -194,7 +194,7 @@ fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_ar
 }
 
 #[test]
-fn below_level_8_a_replacement_waits_for_the_files_before_it_takes_the_place() {
+fn below_level_8_a_replacement_waits_until_the_files_are_copied() {
     let mut wanted = wants(&[V, V, V, L]);
     wanted.get_mut(&4).unwrap().replaces = Some(2);
     let mut next = |unsafe_files| {
@@ -241,7 +241,7 @@ fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
 }
 
 #[test]
-fn nobody_stands_in_while_automation_is_paused_or_nodes_are_worked_on() {
+fn silent_voter_is_not_replaced_during_a_pause_or_maintenance() {
     let time = ClusterTime::saturating_from_millis;
     let pause = plantao_domain::lead::Pause {
         since: time(0),
@@ -263,7 +263,7 @@ fn nobody_stands_in_while_automation_is_paused_or_nodes_are_worked_on() {
     );
 }
 
-/// Numbers that look random and are the same for each seed.
+/// A deterministic pseudo-random number generator.
 struct Numbers(u64);
 
 impl Numbers {
@@ -280,10 +280,10 @@ impl Numbers {
     }
 }
 
-/// Fifty nodes, and Raft's membership as the steps make it.
+/// A simulated cluster of fifty nodes, whose Raft membership the planned steps change.
 struct Simulated {
     wanted: DesiredMembership,
-    /// Whether they vote.
+    /// Each member's id, and whether it votes.
     members: BTreeMap<u64, bool>,
     silent: BTreeSet<u64>,
     leader: u64,
@@ -340,7 +340,7 @@ impl Simulated {
         seen_by(self.leader, &nodes)
     }
 
-    /// Another voter that answers may lead at any time.
+    /// Simulates an election, because another responding voter may become the leader at any time.
     fn elect(&mut self, among: &BTreeSet<u64>, numbers: &mut Numbers) {
         let able: Vec<u64> = among.iter().copied().filter(|id| !self.silent.contains(id)).collect();
         self.leader = able[numbers.below(able.len())];
@@ -374,7 +374,7 @@ impl Simulated {
 /// From any membership to any other, and under any sequence of leaders, no step leaves a membership that cannot make
 /// progress.
 #[test]
-fn of_fifty_nodes_every_membership_on_the_way_is_safe() {
+fn every_intermediate_membership_of_fifty_nodes_is_safe() {
     for seed in 0..400 {
         let numbers = &mut Numbers(seed);
         let is_healthy = seed % 2 == 0;
@@ -411,7 +411,7 @@ fn of_fifty_nodes_every_membership_on_the_way_is_safe() {
                 assert_eq!(is.unwrap_or(R), want.standing, "seed {seed}, node {id}");
             }
         } else {
-            // What is left waits for nodes that are silent, or would not be safe without them.
+            // The remaining changes wait for silent nodes, or would be unsafe without them.
             assert!(pending.iter().all(|one| one.wait != Wait::Next), "seed {seed}: {pending:?}");
         }
     }

@@ -18,11 +18,11 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-/// Between two looks.
+/// The pause between two reconciliation rounds.
 const PAUSE: Duration = Duration::from_millis(300);
-/// One change of the membership. It may take effect later; the next look sees it.
+/// Timeout of one membership change. The change may still take effect later, and the next round then sees it.
 const CHANGE_TIME_MAX: Duration = Duration::from_secs(10);
-/// Looks of which the log's end is remembered, for lags in time: five minutes.
+/// The number of samples of the last log index that are kept to express lag as time. They cover five minutes.
 const ENDS_MAX: usize = 1_000;
 
 /// Reconciles the membership, and reports the pending steps. Cheap to clone.
@@ -30,7 +30,7 @@ const ENDS_MAX: usize = 1_000;
 pub struct Members {
     requests: Requests,
     identity: Identity,
-    /// A voter that is silent for so long gets a stand-in.
+    /// A learner replaces a voter that is silent for this long.
     replace_silent_after: Option<Duration>,
     seen: Arc<Mutex<LeaderObservations>>,
     departures: Departures,
@@ -39,7 +39,7 @@ pub struct Members {
 /// A change that an operator asks for.
 pub struct Order {
     pub changes: Vec<MemberChange>,
-    /// The layout's version that the operator saw; 0: any.
+    /// The layout version that the operator saw, or 0 to accept any version.
     pub version: u32,
     pub reason: String,
     pub allow_fewer_voters: bool,
@@ -48,23 +48,23 @@ pub struct Order {
 
 /// The expected effect of an [`Order`].
 pub struct Forecast {
-    /// The layout's version before.
+    /// The layout version before the change.
     pub version: u32,
     pub verdict: Verdict,
-    /// The voters that answer now, and how many of those may be lost.
+    /// The number of future voters that respond now. `may_lose` says how many of them may fail without losing the majority.
     pub answering: usize,
     pub may_lose: usize,
 }
 
-/// What this node saw while it led.
+/// The observations of this node during its current leadership.
 #[derive(Default)]
 struct LeaderObservations {
     leads_since: Option<Instant>,
-    /// The log's end at each look, the oldest first.
+    /// The last log index at each round, oldest first.
     ends: VecDeque<(Instant, u64)>,
 }
 
-/// Why a step was not made. All of them are tried again.
+/// The reason why a step failed. Every failed step is retried.
 #[derive(Debug, thiserror::Error)]
 enum StepError {
     #[error("the membership does not change")]
@@ -78,18 +78,18 @@ enum StepError {
 }
 
 impl Members {
-    /// On the request layer; `identity` is what this node proposes as.
+    /// `identity` is the identity under which this node proposes commands.
     pub fn new(requests: Requests, keeper: Keeper, identity: Identity, replace_silent_after: Option<Duration>) -> Self {
         let departures = Departures::new(requests.clone(), keeper);
         Self { requests, identity, replace_silent_after, seen: Arc::default(), departures }
     }
 
-    /// After how long a silent voter gets a stand-in; `None`: never.
+    /// Returns the silence after which a learner replaces a voter, or `None` if that is turned off.
     pub fn replace_silent_after(&self) -> Option<Duration> {
         self.replace_silent_after
     }
 
-    /// What is still to be done, as this node sees it; only a leader's view says much.
+    /// Returns the pending steps as this node sees them. The result is meaningful only on the leader.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -148,8 +148,8 @@ impl Members {
         Ok((command, Forecast { version: layout.version, verdict, answering: answering.len(), may_lose }))
     }
 
-    /// For how long the log has had entries that a node with this last index lacks; `None`: longer than is remembered, or
-    /// this node does not lead.
+    /// Returns how long a node with the last index `matched` has been behind. Returns `None` if that is longer than the samples
+    /// reach, or if this node is not the leader.
     pub fn lag_time(&self, matched: u64) -> Option<Duration> {
         let seen = self.seen();
         let (_, last) = seen.ends.back()?;
@@ -157,11 +157,11 @@ impl Members {
             return Some(Duration::ZERO);
         }
         let lacking = seen.ends.iter().position(|(_, end)| *end > matched)?;
-        // The first of all that are remembered may be far later than the entry.
+        // If the oldest sample already has the entry, the entry may be much older than that sample.
         (lacking > 0).then(|| seen.ends.get(lacking).map(|(at, _)| at.elapsed())).flatten()
     }
 
-    /// For as long as the node runs.
+    /// Reconciles the membership for as long as the node runs.
     pub async fn run(self) {
         let lost_outboxes = LostOutboxes::new(self.requests.clone(), self.identity.clone());
         let silence = |node| {
@@ -184,7 +184,7 @@ impl Members {
                 Ok(()) => told = None,
                 Err(error) => {
                     let text = chain(&error);
-                    // Once for each reason: it is tried again three times a second.
+                    // Log each error only once, because the step is retried three times a second.
                     if told.as_ref() != Some(&text) {
                         match error {
                             StepError::Refused(_) => warn!(error = text, "the rules refuse a step of the membership"),
@@ -197,7 +197,7 @@ impl Members {
         }
     }
 
-    /// Notes what is seen; whether this node leads.
+    /// Samples the last log index, and returns whether this node is the leader.
     fn look(&self) -> bool {
         let status = self.requests.consensus().status();
         let mut seen = self.seen();
@@ -254,7 +254,7 @@ impl Members {
                 self.propose(Command::SucceedMember { old: NodeId(old), new: NodeId(new), keep_old }).await?;
                 info!(old, new, keep_old, "a node takes the place of another");
             }
-            // An outdated count is followed by a new one.
+            // The file count is outdated, so wait for the next one.
             Step::Release(release)
                 if release != ReleaseMember::of(self.requests.view(), release.node).map_err(Error::from)? => {}
             Step::Release(release) => {
@@ -287,7 +287,7 @@ impl Members {
         self.seen().leads_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
-    /// Writes the new address of a node that moved. The rows keep what it said when it joined.
+    /// Updates Raft's membership with the new address of a node that moved. The rows keep the address that it joined with.
     async fn follow_addresses(&self, status: &Status, deadline: Instant) -> Result<(), ChangeError> {
         let consensus = self.requests.consensus();
         let known = status.members.iter().map(|member| (member.id, member.member.peer_address.as_str()));
@@ -313,7 +313,7 @@ impl Members {
     }
 }
 
-/// An error with its cause.
+/// Formats an error together with its cause.
 fn chain(error: &StepError) -> String {
     match std::error::Error::source(error) {
         Some(source) => format!("{error}: {source}"),

@@ -7,10 +7,10 @@ use jiff::ToSpan as _;
 use jiff::civil::{Date, Weekday};
 use plantao_domain::oversight::Holiday;
 
-/// Month and day (Leis 662/1949, 6.802/1980 and 14.759/2023).
+/// The month and day of each fixed national holiday (Leis 662/1949, 6.802/1980 and 14.759/2023).
 const NATIONAL: [(i8, i8); 9] = [(1, 1), (4, 21), (5, 1), (9, 7), (10, 12), (11, 2), (11, 15), (11, 20), (12, 25)];
 
-/// The last of `count` business days, the first of which comes after `start`.
+/// Returns the day that is `count` business days after `start`. `start` itself does not count.
 pub(crate) fn business_days_after(start: Date, count: usize, local: &[Holiday]) -> Date {
     start.series(1.day()).skip(1).filter(|day| is_business_day(*day, local)).nth(count - 1).unwrap_or(Date::MAX)
 }
@@ -33,10 +33,10 @@ fn good_friday(year: i16) -> Option<Date> {
     Date::new(year, 3, 20).ok()?.checked_add(after_march_22.days()).ok()
 }
 
-/// `MM-DD` or `YYYY-MM-DD`.
+/// Parses a holiday, either yearly as `MM-DD` or once as `YYYY-MM-DD`.
 pub(crate) fn holiday(text: &str) -> Option<Holiday> {
     let is_yearly = text.len() == 5;
-    // A leap year has every day.
+    // Parse a yearly holiday in a leap year, so that 29 February is valid.
     let date: Date = if is_yearly { format!("2000-{text}") } else { text.to_owned() }.parse().ok()?;
     (is_yearly || text.len() == 10).then(|| Holiday {
         year: (!is_yearly).then(|| date.year()),
@@ -45,7 +45,7 @@ pub(crate) fn holiday(text: &str) -> Option<Holiday> {
     })
 }
 
-/// Whole years on `day`; `None` without a date of birth before it.
+/// Returns the age in whole years on `day`, or `None` without a valid date of birth before that day.
 pub fn age(birth_date: &str, day: Date) -> Option<i16> {
     let born = birth_date.parse::<Date>().ok().filter(|born| *born <= day)?;
     Some(day.year() - born.year() - i16::from((day.month(), day.day()) < (born.month(), born.day())))
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn good_friday_is_where_the_calendars_have_it() {
+    fn good_friday_matches_known_dates() {
         let known = [date(2000, 4, 21), date(2008, 3, 21), date(2026, 4, 3), date(2027, 3, 26), date(2038, 4, 23)];
         assert_eq!(known.map(|day| good_friday(day.year()).unwrap()), known);
     }

@@ -1,4 +1,4 @@
-//! What the officer owes, and by when. It needs no key, so every node can tell.
+//! Computes the data protection officer's duties and their deadlines. This needs no key, so every node can do it.
 
 use super::calendar::business_days_after;
 use super::places::places;
@@ -9,16 +9,16 @@ use plantao_domain::upgrade::{LEVEL_5, LEVEL_6, reached_at};
 use plantao_domain::{ClusterTime, View, ViewFault, rows};
 use plantao_node_store::chunks::zone::Zone;
 
-/// Resolution CD/ANPD 15/2024, art. 6 and 9.
+/// The deadlines for incidents come from Resolution CD/ANPD 15/2024, art. 6 and 9.
 const NOTICE_BUSINESS_DAYS: usize = 3;
 const DECLARATION_BUSINESS_DAYS: usize = 3;
 const SUPPLEMENT_BUSINESS_DAYS: usize = 20;
-/// LGPD art. 19.
+/// The deadline for a patient's copy comes from LGPD art. 19.
 const COPY_DAYS: i32 = 15;
 const REVIEW_DAYS: i32 = 91;
 const PRACTICE_DAYS: i32 = 183;
 
-/// In the order of urgency, where deadlines are equal.
+/// The kinds of duty, most urgent first. This order breaks ties between equal deadlines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum DutyKind {
     IncidentNotices,
@@ -38,9 +38,9 @@ pub(crate) struct Duty {
     pub(crate) kind: DutyKind,
     pub(crate) number: u32,
     pub(crate) count: u32,
-    /// The last day that is in time, and the days until then.
+    /// The last day on which the duty is on time, and the number of days until then.
     pub(crate) deadline: Option<(Date, i32)>,
-    /// Otherwise it is only the next date of a recurring duty.
+    /// If `false`, the deadline is only the next date of a recurring duty.
     pub(crate) is_due: bool,
     pub(crate) is_practice: bool,
 }
@@ -49,7 +49,7 @@ pub(crate) struct Duty {
 pub(crate) struct Deadlines<'a> {
     zone: &'a Zone,
     pub(crate) settings: Settings,
-    /// Since when the network can record a declaration.
+    /// The time from which the cluster can record a declaration.
     declares_since: Option<ClusterTime>,
 }
 
@@ -74,7 +74,7 @@ impl<'a> Deadlines<'a> {
         Some(business_days_after(told, days, &self.settings.holidays))
     }
 
-    /// A file that was closed before the network could record a declaration owes none.
+    /// An incident that was closed before the cluster could record declarations needs no declaration.
     pub(crate) fn of_declaration(&self, row: &IncidentRow) -> Option<Date> {
         let since = self.declares_since?;
         let is_owed = row.lacks_declaration() && row.decided(Decision::Closed).is_none_or(|at| at >= since);
@@ -86,7 +86,7 @@ impl<'a> Deadlines<'a> {
     }
 }
 
-/// The most urgent first.
+/// Lists the officer's duties, most urgent first.
 pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<Vec<Duty>, ViewFault> {
     let Some(since) = reached_at(view, LEVEL_5)? else { return Ok(Vec::new()) };
     let (deadlines, mut found) = (Deadlines::new(view, zone)?, Vec::new());
@@ -134,10 +134,10 @@ pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<V
     Ok(found)
 }
 
-/// Three of the clinic, and three for each of the eight classes of data.
+/// The statement has three fields about the clinic, and three for each of the eight data classes.
 pub(crate) const STATEMENT_FIELDS: u32 = 27;
 
-/// The newest first.
+/// Reads all rows of one kind, newest first.
 pub(crate) fn every<T: Matter>(view: &dyn View) -> Result<Vec<T>, ViewFault> {
     let mut all: Vec<T> = Vec::new();
     loop {

@@ -1,7 +1,7 @@
-//! The leader's task: it follows the trail, raises alerts, and reminds of deadlines.
+//! A task on the leader that follows the audit trail, raises alerts, and sends reminders of deadlines.
 //!
-//! Its counts live in memory. The rows hold the place of the oldest entry that still counts, so the next leader reads from
-//! there and arrives at the same counts.
+//! Its counts live in memory. The rows hold a checkpoint, the position of the oldest entry that still counts, so the next leader
+//! reads from there and arrives at the same counts.
 
 use super::duties::{Duty, DutyKind, duties};
 use super::tally::{HOUR_MS, Limits, Tally};
@@ -24,32 +24,32 @@ use tokio::time::{Instant, sleep};
 use tracing::debug;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Of one look: several times what the fastest import writes meanwhile.
+/// The limit on audit pages read in one round. It is several times what the fastest import writes between rounds.
 const PAGES_MAX: usize = 40;
-/// The place in the rows lags by at most this many entries, so an idle network writes nothing.
+/// The checkpoint in the rows may lag by this number of entries, so that an idle cluster writes nothing.
 const LAG_MAX: u64 = 10_000;
 const PEAKS_EVERY: Duration = Duration::from_secs(600);
 const PEAKS_MAX: usize = 256;
 const REMIND_LOOK_EVERY: Duration = Duration::from_secs(10);
-/// Its row holds the time of the last reminder.
+/// The name of the row that holds the time of the last reminder.
 const REMINDER: &str = "desk";
-/// A copy's reminders begin this many days before its deadline.
+/// Reminders about a patient's copy begin this number of days before its deadline.
 const COPY_WARNING_DAYS: i32 = 5;
 
 #[derive(Clone)]
 pub struct Overseer {
     pub requests: Requests,
     pub identity: Identity,
-    /// For people and deadlines that belong to no unit.
+    /// The time zone for people and deadlines that belong to no unit.
     pub zone: Zone,
 }
 
-/// What one leader has read.
+/// The current leader's progress through the audit trail, and its counts.
 struct Reading {
     tally: Tally,
-    /// The sequence of the next entry.
+    /// The sequence number of the next audit entry to read.
     next: u64,
-    /// The first entry that counts of each look in the last hour, with the time of that look.
+    /// For each round in the last hour: its time, and the sequence number of its first entry that counts.
     counted: VecDeque<(ClusterTime, u64)>,
     peaks_noted: Instant,
 }
@@ -60,7 +60,7 @@ impl Overseer {
             let mut reading = None;
             loop {
                 sleep(LOOK_EVERY).await;
-                // After a failure it begins anew, so an alert that was not raised is found again.
+                // After a failure, reading restarts from the checkpoint, so an alert that was not raised is found again.
                 reading = self
                     .look(reading)
                     .await
@@ -86,7 +86,7 @@ impl Overseer {
         let (head, noted) =
             (rows::trail_head(self.requests.view())?.sequence, oversight::watch(self.requests.view())?.from);
         let mut reading = reading.unwrap_or_else(|| {
-            // An upgraded network has years of entries, and no place yet.
+            // An upgraded cluster has years of entries and no checkpoint yet, so start near the end.
             let next = if noted == 0 { head.saturating_sub(2 * LAG_MAX).max(1) } else { noted };
             Reading { tally: Tally::default(), next, counted: VecDeque::new(), peaks_noted: Instant::now() }
         });
@@ -113,7 +113,7 @@ impl Overseer {
         Ok(Some(reading))
     }
 
-    /// Blocks.
+    /// Reads new audit entries, and returns the unusual uses among them. Blocks the thread.
     fn read(&self, mut reading: Reading) -> Result<(Reading, Vec<Use>), Error> {
         let (view, now) = (self.requests.view(), self.requests.consensus().time());
         let limits = Limits { view, settings: oversight::settings(view)?, zone: &self.zone, now };
@@ -133,7 +133,8 @@ impl Overseer {
         reading.counted.extend(first.map(|sequence| (now, sequence)));
         let mut found = reading.tally.judge(&limits)?;
         if found.iter().any(|one| one.kind == AlertKind::TwoPlaces) {
-            // A short outage takes a desk to another unit's page and back, and the door has sent its own e-mail.
+            // Skip the alert near a use of the gateway. A short outage moves a browser to another unit and back, and sends its
+            // own e-mail.
             let door_uses = Vec::from_iter(door::rows::browsers(view)?.into_iter().filter_map(|one| one.used_door_at));
             let is_near = |at: ClusterTime| {
                 door_uses
@@ -165,7 +166,7 @@ impl Overseer {
         self.submit(Command::NoteUse(NoteUse { from, peaks, alert })).await
     }
 
-    /// One e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
+    /// Sends one e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
     async fn remind(&self) -> Result<(), Error> {
         let (view, now) = (self.requests.view(), self.requests.consensus().time());
         if !self.requests.consensus().leads() || active_mail(view)?.server.is_empty() {
@@ -190,14 +191,14 @@ impl Overseer {
         self.submit(Command::QueueNotice(QueueNotice { seen, incident, notice: Some(notice) })).await
     }
 
-    /// Returns once this node has applied it.
+    /// Proposes `command`, and returns once this node has applied it.
     async fn submit(&self, command: Command) -> Result<(), Error> {
         let written = propose_as_node(&self.requests, &self.identity, command).await?;
         self.requests.applied(written).await?.confirmed().map(drop)
     }
 }
 
-/// The days between two reminders of this duty, and its line.
+/// Returns the number of days between reminders of this duty, and the duty's line in the e-mail.
 fn reminder(duty: &Duty) -> Option<(i64, String)> {
     let (day, left) = duty.deadline.filter(|_| duty.is_due)?;
     let (days, what) = match duty.kind {

@@ -5,7 +5,7 @@ use plantao_domain::oversight::{self, HOME_COUNTRY};
 use plantao_domain::privacy::Holder;
 use plantao_domain::{ClusterTime, View, ViewFault, layout, rows};
 
-/// ISO 3166-1, alpha-2.
+/// The ISO 3166-1 alpha-2 country codes.
 const COUNTRIES: &str = "\
     AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY \
     BZ CA CC CD CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET FI FJ FK \

@@ -1,4 +1,4 @@
-//! Counts of one year that identify nobody: a cell with fewer than ten patients is left out, and nothing is added up.
+//! Yearly statistics that identify nobody. A cell with fewer than ten patients is left out, and no totals are given.
 
 use super::calendar::age;
 use super::zone_of;
@@ -11,7 +11,7 @@ use plantao_node_store::chunks::zone::Zone;
 use std::collections::BTreeMap;
 
 const PATIENTS_MIN: u32 = 10;
-/// Each with its first age.
+/// The age bands, each with its lowest age.
 const BANDS: [(i16, &str); 5] = [(60, "60+"), (45, "45-59"), (30, "30-44"), (18, "18-29"), (0, "0-17")];
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,13 +22,13 @@ pub(crate) struct Cell {
     pub(crate) what: Counted,
 }
 
-/// The items and the patients of each cell. Blocks.
+/// Counts the items and the patients of each cell in `year`. Blocks the thread.
 pub(crate) fn of_year(requests: &Requests, own: &Zone, year: i16) -> Result<BTreeMap<Cell, (u32, u32)>, Error> {
     let (view, mut units) = (requests.view(), BTreeMap::new());
     for (id, row) in rows::units(view, None, PAGE_ROWS_MAX)? {
         units.insert(id, (row.slug, zone_of(view, Some(id), own)?));
     }
-    // Wide enough for every zone.
+    // The range is wide enough to cover the year in every time zone.
     let edge = |year, month, day| {
         let midnight = Date::new(year, month, day).and_then(|day| day.to_zoned_datetime(jiff::tz::TimeZone::UTC));
         ClusterTime::saturating_from_millis(midnight.map_or(0, |time| time.timestamp().as_millisecond()))

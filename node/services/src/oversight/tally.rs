@@ -1,5 +1,5 @@
-//! Finds unusual use in the entries of the trail. It counts by the time of each use itself, because a unit that was cut off
-//! reports late. It may find one use many times; the rules raise it once.
+//! Finds unusual use in the audit trail. It counts each use by the time when it happened, because a cut-off unit reports late. It
+//! may find one use many times; the rules raise its alert once.
 //!
 //! A search by name notes a read of up to 50 patients, so only records, images and documents count as a person's reading of a
 //! chart. A program is compared with its own busiest hour of the last 30 days, so a new one that reads many charts alerts once.
@@ -16,9 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const MINUTE_MS: i64 = 60_000;
 pub(super) const HOUR_MS: i64 = 60 * MINUTE_MS;
-/// For failures, refusals and two places.
+/// The time window for failed sign-ins, refused reads and use in two places.
 const SHORT_MINUTES: i64 = 10;
-/// Patients of one actor and minute that are remembered. An hour of them is far above every limit.
+/// The limit on patients remembered per actor and minute. An hour at this rate is far above every alert threshold.
 const PATIENTS_MAX: usize = 5_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,26 +29,26 @@ struct Minute {
     patients: BTreeSet<PatientId>,
     events: u32,
     last: ClusterTime,
-    /// When its last entry was read here.
+    /// The time at which this node read the minute's last entry.
     seen: ClusterTime,
 }
 
-/// A program through which a person worked, and when last.
+/// A program through which a person worked, and the time of the last use.
 type Visit = (ActorId, ClusterTime);
 
 #[derive(Default)]
 pub(super) struct Tally {
     minutes: BTreeMap<(Series, i64), Minute>,
-    /// The minutes whose past hour has grown since the last judgement.
+    /// The minutes whose preceding hour has gained entries since the last call of `judge`.
     grown: BTreeSet<(Series, i64)>,
     /// For each person: the current visit, and the one before.
     visits: BTreeMap<ActorId, (Visit, Option<Visit>)>,
     found: Vec<Use>,
-    /// By program and day, since they were last taken.
+    /// The most charts read in one hour, by program and day, since the last call of `take_peaks`.
     peaks: BTreeMap<(ActorId, u32), u32>,
 }
 
-/// What entries are judged by.
+/// The settings and state against which audit entries are judged.
 pub(super) struct Limits<'a> {
     pub(super) view: &'a dyn View,
     pub(super) settings: Settings,
@@ -57,14 +57,14 @@ pub(super) struct Limits<'a> {
 }
 
 impl Tally {
-    /// Gives whether the entry can be part of an unusual use.
+    /// Counts an audit entry, and returns whether it can be part of an unusual use.
     pub(super) fn add(&mut self, entry: &AuditEntry, limits: &Limits<'_>) -> Result<bool, ViewFault> {
         let (actor, at) = (entry.actor, entry.made_at.unwrap_or(entry.at));
         if let Some(through) = actor.through {
             self.visit(actor.id, (through.program, at));
         }
         let is_chart = matches!(entry.module, Module::Records | Module::Images | Module::Documents);
-        // Such a program can list every patient from the internet, so each one counts.
+        // A program with a secret can list every patient from the internet, so each of its patient reads counts.
         let has_secret = || program(limits.view, actor.id).map(|row| row.is_some());
         let series = match (entry.action, entry.object, entry.refusal) {
             (Action::Read, _, 0)
@@ -103,7 +103,7 @@ impl Tally {
         Ok(true)
     }
 
-    /// The unusual uses since the last call.
+    /// Returns the unusual uses found since the last call.
     pub(super) fn judge(&mut self, limits: &Limits<'_>) -> Result<Vec<Use>, ViewFault> {
         for (series @ Series(kind, actor), minute) in std::mem::take(&mut self.grown) {
             let last = |minutes: i64| {
@@ -134,13 +134,13 @@ impl Tally {
         Ok(std::mem::take(&mut self.found))
     }
 
-    /// At most `limit` of the peaks that have grown.
+    /// Removes and returns at most `limit` of the peaks that have grown.
     pub(super) fn take_peaks(&mut self, limit: usize) -> Vec<Peak> {
         let taken = std::iter::from_fn(|| self.peaks.pop_first()).take(limit);
         taken.map(|((program, day), charts)| Peak { program, day, charts }).collect()
     }
 
-    /// Going to another page is usual after a failure. Coming back to the first within minutes is not.
+    /// Tracks a person's web app. Moving to another one is normal after a failure; returning to the first within minutes is not.
     fn visit(&mut self, person: ActorId, (program, at): Visit) {
         let (current, before) = self.visits.entry(person).or_insert(((program, at), None));
         if at < current.1 {
@@ -155,7 +155,7 @@ impl Tally {
         }
     }
 
-    /// A chart has many records, which are one use.
+    /// Records an unusual use, at most once an hour per kind and actor, because reading one chart reads many records.
     fn find(&mut self, kind: AlertKind, actor: ActorId, at: ClusterTime) {
         let is_same = |last: &Use| {
             (last.kind, last.actor) == (kind, Some(actor)) && (at.millis() - last.at.millis()).abs() < HOUR_MS
@@ -176,7 +176,7 @@ mod tests {
     /// 19 April 2027, midnight in São Paulo.
     const MIDNIGHT_MS: i64 = 1_808_103_600_000;
 
-    /// Through the page with this number; 0 is a program by itself.
+    /// Builds the entry of a read through the web app numbered `page`. With 0, a program reads on its own behalf.
     fn read(page: u8, patient: u8, minute: i64) -> AuditEntry {
         let through = (page > 0).then_some(Through { program: ActorId::from_bytes([page; 16]), is_asserted: false });
         AuditEntry {
@@ -198,7 +198,7 @@ mod tests {
         }
     }
 
-    /// All entries arrive at once, two days late.
+    /// Returns the alerts for `entries`, which all arrive at once, two days late.
     fn found(entries: impl IntoIterator<Item = AuditEntry>) -> Vec<AlertKind> {
         let (view, zone, mut tally) = (MemView::default(), Zone::parse("America/Sao_Paulo").unwrap(), Tally::default());
         let now = ClusterTime::saturating_from_millis(MIDNIGHT_MS + 48 * HOUR_MS);
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn the_night_is_that_of_the_read_and_only_for_people() {
+    fn night_alert_uses_the_time_of_the_read_and_applies_only_to_people() {
         let at = |page, minute| found([read(page, 1, minute)]).contains(&AlertKind::Night);
         assert_eq!([180, 359, 360, 1_319, 1_320].map(|minute| at(1, minute)), [true, true, false, false, true]);
         assert!(!at(0, 180));
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_login_is_in_two_places_when_it_comes_back_within_minutes() {
+    fn two_places_alert_needs_a_return_to_the_first_web_app_within_minutes() {
         let visits = |pages: &[(u8, i64)]| found(pages.iter().map(|(page, minute)| read(*page, 1, 600 + minute)));
         assert_eq!(visits(&[(1, 0), (2, 1), (1, 2)]), [AlertKind::TwoPlaces]);
         assert_eq!(visits(&[(1, 0), (2, 1), (2, 2), (1, 30)]), []);

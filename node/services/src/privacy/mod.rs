@@ -1,4 +1,4 @@
-//! What nodes do by themselves for an erasure (docs/decisions/security.md). The rules are in `domain::privacy`.
+//! The background work that carries out an erasure (docs/decisions/security.md). The rules are in `domain::privacy`.
 //!
 //! ```text
 //! steward   the leader counts the wait, erases and sweeps; each unit reports its empty outbox
@@ -21,8 +21,8 @@ use plantao_domain::{ActorId, ClusterTime, NodeId, Role, View, ViewFault, rotati
 use plantao_node_base::config::address::is_loopback;
 use plantao_node_data::requests::Requests;
 
-/// Whether the officer still has to say that no erasure list is newer than the archive or the node that the network came
-/// back from. A network that never had an officer has erased nobody.
+/// Whether the officer must still confirm that no erasure list is newer than the archive or node from which the cluster was
+/// recovered. A cluster that never had an officer has erased nobody.
 pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
     let (Some(cluster), Some(since), head) =
         (rows::cluster(view)?, reached_at(view, LEVEL_5)?, rows::privacy_head(view)?)
@@ -36,8 +36,8 @@ pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(head.listed > 0 || rows::people(view)?.iter().any(|row| row.duties().roles().contains(&Role::Dpo)))
 }
 
-/// The time up to which the erasure list is complete. A network that came back may lack erasures: until that is settled, it
-/// vouches only for the time of the last one that it knows.
+/// Returns the time up to which the erasure list is complete. A recovered cluster may lack erasures, so until that is settled,
+/// this is the time of the last erasure that it knows.
 pub(crate) fn list_reach(view: &dyn View, now: ClusterTime) -> Result<ClusterTime, ViewFault> {
     if !is_list_unchecked(view)? && rows::privacy_head(view)?.hiding.is_empty() {
         return Ok(now);
@@ -48,7 +48,7 @@ pub(crate) fn list_reach(view: &dyn View, now: ClusterTime) -> Result<ClusterTim
     Ok(known.unwrap_or(cluster.created_at))
 }
 
-/// When a rotation began this epoch. Of all but the latest, only the time of the proposal is known.
+/// Returns when a key rotation began `epoch`. For all but the latest rotation, only the time of the proposal is known.
 pub(crate) fn rotated_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTime>, ViewFault> {
     match rows::rotation(view)?.filter(|row| row.epoch == epoch).map(|row| row.stage) {
         Some(rotation::Stage::Switched { at, .. }) => Ok(Some(at)),
@@ -62,7 +62,7 @@ pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, 
     rotated_at(view, rows::safe_since(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
 }
 
-/// When an operator removed the node, or a restore or a quorum recovery went on without it.
+/// Returns when an operator removed the node, or when a restore or a quorum recovery dropped it.
 pub(crate) fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
     let removal = rows::standing(view, node)?.filter(|row| row.standing == rows::Standing::Removed);
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
@@ -78,7 +78,7 @@ pub(crate) fn exposed_people(view: &dyn View) -> Result<Vec<ActorId>, ViewFault>
     Ok(rows::people(view)?.into_iter().filter(|row| row.access.is_exposed.is_some()).map(|row| row.id).collect())
 }
 
-/// Whether every member has a loopback address, as in the demo. No single node of a real network can make this true.
+/// Whether every member has a loopback address, as in the demo. No single node of a real cluster can make this true.
 pub(crate) fn is_on_one_machine(requests: &Requests) -> bool {
     requests.consensus().status().members.iter().all(|member| is_loopback(&member.member.peer_address))
 }

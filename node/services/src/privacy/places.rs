@@ -1,4 +1,4 @@
-//! Where the keys of an erasure may still be, and the report that says so.
+//! Finds the places that may still hold the keys that an erasure destroyed, and builds the report about them.
 
 use plantao_client_core::archive::{PublicKey, names_a_bucket};
 use plantao_client_core::time::format_rfc3339;
@@ -9,7 +9,7 @@ use plantao_node_data::requests::{Error, Requests};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How far one node or copy is.
+/// The progress of an erasure on one node or archive copy.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PlaceState {
     Waiting,
@@ -22,7 +22,7 @@ pub(crate) enum PlaceState {
 pub(crate) struct Place {
     pub(crate) holder: Holder,
     pub(crate) name: String,
-    /// It tells places of one name apart.
+    /// Distinguishes places that have the same name.
     pub(crate) label: String,
     pub(crate) is_bucket: bool,
     pub(crate) is_in_use: bool,
@@ -37,20 +37,20 @@ pub(crate) struct Report {
     pub(crate) erasure: ErasureRow,
     erased_at: ClusterTime,
     pub(crate) places: Vec<Place>,
-    /// Work for its patients that was delivered afterwards.
+    /// The number of pending items for the erased patients, from work that was delivered after the erasure.
     pub(crate) pending_items: u32,
-    /// A restore after the erasure, which forgot the places that were first used after its backup.
+    /// The time of a restore after the erasure. A restore forgets the places that were first used after its backup.
     pub(crate) restored_at: Option<ClusterTime>,
 }
 
 impl Report {
-    /// `None` unless the erasure was carried out.
+    /// Builds the report, or returns `None` if the erasure has not been carried out.
     pub(crate) fn of(view: &dyn View, erasure: ErasureRow) -> Result<Option<Self>, ViewFault> {
         let Stage::Erased { at: erased_at, purge: number } = erasure.stage else { return Ok(None) };
         let patients: BTreeSet<PatientId> = erasure.patients.iter().map(|one| one.patient).collect();
         let (chunks, mut places) = (chunks_left(view, &patients)?, Vec::new());
         let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
-            // A stolen disk that is found and destroyed may have been copied.
+            // `Stolen` takes precedence, because a stolen disk may have been copied before it was found and destroyed.
             let destroyed = rows::destroyed_at(view, holder)?.map(PlaceState::Destroyed);
             let declared = rows::stolen_at(view, holder)?.map(PlaceState::Stolen).or(destroyed).filter(|_| !is_in_use);
             Ok::<_, ViewFault>(clean_since.map(PlaceState::Clean).or(declared).unwrap_or(PlaceState::Waiting))
@@ -77,7 +77,7 @@ impl Report {
         for (id, (row, is_in_use)) in copies.collect::<BTreeMap<_, _>>() {
             let keys_from = row.medium.as_ref().and_then(|medium| medium.keys_from);
             let (holder, label, name) = (Holder::Copy(id), row.label(id), row.content.place);
-            // A restore reads what its copy holds, but not when it was last updated.
+            // A restore learns what its archive copy holds, but not when that copy was last updated.
             let seen_at = restored_at(view)?.filter(|_| is_in_use).map_or(row.seen_at, |at| at.max(row.seen_at));
             let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(seen_at))?;
             places.push(Place {
@@ -99,7 +99,7 @@ impl Report {
         self.pending_items == 0 && self.places.iter().all(|place| place.state != PlaceState::Waiting)
     }
 
-    /// The JSON, its signature, and the network's key.
+    /// Returns the report as JSON, its signature, and the cluster's public key.
     pub(crate) fn sign(&self, requests: &Requests) -> Result<(String, Vec<u8>, PublicKey), Error> {
         let (view, keys, erasure) = (&**requests.state(), requests.signing_keys()?, &self.erasure);
         let time = |time: ClusterTime| format_rfc3339(time.millis());
@@ -160,7 +160,7 @@ impl Report {
     }
 }
 
-/// For each node, the chunks of these patients that wait for a tombstone or under one.
+/// Counts for each node the chunks of these patients that are not deleted yet, whether or not they have a tombstone.
 fn chunks_left(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<BTreeMap<NodeId, u64>, ViewFault> {
     let (is_theirs, mut left) =
         (|patient: Option<PatientId>| patient.is_some_and(|id| patients.contains(&id)), BTreeMap::new());

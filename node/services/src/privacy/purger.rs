@@ -1,5 +1,5 @@
-//! The task that removes destroyed keys and deleted rows from this node's files. It keeps nothing, so after a crash it
-//! begins again.
+//! The task that removes destroyed keys and deleted rows from this node's files. It stores no progress, so after a crash it
+//! starts over.
 //!
 //! ```text
 //! memory ─► archive: new keys ─► close the log file ─► snapshot, purge the log ─► older snapshots ─► rewrite the rows ─► report
@@ -25,9 +25,9 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// A node waits this long for those before it, and for each of its own steps.
+/// Timeout of the wait for nodes that purge first, and of each of this node's own steps.
 const PATIENCE: Duration = Duration::from_secs(30 * 60);
-/// The pause after a failure doubles up to this.
+/// The retry delay doubles after each failure, up to this limit.
 const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
 /// A follower that lacks an entry after the purge of the log needs a whole snapshot, so a leader lets it catch up first.
 const FOLLOWERS_WAIT_MAX: Duration = Duration::from_secs(60);
@@ -87,7 +87,7 @@ impl Purger {
 
         self.log.close_file().await?;
         let old_files = self.closed_log_files()?;
-        // A file goes only when an entry behind it is purged.
+        // A log file is deleted only when a later entry is purged, so append one.
         let mut index = self.report(done).await?;
         let has_it = |member: &plantao_node_raft::consensus::MemberStatus| {
             member.matched >= Some(index) || !links::answers(consensus, member.id)
@@ -98,7 +98,8 @@ impl Purger {
         while !consensus.shorten_log(index).await? {
             ensure!(began.elapsed() < PATIENCE, "the Raft log has not been compacted yet");
             sleep(LOOK_EVERY).await;
-            // openraft never runs a purge that it put off as the leader of an earlier term, and takes no index twice.
+            // openraft never runs a purge that it deferred as leader of an earlier term, and accepts no index twice. Use a new
+            // index.
             if consensus.status().term != term {
                 term = consensus.status().term;
                 index = self.report(done).await?;
@@ -120,7 +121,7 @@ impl Purger {
         Ok(self.requests.forget_patients().await?)
     }
 
-    /// Whether a member with a lower number answers and has not purged yet.
+    /// Whether a responding member with a lower node id has not purged yet.
     fn is_another_first(&self) -> anyhow::Result<bool> {
         let (view, consensus) = (&**self.requests.state(), self.requests.consensus());
         for member in consensus.status().members.iter().filter(|member| member.id < consensus.node()) {
@@ -133,7 +134,7 @@ impl Purger {
         Ok(false)
     }
 
-    /// All but the newest. Their names sort by age.
+    /// Lists all Raft log files except the newest. Their names sort by age.
     fn closed_log_files(&self) -> std::io::Result<Vec<PathBuf>> {
         let mut files = Vec::new();
         if matches!(self.log, Log::Wal(_)) {
@@ -146,13 +147,13 @@ impl Purger {
         Ok(files)
     }
 
-    /// Gives the index of the report, which this node has applied.
+    /// Proposes a purge report, and returns its log index once this node has applied it.
     async fn report(&self, number: u64) -> anyhow::Result<u64> {
         let written = propose_as_node(&self.requests, &self.identity, Command::NotePurged(NotePurged(number))).await?;
         Ok(self.requests.applied(written).await?.index)
     }
 
-    /// Gives whether the condition came to hold in time.
+    /// Waits until `holds` returns `true`. Returns `false` on a timeout.
     async fn until(&self, patience: Duration, holds: impl Fn() -> anyhow::Result<bool>) -> anyhow::Result<bool> {
         let began = Instant::now();
         while !holds()? {

@@ -1,4 +1,4 @@
-//! Settings of erasures, key rotations and handovers.
+//! Settings of erasures, key rotations and handovers of backup passwords.
 
 use plantao_node_base::config::forms::{boolean, duration};
 use plantao_node_base::config::settings;

@@ -1,4 +1,4 @@
-//! The task that brings a confirmed erasure to its end. It also counts the wait of a key rotation.
+//! The task that completes a confirmed erasure. It also counts the waiting period of a key rotation.
 
 use plantao_client_core::identity::Identity;
 use plantao_domain::privacy::{self, CountMinutes, DRAINED_MS_MAX, Erase, NoteDrained, Stage, Sweep};
@@ -18,9 +18,9 @@ pub struct Steward {
     pub identity: Identity,
     /// Whether this node may hold the root key, and so have an outbox.
     pub is_unit: bool,
-    /// `privacy.minute`.
+    /// The setting `privacy.minute`: the real length of one minute of a waiting period.
     pub minute: Duration,
-    /// That setting counts whatever addresses the members have.
+    /// If set, `minute` applies even when members have addresses other than loopback.
     pub is_trial: bool,
 }
 
@@ -35,7 +35,7 @@ impl Steward {
         }
     }
 
-    /// `counting` is the minute of the wait clock from which this leader counts, and since when.
+    /// Runs one round. `counting` holds the wait clock's minute from which this leader counts, and the instant when it began.
     async fn look(&self, counting: &mut Option<(u64, Instant)>) -> Result<(), Error> {
         let leads = self.requests.consensus().leads();
         if leads && privacy::is_waiting(self.view())? {
@@ -71,25 +71,27 @@ impl Steward {
         let minutes = since.elapsed().as_nanos().checked_div(self.minute().as_nanos()).unwrap_or(u128::MAX);
         let minutes = u64::try_from(minutes).unwrap_or(u64::MAX).min(DAY_MINUTES);
         if minutes >= STEP_MINUTES {
-            // It counts on only if this very report moved the clock.
+            // Counting continues from here only if this proposal moves the wait clock; otherwise the next round starts over.
             *counting = Some((seen + minutes, Instant::now()));
             self.submit(Command::CountMinutes(CountMinutes { seen, minutes })).await?;
         }
         Ok(())
     }
 
-    /// The setting of one node, perhaps a stolen one, must not shorten the waits of a real network.
+    /// Returns the length of a minute. One node's setting must not shorten a real cluster's waits, because that node may be
+    /// stolen.
     fn minute(&self) -> Duration {
         if self.is_trial || super::is_on_one_machine(&self.requests) { self.minute } else { MINUTE }
     }
 
-    /// `minute` was read before the outbox is looked at.
+    /// Reports that this unit's outbox is empty. The caller must read `minute` before this function checks the outbox.
     async fn report_drained(&self, due: u64, minute: u64) -> Result<(), Error> {
         let now_ms = self.requests.consensus().time().millis();
         let is_fresh = |word: rows::Drained| word.minute >= due && now_ms - word.at.millis() < DRAINED_MS_MAX / 2;
         let has_reported = rows::drained(self.view(), self.requests.node())?.is_some_and(is_fresh);
         if self.is_unit && !has_reported && self.requests.is_outbox_drained() {
-            // The leader may have no root key. It waits for this report, which counts for every erasure that is due.
+            // A unit logs the tokens of every due erasure first: the leader may lack the root key, and one report releases them
+            // all.
             for row in rows::open_erasures(self.view())? {
                 if matches!(row.stage, Stage::Waiting(due) if due <= minute) {
                     for one in row.patients {
@@ -104,7 +106,7 @@ impl Steward {
         Ok(())
     }
 
-    /// Returns once this node has applied it.
+    /// Proposes `command`, and returns once this node has applied it.
     async fn submit(&self, command: Command) -> Result<(), Error> {
         let written = propose_as_node(&self.requests, &self.identity, command).await?;
         self.requests.applied(written).await?.confirmed().map(drop)

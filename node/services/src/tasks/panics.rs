@@ -11,7 +11,7 @@ use tracing::error;
 /// The parts of a panic that are safe to log.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(super) struct Panic {
-    /// File, line and column; empty where [`log_panics`] is not in force.
+    /// The file, line and column of the panic. Empty unless [`log_panics`] has installed its hook.
     pub(super) place: String,
     pub(super) reason: &'static str,
 }
@@ -22,17 +22,17 @@ impl Panic {
     }
 }
 
-/// What a panic says, if it stands in the program word for word.
+/// Returns the panic's message if it is a string literal, or else an empty string.
 fn literal(payload: &(dyn Any + Send)) -> &'static str {
     payload.downcast_ref::<&'static str>().copied().unwrap_or_default()
 }
 
 tokio::task_local! {
-    /// The panic of the supervised task that runs here, for its supervisor to tell.
+    /// The current supervised task's panic, kept for its supervisor to log.
     static LAST: Cell<Option<Panic>>;
 }
 
-/// Has every panic of this process be one line of the log. That of a supervised task is written by its supervisor.
+/// Installs a hook that logs each panic of this process as one line. A supervised task's panic is logged by its supervisor.
 pub(crate) fn log_panics() {
     std::panic::set_hook(Box::new(|info| {
         let panic = Panic::of(info);
@@ -45,7 +45,7 @@ pub(crate) fn log_panics() {
     }));
 }
 
-/// Runs `future`; its panic becomes an error.
+/// Runs `future`, and turns its panic into an error.
 pub(super) async fn caught(future: impl Future<Output = ()> + UnwindSafe) -> Result<(), Panic> {
     let run = async {
         let ended = future.catch_unwind().await;
@@ -61,7 +61,7 @@ mod tests {
     use std::panic::catch_unwind;
 
     #[test]
-    fn what_the_code_was_looking_at_is_not_told() {
+    fn formatted_panic_message_is_not_logged() {
         let said = |panic: fn()| literal(&*catch_unwind(panic).expect_err("it panics"));
         assert_eq!(said(|| panic!("a literal")), "a literal");
         assert_eq!(said(|| panic!("no {} of a patient", black_box("name"))), "");

@@ -14,7 +14,7 @@ type Starts = BTreeMap<Task, (u64, Arc<Notify>)>;
 pub struct PanicSwitch(Arc<Mutex<Starts>>);
 
 impl PanicSwitch {
-    /// A report whose tasks obey this switch.
+    /// Returns a report whose tasks this switch can kill.
     pub fn report(&self) -> TaskReport {
         TaskReport::new(Some(self.clone()))
     }

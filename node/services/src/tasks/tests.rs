@@ -1,4 +1,4 @@
-//! What follows when a task fails.
+//! Tests of how the supervisor handles failing tasks.
 
 use super::*;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -8,7 +8,7 @@ fn supervisor() -> (Supervisor, TaskReport, CancellationToken) {
     (Supervisor::new(report.clone(), stopping.clone()), report, stopping)
 }
 
-/// Counts how often it is made; each run goes on for `lives`, and then ends or panics.
+/// Returns a start counter and a task factory. Each run lasts for `lives`, and then returns or panics.
 fn counted(lives: Duration, panics: bool) -> (Arc<AtomicU64>, impl FnMut() -> BoxFuture<'static, ()> + Send) {
     let made = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&made);
@@ -27,7 +27,7 @@ async fn is_pending(future: impl Future) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_fails_at_once_each_time_starts_ever_more_seldom_and_at_least_once_a_minute() {
+async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
     for panics in [true, false] {
         let (mut tasks, report, _stopping) = supervisor();
         let start = Instant::now();
@@ -44,7 +44,7 @@ async fn what_fails_at_once_each_time_starts_ever_more_seldom_and_at_least_once_
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_ran_well_for_long_starts_again_soon_and_is_forgotten_after_a_day() {
+async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
     let (mut tasks, report, _stopping) = supervisor();
     let (made, make) = counted(CALM_AFTER, true);
     tasks.supervise(Task::Tls, make);
@@ -60,8 +60,8 @@ async fn what_ran_well_for_long_starts_again_soon_and_is_forgotten_after_a_day()
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_the_node_cannot_do_without_stops_it() {
-    // The second owns something, so it cannot start again though it should.
+async fn failure_of_an_essential_task_stops_the_node() {
+    // `Members` should restart, but a task that was started with `once` cannot.
     for task in [Task::PublicPort, Task::Members] {
         let (mut tasks, report, _stopping) = supervisor();
         tasks.once(task, async {});
@@ -71,7 +71,7 @@ async fn what_the_node_cannot_do_without_stops_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_may_end_is_reported_only_when_it_panics() {
+async fn task_that_may_end_is_reported_only_if_it_panics() {
     let (mut tasks, report, _stopping) = supervisor();
     tasks.once(Task::Unseal, async {});
     tasks.ended().await;
@@ -83,7 +83,7 @@ async fn what_may_end_is_reported_only_when_it_panics() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn at_the_stop_of_the_node_tasks_end_and_none_has_failed() {
+async fn tasks_that_end_during_shutdown_are_not_failures() {
     let (mut tasks, report, stopping) = supervisor();
     let token = stopping.clone();
     tasks.once(Task::PublicPort, token.cancelled_owned());
@@ -96,7 +96,7 @@ async fn at_the_stop_of_the_node_tasks_end_and_none_has_failed() {
 }
 
 #[test]
-fn names_of_tasks_are_words_for_a_label() {
+fn task_names_are_unique_and_valid_metric_labels() {
     let names: std::collections::BTreeSet<&str> = Task::ALL.iter().map(|task| task.name()).collect();
     assert_eq!(names.len(), Task::ALL.len());
     for name in names {

@@ -8,9 +8,9 @@ use plantao_client_core::process::recent_log;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::writer::MakeWriterExt as _;
 
-/// openraft and h2 tell steps at info that only matter while their own code is looked at. What openraft warns of where it calls
-/// other nodes is every call that fails; who does not answer is told by `health::events`. Its `management` says `error` of a
-/// change of members whose leader was voted out meanwhile: the caller has that as an answer, and asks again.
+/// Quiets noisy libraries. The info lines of openraft and h2 matter only when debugging those crates. openraft warns of every
+/// failed call to a peer, but `health::events` already reports silent peers. Its `management` module logs an error when a leader
+/// loses office during a membership change, but the caller gets that error and retries.
 const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=error,\
     openraft::engine::handler::replication_handler=error,openraft::raft::api::management=off,\
     h2=warn,hyper=warn,sled=warn,fjall=warn,lsm_tree=warn,raft_log=warn,chunked_wal=warn";
@@ -19,24 +19,24 @@ const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=er
 const CRATE_GROUPS: [(&str, &[&str]); 2] =
     [("plantao_node", &["base", "store", "raft", "data", "services", "app", "local"]), ("plantao_client", &["core"])];
 
-/// Why there are no logs.
+/// The reason why logging could not start.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
     /// The filter does not parse.
     #[error("the log filter is not understood")]
     Filter(#[source] tracing_subscriber::filter::ParseError),
-    /// Someone else logs already.
+    /// A global subscriber is already installed.
     #[error("logging was started twice")]
     Twice,
 }
 
-/// Starts logging for the whole process, its panics too.
+/// Starts logging for the whole process, including its panics.
 ///
 /// # Errors
 /// See [`LogError`].
 pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
     let filter = EnvFilter::builder().parse(format!("{QUIET},{}", for_all_crates(level))).map_err(LogError::Filter)?;
-    // Debug lines of libraries may hold anything, so they never leave this computer.
+    // Debug lines of libraries may contain anything, so they stay out of the recent log, which leaves this server.
     let recent = (|| RecentLog).with_max_level(tracing::Level::INFO);
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(recent.and(std::io::stderr));
     match format {
@@ -48,7 +48,7 @@ pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
     Ok(())
 }
 
-/// The subscriber writes each event in one piece.
+/// A writer into the buffer of recent log lines. It relies on the subscriber writing each event in one call.
 struct RecentLog;
 
 impl std::io::Write for RecentLog {
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_finds_a_module_without_its_layer() {
+    fn log_filter_matches_a_module_without_its_crate_suffix() {
         let ask = || {
             [
                 enabled!(target: "plantao_node_raft::consensus::forward", Level::DEBUG),

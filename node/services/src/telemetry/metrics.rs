@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Why there are no metrics.
+/// The metrics listener could not start.
 #[derive(Debug, thiserror::Error)]
 #[error("the metrics listener cannot start on {address}")]
 pub struct MetricsError {
@@ -27,7 +27,7 @@ pub struct MetricsError {
 /// Starts the listener. Call once per process, inside the runtime.
 ///
 /// # Errors
-/// The address cannot be used, or a recorder is there already.
+/// The address cannot be bound, or a recorder is already installed.
 pub fn serve(address: SocketAddr) -> Result<(), MetricsError> {
     let built = PrometheusBuilder::new().with_http_listener(address);
     built.install().map_err(|source| MetricsError { address, source })?;
@@ -35,7 +35,7 @@ pub fn serve(address: SocketAddr) -> Result<(), MetricsError> {
     Ok(())
 }
 
-/// Refreshes what is told of images, for as long as the node runs.
+/// Refreshes the gauges about images and their copies, for as long as the node runs.
 pub async fn watch_copies(keeper: Keeper) {
     let mut tick = tokio::time::interval(Duration::from_secs(2));
     loop {
@@ -48,7 +48,7 @@ pub async fn watch_copies(keeper: Keeper) {
         if let Some(directory) = keeper.own_directory() {
             gauge!(COPIES_OLDEST_CHECK).set(directory.oldest_check_age.as_secs_f64());
         }
-        // A state that cannot be read stops the node elsewhere.
+        // A read error can be ignored here, because an unreadable state stops the node.
         if let Ok(ImagesReport { head, nodes, .. }) = keeper.own_report() {
             gauge!(TOMBSTONES).set(number(head.tombstones));
             if let Some(own) = nodes.first() {
@@ -61,14 +61,14 @@ pub async fn watch_copies(keeper: Keeper) {
     }
 }
 
-/// Refreshes how full the disks are, for as long as the node runs; `places` are directories by what they are for.
+/// Refreshes the disk space gauges, for as long as the node runs. `places` pairs each metric label with its directory.
 pub async fn watch_disks(places: [(&'static str, PathBuf); 2]) {
     let mut tick = tokio::time::interval(Duration::from_secs(10));
     loop {
         tick.tick().await;
         for (place, directory) in &places {
             let directory = directory.clone();
-            // A disk of another computer may keep the one who asks waiting.
+            // `statvfs` can block on a network file system.
             let asked = plantao_node_base::work::blocking(move || rustix::fs::statvfs(&directory)).await;
             // The component that needs a missing directory reports it.
             let Ok(Ok(figures)) = asked else { continue };
@@ -80,7 +80,7 @@ pub async fn watch_disks(places: [(&'static str, PathBuf); 2]) {
 
 /// Refreshes the gauges for as long as the node runs.
 pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadStatus>, started: Instant) {
-    // Told as zero before the first of them happens: an alert on an increase needs the beginning.
+    // Publish each counter as zero first, because an alert on an increase needs a starting value.
     for task in Task::ALL.iter().map(|task| task.name()).chain(["other"]) {
         counter!(TASK_FAILURES, "task" => task).increment(0);
     }
@@ -99,7 +99,7 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
         gauge!(RAFT_APPLIED).set(number(applied_index));
         gauge!(RAFT_COMMITTED).set(number(committed_index));
         gauge!(RAFT_LAST).set(number(last_index));
-        // A node that starts cut off has heard nobody for as long as it runs.
+        // If the node has never heard from a leader, report its uptime as the silence.
         let contact = requests.consensus().leader_contact().unwrap_or_else(|| started.elapsed());
         gauge!(RAFT_LEADER_CONTACT).set(contact.as_secs_f64());
         gauge!(STATE_ROWS).set(number(requests.state().count()));
@@ -121,7 +121,7 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
     }
 }
 
-/// A state that cannot be read stops the node elsewhere.
+/// Refreshes the gauges about provisional work. Ignores a read error, because an unreadable state stops the node.
 fn refresh_provisional_work(requests: &Requests) {
     if let Ok(outbox) = requests.outbox_report() {
         let age_ms = outbox.oldest.map_or(0, |oldest| requests.consensus().time().millis() - oldest.millis());

@@ -23,12 +23,11 @@ pub struct RequestCounts {
 }
 
 impl RequestCounts {
-    /// All of them.
     pub fn total(&self) -> u64 {
         self.total.load(Ordering::Relaxed)
     }
 
-    /// Those that ended otherwise than well.
+    /// Returns the number of requests that did not succeed.
     pub fn failures(&self) -> u64 {
         self.failures.load(Ordering::Relaxed)
     }
@@ -41,7 +40,7 @@ impl RequestCounts {
     }
 }
 
-/// Measures the services of one plane, until the head of each answer.
+/// Measures the requests of one plane, each until its response headers are ready.
 #[derive(Clone, Debug)]
 pub struct RequestMeter {
     plane: &'static str,
@@ -50,13 +49,13 @@ pub struct RequestMeter {
 }
 
 impl RequestMeter {
-    /// For a plane. Where the plane has a limit, each request is answered within it, and before its caller gives up.
+    /// If `plane` has a timeout, the meter answers each request within it, and before the caller's deadline.
     pub fn for_plane(plane: Plane) -> Self {
         let answers_within = ServerLimits::for_plane(plane).request_timeout;
         Self { plane: plane.as_str(), counts: Arc::default(), answers_within }
     }
 
-    /// Counts into `counts` too.
+    /// Also adds each request to `counts`.
     #[must_use]
     pub fn counting(self, counts: Arc<RequestCounts>) -> Self {
         Self { counts, ..self }
@@ -78,7 +77,7 @@ pub struct MeteredService<S> {
     inner: S,
 }
 
-/// A request under way. Dropped before its end, it was given up.
+/// A request in flight, which is recorded when dropped. If it is dropped before its response, it counts as cancelled.
 struct Open {
     plane: &'static str,
     counts: Arc<RequestCounts>,
@@ -109,12 +108,13 @@ where
 
     fn call(&mut self, request: http::Request<Sent>) -> Self::Future {
         let RequestMeter { plane, counts, answers_within } = self.meter.clone();
-        // Nodes' calls to each other have their callers' deadlines alone: a snapshot takes as long as it takes.
+        // Calls between nodes have only their caller's deadline, because a snapshot transfer can take any time.
         let patience = answers_within.and_then(|limit| CallerTimeout::of(request.headers(), Some(limit)));
         let answer = self.inner.call(request);
         let open = Open { plane, counts, started: Instant::now(), result: "cancelled" };
         Box::pin(async move {
-            // As a whole: else only the word would move here, and what is dropped would never hear of the answer.
+            // Move the whole guard in. Otherwise the block captures only `result`, and the guard drops without seeing the
+            // response.
             let mut open = open;
             let answer = match patience {
                 None => answer.await,
@@ -126,12 +126,12 @@ where
     }
 }
 
-/// The request may still take effect, because its handler was cancelled midway.
+/// Builds the response for a timeout. The request may still take effect, because its handler was cancelled midway.
 fn too_late() -> http::Response<Body> {
     worded_status(tonic::Code::DeadlineExceeded, Phrase("service-node-could-not-answer")).into_http()
 }
 
-/// The gRPC code by name; an answer that began well has none in its head.
+/// Returns the name of the response's gRPC code. A response that began successfully has no code in its headers.
 fn result_of<Body>(response: &http::Response<Body>) -> &'static str {
     let Some(code) = response.headers().get("grpc-status") else { return "ok" };
     match code.as_bytes() {
@@ -175,10 +175,10 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn what_takes_too_long_is_told_so_and_counted() {
+    async fn slow_request_gets_deadline_exceeded_and_counts_as_a_failure() {
         let second = Duration::from_secs(1);
         assert_eq!(call(second, "5S", second * 9).await, (Some(None), 1, 0));
-        // DEADLINE_EXCEEDED, which is 4; the limit of the port counts where the caller would wait longer.
+        // 4 is DEADLINE_EXCEEDED. The port's own timeout applies if the caller would wait longer.
         assert_eq!(call(second * 60, "5S", second * 5).await, (Some(Some(4)), 1, 1));
         assert_eq!(call(second * 60, "1H", second * 30).await, (Some(Some(4)), 1, 1));
         assert_eq!(call(second * 60, "5S", second).await, (None, 1, 1), "the caller hung up");

@@ -1,4 +1,4 @@
-//! What the demonstration's professionals have written about today's patients: notes, allergies, photographs and a PDF.
+//! Fills the charts of today's patients in the demo with notes, allergies, photographs and a PDF.
 
 use super::samples;
 use super::today::Unit;
@@ -18,10 +18,10 @@ const NOTES: [&str; 3] = [
 ];
 const ALLERGIES: [(&str, &str); 3] =
     [("Dipirona", "urticária"), ("Látex", "dermatite"), ("Penicilina", "edema de face")];
-/// Every photograph makes the demonstration start a little later.
+/// Only a few charts get photographs, because each photograph delays the demo's start.
 const ILLUSTRATED_MAX: usize = 4;
 
-/// The chart that shows everything. Most of it comes from the other unit.
+/// Writes the chart that has every kind of content. The other unit writes most of it.
 pub(super) async fn write_featured(here: &Unit, there: &Unit, patient: Id) -> anyhow::Result<()> {
     add(there, patient, 400, allergy("Lidocaína", "anafilaxia")).await?;
     let medicine = json!({
@@ -61,7 +61,7 @@ pub(super) async fn write_ordinary(unit: &Unit, patient: Id, nth: usize) -> anyh
     if nth < ILLUSTRATED_MAX { illustrate(unit, patient).await } else { Ok(()) }
 }
 
-/// A consent, a photograph before and one after, and the result of a blood test.
+/// Adds a consent, before and after photographs, and the result of a blood test.
 async fn illustrate(unit: &Unit, patient_id: Id) -> anyhow::Result<()> {
     let consent_id = Id::random()?;
     let consent = v1::GrantConsentRequest {
@@ -153,7 +153,7 @@ fn active(code: &Value) -> Value {
     })
 }
 
-/// At 10:00 in São Paulo, or now.
+/// Returns 10:00 in São Paulo on that day, in Unix milliseconds, or the current time if `days` is 0.
 fn days_ago(days: i64) -> i64 {
     const DAY_MS: i64 = 86_400_000;
     let now = unix_ms(SystemTime::now());

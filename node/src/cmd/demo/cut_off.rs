@@ -1,4 +1,4 @@
-//! The part of the story in which a unit loses its internet, works on, and delivers that work afterwards.
+//! The demo scenario in which a unit loses its internet link, keeps working, and delivers that work afterwards.
 
 use super::figures::{Figures, millis};
 use super::samples;
@@ -20,26 +20,26 @@ use std::time::{Duration, Instant, SystemTime};
 /// The node that is cut off, and the short name of its unit.
 const UNIT: &str = "jardins";
 const OTHER_UNIT: &str = "centro";
-/// A clinic waits 10 s, so that an election does not make work provisional.
+/// The demo goes provisional sooner than a real clinic, which waits 10 s so that an election does not make work provisional.
 const SOONER: &str = "outbox.after=1s";
 const DELIVERY_MAX: Duration = Duration::from_secs(30);
-/// For a slow machine.
+/// The timeout is long enough for a slow machine.
 const WAIT_MAX: Duration = Duration::from_secs(120);
 const LOOK_PAUSE: Duration = Duration::from_millis(50);
 const NOTE: &[u8] = br#"{"resourceType":"ClinicalImpression","status":"completed","summary":"Atendida sem internet."}"#;
 
-/// What the unit did while it was alone.
+/// The writes that the unit made while it was cut off.
 struct Work {
     patient: Id,
     booking_request: Id,
     note: Id,
     image: Id,
     photograph: Bytes,
-    /// Whether every answer said that it is provisional.
+    /// Whether every response was marked as provisional.
     is_provisional: bool,
 }
 
-/// Tells it.
+/// Runs the scenario and prints its results.
 pub(super) async fn tell(
     network: &mut LocalNetwork,
     cluster: &Cluster,
@@ -50,7 +50,7 @@ pub(super) async fn tell(
     teller.step(&say!(lang, "demo-cut-off-step", unit = UNIT));
     restart_with_relays(network).await?;
     let (at, inside) = through(network, cluster, UNIT)?;
-    // Without opting in, these calls wait for a node that has not yet found its leader.
+    // These calls do not opt in to provisional work, so they wait until the restarted node has found its leader.
     let slot = free_slot(&inside).await?;
     let (inside, outside) = (inside.accepting_provisional(), through(network, cluster, OTHER_UNIT)?.1);
     let unit = Id::from_wire(&slot.unit_id)?;
@@ -77,7 +77,7 @@ pub(super) async fn tell(
     figures.claim("provisional_work_delivered", has_arrived, text);
     let request = v1::ListPendingRequest { unit_id: unit.to_wire(), ..Default::default() };
     let mut items: Vec<v1::Pending> = outside.pending(request).try_collect().await?;
-    // A network that is kept has the items of earlier stories too.
+    // A cluster kept from an earlier run also has that run's pending items.
     let since_ms = slot.start_ms;
     items.retain(|item| item.opened_ms >= since_ms);
     let is_one = matches!(&items[..], [item] if item.id == work.booking_request.to_wire());
@@ -89,7 +89,7 @@ pub(super) async fn tell(
     Ok(network.settle().await?)
 }
 
-/// The other scenes run without relays, which would cost time in their figures.
+/// Restarts the nodes behind proxies that can cut their links. The other scenarios run without them, because they add latency.
 async fn restart_with_relays(network: &mut LocalNetwork) -> anyhow::Result<()> {
     network.stop_all().await?;
     network.use_relays();
@@ -98,13 +98,13 @@ async fn restart_with_relays(network: &mut LocalNetwork) -> anyhow::Result<()> {
     Ok(network.settle().await?)
 }
 
-/// A node's position, and the network through that node alone.
+/// Returns the named node's position, and a client that connects to that node only.
 fn through(network: &LocalNetwork, cluster: &Cluster, name: &str) -> anyhow::Result<(usize, Cluster)> {
     let at = network.nodes().iter().position(|node| node.name() == name).context(Phrase("server-unit-node-missing"))?;
     Ok((at, cluster.only(&network.nodes()[at].public()).context("a unit is not among the endpoints")?))
 }
 
-/// The next half hour of a new professional in a new room. An imported clinic may lack the unit itself.
+/// Creates a professional and a room, and returns their next half hour. An imported clinic may also lack the unit.
 async fn free_slot(cluster: &Cluster) -> anyhow::Result<v1::Slot> {
     let start_ms = unix_ms(SystemTime::now());
     let request = v1::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
@@ -128,12 +128,12 @@ async fn free_slot(cluster: &Cluster) -> anyhow::Result<v1::Slot> {
     cluster.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
     let room = v1::Room { id: room_id.clone(), unit_id: unit_id.clone(), name: "Anexo".into(), ..Default::default() };
     cluster.register_room(v1::RegisterRoomRequest { header: None, room: Some(room) }).await?;
-    // The node must have both before its link falls.
+    // The node must have applied the new professional and room before its link is cut.
     cluster.list_rooms(v1::ListRoomsRequest { read: Some(LINEARIZABLE), ..Default::default() }).await?;
     Ok(v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms: start_ms + 30 * 60_000 })
 }
 
-/// Gives how long the node took.
+/// Waits for the node to reach a state, and returns how long that took.
 async fn wait_for(
     node: &Cluster,
     what: &str,

@@ -1,5 +1,5 @@
-//! What becomes of images when their bytes are lost or rot on one unit: a chunk directory that is gone, a bit that flipped.
-//! The one part of the demonstration that touches a node's files, because a broken disk does.
+//! The demo scenarios in which one unit loses its chunk directory or has bits flipped in chunk files. No other part of the demo
+//! touches a node's files; this part does because it simulates a broken disk.
 
 use super::figures::{Damage, millis};
 use super::images::{Account, all_images};
@@ -18,24 +18,24 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// How long a unit may take to be whole again.
+/// The time allowed for a unit to repair all its copies.
 const HEALED_MAX: Duration = Duration::from_secs(300);
 const LOOK_PAUSE: Duration = Duration::from_millis(250);
-/// Chunk files in which a bit flips.
+/// The number of chunk files that get a flipped bit.
 const ROTTEN: usize = 10;
-/// Images looked at together.
+/// The number of images that are checked concurrently.
 const AT_ONCE: usize = 4;
-/// Digits of a chunk's name.
+/// The length of a chunk's file name, in hexadecimal digits.
 const NAME_CHARS: usize = 64;
 
-/// What one node has of all images.
+/// The state of one node's chunks, summed over all images.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct Copies {
     chunks: u64,
     good: u64,
     bad: u64,
     unknown: u64,
-    /// Images of which it has no receipt that counts.
+    /// The number of images for which the node has no valid receipt.
     unreceipted: u64,
 }
 
@@ -45,7 +45,7 @@ impl Copies {
     }
 }
 
-/// Asks for the proof of every image, through `cluster`, and adds up what `node` has of them.
+/// Requests the proof of every image through `cluster`, and sums the results for `node`.
 async fn copies(cluster: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<Copies> {
     let asking: Vec<_> = images
         .iter()
@@ -66,7 +66,7 @@ async fn copies(cluster: &Cluster, images: &[v1::Image], node: u64) -> anyhow::R
     Ok(all)
 }
 
-/// Asks until the node has all of it, or the time is over; gives what it has then.
+/// Polls until all of the node's copies are good or the timeout passes, and returns the last result.
 async fn healed(cluster: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<Copies> {
     let deadline = Instant::now() + HEALED_MAX;
     loop {
@@ -78,7 +78,7 @@ async fn healed(cluster: &Cluster, images: &[v1::Image], node: u64) -> anyhow::R
     }
 }
 
-/// The last unit is damaged, the first one is asked.
+/// The setup of a damage scenario: the last unit is damaged, and proofs are requested through the first unit.
 pub(super) struct Stage {
     pub(super) at: usize,
     node: u64,
@@ -107,7 +107,7 @@ impl Stage {
         })
     }
 
-    /// Gives the number of damaged files, and what the proof finds afterwards.
+    /// Flips a bit in up to `files_max` chunk files. Returns the number of damaged files, and what the proof finds afterwards.
     async fn flip_bits(&self, files_max: usize) -> anyhow::Result<(u64, Copies)> {
         let files = chunk_files(&self.chunks)?;
         let spread = files.iter().step_by((files.len() / files_max).max(1)).take(files_max);
@@ -115,7 +115,8 @@ impl Stage {
         Ok((flipped.len() as u64, copies(&self.asked, &self.images, self.node).await?))
     }
 
-    /// A chunk's name does not say what it belongs to. One that the proof of the images passes over gets its bit back.
+    /// Damages one chunk of an image. A chunk's name does not show its owner, so a flip that the proof of the images misses is
+    /// undone, and the next file is tried.
     pub(super) async fn damage_one(&self) -> anyhow::Result<()> {
         anyhow::ensure!(!self.images.is_empty(), Phrase("server-clinic-no-photograph"));
         for file in chunk_files(&self.chunks)?.iter().take(2 * ROTTEN) {
@@ -129,7 +130,7 @@ impl Stage {
         anyhow::bail!("the proof has not found the damage")
     }
 
-    /// A read in the damaged unit gets the right bytes, and makes the unit replace its bad copy.
+    /// Reads every image through the damaged unit. The reads return correct bytes, and make the unit replace its bad copy.
     pub(super) async fn repair(&self) -> anyhow::Result<Copies> {
         for image in &self.images {
             let variants = [Some(v1::ImageVariant::Original), image.thumbnail.then_some(v1::ImageVariant::Thumbnail)];
@@ -147,7 +148,7 @@ impl Stage {
     }
 }
 
-/// Removes a stopped unit's chunk directory, and waits until it is whole again.
+/// Removes a stopped unit's chunk directory, and waits until the unit has fetched all chunks again.
 pub(super) async fn lose_directory(
     network: &mut LocalNetwork,
     cluster: &Cluster,
@@ -174,12 +175,12 @@ pub(super) async fn lose_directory(
     Ok(())
 }
 
-/// Flips a bit in ten chunk files of a running unit: the proof finds them, the unit sets them aside and heals.
+/// Flips a bit in ten chunk files of a running unit. The proof finds them, and the unit quarantines and replaces them.
 pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut Account<'_>) -> anyhow::Result<()> {
     let stage = Stage::new(network, cluster).await?;
     let (unit, teller) = (stage.unit.clone(), account.teller);
     teller.step(&say!(teller.lang, "demo-rot-step", files = ROTTEN, node = unit));
-    // None but good copies: what is found afterwards is what was done here.
+    // Start with only good copies, so that any damage found later comes from this scenario.
     let before = Box::pin(healed(&stage.asked, &stage.images, stage.node)).await?;
     let aside_before = aside(&stage.chunks)?;
     let (count, rotten) = stage.flip_bits(ROTTEN).await?;
@@ -215,7 +216,7 @@ pub(super) async fn rot(network: &LocalNetwork, cluster: &Cluster, account: &mut
     Ok(())
 }
 
-/// Every chunk file of a directory, in order.
+/// Lists all chunk files of a directory, in order.
 fn chunk_files(chunks: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let entries = |directory: &Path| -> anyhow::Result<Vec<PathBuf>> {
         let entries =
@@ -231,7 +232,7 @@ fn chunk_files(chunks: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// How many bad copies were set aside.
+/// Counts the bad copies that the node has quarantined.
 fn aside(chunks: &Path) -> anyhow::Result<u64> {
     match fs::read_dir(chunks.join("quarantine")) {
         Ok(entries) => Ok(entries.count() as u64),

@@ -1,4 +1,4 @@
-//! What the invented clinic's data protection officer has done, and what waits for her.
+//! Creates finished and open tasks for the data protection officer of the invented clinic.
 
 use super::today::patient_id;
 use anyhow::{Context as _, ensure};
@@ -11,7 +11,7 @@ use plantao_proto::public::v1::{self, DataClass, IncidentPhase, declare_country_
 use std::time::SystemTime;
 
 const DAY_MS: i64 = 86_400_000;
-/// Just above the limit of an alert.
+/// This many refused reads are just enough to raise an alert.
 const REFUSED_READS: usize = 22;
 const CARE: &str = "Tutela da saúde (LGPD, art. 11, II, f)";
 const DUTY: &str = "Obrigação legal (LGPD, art. 11, II, a)";
@@ -26,7 +26,8 @@ const CLASSES: [(DataClass, &str, &str); 8] = [
     (DataClass::Backups, "Recuperar os dados", DUTY),
 ];
 
-/// `curious` has no right to the desk, and causes an alert by asking for it. A second start changes nothing.
+/// Creates the officer's data, unless an earlier start did. `curious` lacks the officer's rights, and its refused reads raise an
+/// alert.
 pub(super) async fn fill(officer: &Cluster, curious: &Cluster) -> anyhow::Result<()> {
     let (read, now_ms) = (Some(LINEARIZABLE), unix_ms(SystemTime::now()));
     let review = officer.get_access_review(v1::GetAccessReviewRequest { read, number: 0 }).await?;
@@ -75,7 +76,7 @@ fn statement() -> v1::Statement {
     }
 }
 
-/// A practice incident whose notices are left to the visitor.
+/// Records a practice incident, and leaves its notices for the visitor to write.
 async fn practise(officer: &Cluster, now_ms: i64) -> anyhow::Result<()> {
     let (id, title) = (Id::random()?.to_wire(), "Furto do disco de backup".to_owned());
     let number = officer

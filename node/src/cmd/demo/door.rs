@@ -1,5 +1,5 @@
-//! The door of the demonstration. It needs no privilege and no authority: its name is `localhost`, its ports are high ones, and
-//! its certificate is made here.
+//! The gateway of the demo. It needs no privileges and no CA: its name is `localhost`, its ports are high, and this module
+//! creates its certificate.
 
 use super::figures::{Figures, millis};
 use super::pages::free_port;
@@ -20,10 +20,10 @@ const PAUSE_MAX: Duration = Duration::from_secs(15);
 pub(super) struct Door {
     /// See [`BrowserCertificates::key_pin`].
     pub(super) key_pin: String,
-    /// `host:port`.
+    /// The `host:port` at which programs connect to the gateway.
     pub(super) programs: String,
     pub(super) origin: String,
-    /// The file with the root of its certificate.
+    /// The file with the root certificate that signed the gateway's certificate.
     pub(super) root: std::path::PathBuf,
 }
 
@@ -32,7 +32,7 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
     let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(NAME.to_owned())], now)?;
     let operator = operator(network)?;
     let unit = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
-    // A kept network still listens on the ports of its last run.
+    // A cluster kept from an earlier run still listens on that run's ports.
     unit.close_door().await?;
     let (port, programs_port) = (free_port(8_443)?, free_port(7_404)?);
     let gate = network.nodes().iter().position(|node| !node.spec().keyed).context("no node is off-site")?;
@@ -51,7 +51,7 @@ pub(super) async fn open(network: &LocalNetwork) -> anyhow::Result<Door> {
     Ok(Door { origin, root, key_pin: certificate.key_pin()?, programs: format!("{NAME}:{programs_port}") })
 }
 
-/// A program that knows only the door writes on while the unit behind it is killed.
+/// Shows that a program which knows only the gateway keeps writing when the unit behind the gateway is killed.
 pub(super) async fn tell(network: &mut LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
     teller.step(&say!(teller.lang, "demo-gateway-step"));
     let mut context = network.context("sistema");

@@ -9,7 +9,7 @@ use plantao_proto::admin::v1::{DrillScenario, DrillVerdict, StartDrillRequest};
 use plantao_text::say;
 use std::time::Duration;
 
-/// Gives the node that runs it, and its number.
+/// Starts a drill. Returns the node that runs it, and the drill's number.
 pub(super) async fn start(network: &LocalNetwork) -> anyhow::Result<(AdminNode, u32)> {
     let operator = Cluster::open(&network.context("operador"), &ConnectOptions::default())?;
     let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
@@ -17,7 +17,7 @@ pub(super) async fn start(network: &LocalNetwork) -> anyhow::Result<(AdminNode, 
     Ok((node.clone(), node.start_drill(request).await?.number))
 }
 
-/// Tells it.
+/// Runs the drill and prints its result.
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
     let lang = teller.lang;
     teller.step(&say!(lang, "demo-drill-step"));

@@ -17,7 +17,7 @@ pub(super) struct Sandbox {
 }
 
 impl Sandbox {
-    /// A kept network has the program already, and it gets a new secret.
+    /// Registers the program. If a cluster kept from an earlier run has it already, the program gets a new secret.
     pub(super) async fn register(manager: &Cluster, officer: &Cluster, unit: Id) -> anyhow::Result<Self> {
         let request = |step| v1::ManageProgramRequest { header: None, name: NAME.into(), step: Some(step) };
         let find = async || {
@@ -41,7 +41,7 @@ impl Sandbox {
         say!(lang, "demo-try-fhir", program = NAME, commands = self.commands(door))
     }
 
-    /// They wait for the pages, which may still be starting.
+    /// Returns shell commands that try the FHIR API. They retry, because the web apps may still be starting.
     pub(super) fn commands(&self, door: &Door) -> String {
         format!(
             r#"  export FHIR={}/fhir FHIR_CA='{}'

@@ -1,4 +1,4 @@
-//! What the story found: figures for `--json` (English keys, a stable contract) and the table of claims at its end.
+//! The results of `demo --once`: figures for `--json` (English keys, a stable contract) and the final table of claims.
 
 use plantao_client::import::{ConflictReport, ImportReport, ReadBackReport};
 use plantao_node_local::local_network::NodeDigest;
@@ -10,36 +10,35 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
-/// Everything that was measured.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Figures {
     pub(super) schema_version: u32,
     /// Whether every claim held.
     pub(super) held: bool,
-    /// Whether every goal was met, too.
+    /// Whether every performance goal was met.
     pub(super) goals_met: bool,
     pub(super) timers: &'static str,
-    /// From nothing to three voters.
+    /// The time from an empty directory to a cluster of three voters.
     pub(super) create_ms: u64,
     pub(super) import: Option<ImportReport>,
-    /// `null` when there is no file of them.
+    /// The result of importing conflicting bookings, or `null` if the clinic has no such file.
     pub(super) conflicts: Option<ConflictReport>,
     pub(super) second_import: Option<ImportReport>,
-    /// By unit.
+    /// The result of reading the imported data back, by unit.
     pub(super) read_back: BTreeMap<String, ReadBackReport>,
-    /// By node.
+    /// Each node's resident memory after the import.
     pub(super) resident_bytes_after_import: BTreeMap<String, u64>,
-    /// By node.
+    /// Each node's resident memory after the images were stored.
     pub(super) resident_bytes_after_images: BTreeMap<String, u64>,
-    /// `null` until that part was told.
+    /// `null` until the image scenarios have finished.
     pub(super) images: Option<ImageFigures>,
     pub(super) failover: Option<Failover>,
-    /// `null` until that part was told.
+    /// `null` until the proof of 3-2-1 has run.
     pub(super) proof: Option<ProofFigures>,
-    /// Every other fault, in order.
+    /// All faults except the loss of the leader, in order.
     pub(super) faults: Vec<Fault>,
     pub(super) load: LoadFigures,
-    /// By unit.
+    /// The result of reading all acknowledged writes back, by unit.
     pub(super) acknowledged: BTreeMap<String, AcknowledgedReport>,
     pub(super) digests: Vec<DigestFigures>,
     pub(super) overlaps: OverlapReport,
@@ -48,17 +47,17 @@ pub(super) struct Figures {
     pub(super) elapsed_ms: u64,
 }
 
-/// What was found about images.
+/// The results of the image scenarios.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct ImageFigures {
-    /// By unit.
+    /// The result of reading the images back, by unit.
     pub(super) read_back: BTreeMap<String, ReadBackReport>,
-    /// Images of the import that are there.
+    /// The number of imported images that the cluster has.
     pub(super) stored: u64,
-    /// Of those, with a copy off-site.
+    /// The number of stored images that have an off-site copy.
     pub(super) protected: u64,
     pub(super) interrupted_upload: Option<InterruptedUpload>,
-    /// `null` when that was not shown.
+    /// `null` if the scenario of the lost chunk directory did not run.
     pub(super) lost_directory: Option<Damage>,
     pub(super) rot: Option<Damage>,
 }
@@ -68,23 +67,23 @@ pub(super) struct ImageFigures {
 pub(super) struct Damage {
     pub(super) node: String,
     pub(super) files: u64,
-    /// By proof, before anything was healed.
+    /// The number of damaged chunks that the proof found before any repair.
     pub(super) found: u64,
     pub(super) set_aside: u64,
-    /// Chunks that the node proved to have afterwards: all of them, when it is whole.
+    /// The number of chunks that the node proved to have afterwards. After a full repair, these are all chunks.
     pub(super) healed: u64,
     pub(super) healed_ms: u64,
 }
 
-/// An upload whose node was killed in its middle.
+/// An upload whose node was killed halfway through.
 #[derive(Debug, Serialize)]
 pub(super) struct InterruptedUpload {
     pub(super) killed: String,
     pub(super) bytes: u64,
-    /// Where it went on: so much was on other nodes.
+    /// The offset at which the upload resumed. Other nodes already had the bytes before it.
     pub(super) resumed_at_bytes: u64,
     pub(super) sites: u32,
-    /// From its begin to its acknowledgement.
+    /// The time from the start of the upload to its acknowledgement.
     pub(super) elapsed_ms: u64,
 }
 
@@ -94,11 +93,11 @@ pub(super) struct ProofFigures {
     pub(super) verdict: &'static str,
     pub(super) findings: u64,
     pub(super) images: u64,
-    /// Chunks at random, over all holders.
+    /// The number of randomly chosen chunks that were challenged, summed over all holders.
     pub(super) challenged: u64,
     pub(super) proved: u64,
     pub(super) took_ms: u64,
-    /// Until no copy was on its way.
+    /// The time spent waiting for copies that were still being transferred.
     pub(super) waited_ms: u64,
 }
 
@@ -107,31 +106,31 @@ pub(super) struct ProofFigures {
 pub(super) struct Failover {
     pub(super) killed: String,
     pub(super) took_over: String,
-    /// From the last acknowledged write before to the first one after.
+    /// The time from the last acknowledged write before the kill to the first one after it.
     pub(super) writes_failed_ms: u64,
 }
 
-/// Another fault.
+/// A fault other than the loss of the leader.
 #[derive(Debug, Serialize)]
 pub(super) struct Fault {
     /// `restart`, `kill`, `stop_all` or `kill_all`.
     pub(super) kind: &'static str,
-    /// A node, or `all`.
+    /// The name of the affected node, or `all`.
     pub(super) node: String,
     pub(super) writes_failed_ms: Option<u64>,
-    /// From the start of the process to its ready line, by node.
+    /// The time from the start of the process to its ready line, by node.
     pub(super) start_ms: BTreeMap<String, u64>,
 }
 
-/// The load as a whole.
+/// Totals of the background write load.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct LoadFigures {
     pub(super) acknowledged: u64,
     pub(super) bookings: u64,
     pub(super) records: u64,
-    /// Acknowledged at the second try or later.
+    /// The number of writes that were acknowledged only after a retry.
     pub(super) retried: u64,
-    /// Refused because the slot was taken, as half of the bookings must be.
+    /// The number of bookings refused because the slot was taken. The load makes half of its bookings conflict.
     pub(super) refused: u64,
     pub(super) undecided: u64,
     pub(super) failed: u64,
@@ -185,17 +184,17 @@ pub(super) fn hexadecimal(bytes: &[u8]) -> String {
     })
 }
 
-/// Something that must hold, on any machine.
+/// A guarantee that must hold on any machine.
 #[derive(Debug, Serialize)]
 pub(super) struct Claim {
     pub(super) id: &'static str,
     pub(super) held: bool,
-    /// For the table.
+    /// The claim's sentence in the final table.
     #[serde(skip)]
     pub(super) text: String,
 }
 
-/// A time or a size that is to be reached; a busy machine may miss it without anything being lost.
+/// A target for a time or a size. A busy machine may miss it without losing any data.
 #[derive(Debug, Serialize)]
 pub(super) struct Goal {
     pub(super) id: &'static str,
@@ -215,7 +214,7 @@ impl Figures {
         self.goals.push(Goal { id, met: value <= limit, value, limit, text });
     }
 
-    /// Draws the conclusion.
+    /// Sets the elapsed time and the overall results, `held` and `goals_met`.
     pub(super) fn conclude(&mut self, elapsed: Duration) {
         self.schema_version = 1;
         self.elapsed_ms = millis(elapsed);
@@ -223,7 +222,7 @@ impl Figures {
         self.goals_met = self.goals.iter().all(|goal| goal.met);
     }
 
-    /// The table at the end.
+    /// Formats the final table of claims and goals.
     pub(super) fn verdict(&self, lang: Lang) -> String {
         let row = |is_good, bad: String, text| format!("  {:<12} {text}\n", if is_good { "ok" } else { &bad });
         let claims =
@@ -243,7 +242,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_claim_that_fails_is_enough_and_a_missed_goal_is_not() {
+    fn a_failed_claim_fails_the_demo_and_a_missed_goal_does_not() {
         let mut figures = Figures::default();
         figures.conclude(Duration::ZERO);
         assert!(!figures.held, "nothing was claimed");

@@ -1,5 +1,5 @@
-//! `demo` without `--once`: the network stays up, a clinic is in it, and the screen says what to try. A node or page that
-//! somebody kills is started again, and a unit can be cut off ([`super::internet`]).
+//! `demo` without `--once`: keeps a cluster with a clinic's data running, and prints what to try. It restarts a node or web app
+//! that the visitor kills, and lets the visitor cut a unit off ([`super::internet`]).
 
 use super::internet::Switches;
 use super::room::{Guide, Room};
@@ -21,26 +21,26 @@ use std::pin::pin;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// How long a node that was killed stays away: long enough to look at the network without it.
+/// A killed node restarts after this long, so the visitor has time to look at the cluster without it.
 const AWAY: Duration = Duration::from_secs(15);
-/// How long the others have to agree on a leader before the screen says that there is none.
+/// If the other nodes elect no leader within this time, the demo prints that there is none.
 const ELECTION: Duration = Duration::from_secs(5);
-/// Between two looks whether all nodes run.
+/// The interval between checks that all nodes are running.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// The contexts that every local cluster has.
+/// The names of the CLI contexts that every local cluster has.
 const SOFTWARE: &str = "demo";
 const AUDITOR: &str = "demo-auditoria";
 const OPERATOR: &str = "demo-operador";
 
-/// What a visitor uses beside the nodes.
+/// The parts of the demo other than the nodes: link switches, web apps and the guide.
 pub(super) struct Stage {
     pub(super) switches: Switches,
     pub(super) pages: Vec<super::pages::Page>,
     guide: Guide,
 }
 
-/// Starts the network, imports, and prints what to try.
+/// Starts the cluster, imports the clinic, and prints what to try.
 pub(super) async fn prepare(
     options: &DemoOptions,
     directory: &Path,
@@ -74,7 +74,7 @@ pub(super) async fn prepare(
             refused = teller.grouped(report.issue_count)
         ));
     }
-    // An imported clinic is somebody's own, so nothing is invented for it.
+    // An imported clinic is the visitor's own data, so the demo adds no invented data to it.
     let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
     let day = if is_invented { None } else { first_day(&cluster).await };
     let welcome = super::people::invite(network, is_invented).await;
@@ -96,7 +96,7 @@ pub(super) async fn prepare(
     if let Some(failover) = super::pages::what_to_try(lang, network, &pages, &door) {
         teller.line(&failover);
     }
-    // Proteção shows its result, and nobody waits for it.
+    // The demo does not wait for the drill. The web app's Proteção screen shows its result.
     if new
         && is_invented
         && let Err(error) = super::drill::start(network).await
@@ -107,7 +107,7 @@ pub(super) async fn prepare(
     Ok(Stage { switches, pages, guide: Guide { printed: teller.take_kept(), ..guide } })
 }
 
-/// Keeps the nodes running. Ends only by an error: Ctrl-C is for the caller.
+/// Keeps the nodes running, and returns only on an error. The caller handles Ctrl-C.
 pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &Teller) -> anyhow::Result<ExitCode> {
     let mut returns = BTreeMap::new();
     let mut room = None;
@@ -128,7 +128,7 @@ pub(super) async fn stay(network: &mut LocalNetwork, mut stage: Stage, teller: &
             if !is_by_a_visitor(&reason) {
                 return Err(ended_by_itself(&node, reason, teller));
             }
-            // Without a majority there is none; the nodes that come back make one.
+            // Without a majority there is no leader until enough nodes have restarted.
             let leader = match tokio::time::timeout(ELECTION, network.leader()).await {
                 Ok(Ok(leader)) => name(network, leader)?,
                 Ok(Err(_)) | Err(_) => say!(lang, "demo-no-leader"),
@@ -149,14 +149,14 @@ fn is_by_a_visitor(reason: &Error) -> bool {
     matches!(reason, Error::Ended { status, .. } if status.success() || status.signal() == Some(Signal::KILL.as_raw()))
 }
 
-/// Stops the nodes in order; a second signal kills them.
+/// Stops the nodes gracefully. A second signal kills them.
 pub(super) async fn stop(
     network: &mut LocalNetwork,
     interrupts: &mut Interrupts,
     teller: &Teller,
 ) -> Result<(), Error> {
     Teller::print(&say!(teller.lang, "demo-stopping"));
-    // A node that a visitor has hung would not stop.
+    // A node that the visitor has suspended could not handle the request to stop.
     network.nodes().iter().for_each(|node| drop(super::room::signal(node, Signal::CONT)));
     let stopped = tokio::select! {
         stopped = network.stop_all() => stopped,
@@ -166,7 +166,7 @@ pub(super) async fn stop(
     stopped
 }
 
-/// The day of the first booking of a unit, `AAAA-MM-DD`; only for the examples.
+/// Returns the day of a unit's first booking as `YYYY-MM-DD`, for the printed examples.
 async fn first_day(cluster: &Cluster) -> Option<String> {
     let mut units = pin!(cluster.units(v1::ListUnitsRequest { read: Some(LOCAL), page: None }));
     let unit = loop {
@@ -188,7 +188,7 @@ async fn first_day(cluster: &Cluster) -> Option<String> {
     plantao_client::time::format_rfc3339(start_ms)?.get(..10).map(str::to_owned)
 }
 
-/// How a visitor starts `plantao`, which a fresh build has not put on the `PATH`.
+/// Returns the command that starts `plantao`, which is not on the `PATH` after a fresh build.
 fn program() -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
     match beside.filter(|tool| tool.is_file()) {

@@ -1,5 +1,5 @@
-//! The part of the story that is about images: each reads back from each unit, each gets its off-site copy, and an upload
-//! outlives the node that takes it.
+//! The demo's image scenarios: every image is read back from every unit, every image gets its off-site copy, and an upload
+//! survives the loss of the node that receives it.
 
 use super::figures::{Figures, ImageFigures, InterruptedUpload, millis};
 use super::teller::Teller;
@@ -21,19 +21,19 @@ use tokio::sync::oneshot;
 
 /// Large enough that its upload is still under way when half of it was sent.
 const LARGE_BYTES: usize = (48 << 20) + 12_345;
-/// How long the off-site copies of all images may take on a computer where everything shares one disk.
+/// The time allowed for all off-site copies, on a computer where all nodes share one disk.
 const OFF_SITE_MAX: Duration = Duration::from_secs(300);
 const LOOK_PAUSE: Duration = Duration::from_millis(100);
 
-/// What is told, and written down as it is told.
+/// The output of the image scenarios: they print through `teller` and record their figures here.
 pub(super) struct Account<'a> {
-    /// Of images; among the other figures only once the story is told to its end.
+    /// The image figures, which are added to `figures` only after the last image scenario.
     pub(super) found: ImageFigures,
     pub(super) figures: &'a mut Figures,
     pub(super) teller: &'a Teller,
 }
 
-/// Tells it.
+/// Runs the image scenarios and prints their results.
 pub(super) async fn tell(
     network: &mut LocalNetwork,
     cluster: &Cluster,
@@ -85,7 +85,7 @@ async fn read_back(
     Ok(())
 }
 
-/// Every image of the network.
+/// Lists all images of the cluster.
 pub(super) async fn all_images(cluster: &Cluster) -> anyhow::Result<Vec<v1::Image>> {
     let read = Some(LINEARIZABLE);
     let patients: Vec<_> = cluster.patients(v1::ListPatientsRequest { read, page: None }).try_collect().await?;
@@ -118,7 +118,7 @@ async fn off_site(cluster: &Cluster, imported: u64, account: &mut Account<'_>) -
     Ok(())
 }
 
-/// Something that begins as DICOM does, and differs in every chunk.
+/// Generates a file that starts like a DICOM file, and whose chunks all differ.
 fn study() -> Bytes {
     let mut bytes: Vec<u8> = (0..LARGE_BYTES).map(|at| (at * 31 / 7 + at / 4_096) as u8).collect();
     bytes[..128].fill(0);
@@ -126,7 +126,7 @@ fn study() -> Bytes {
     bytes.into()
 }
 
-/// A patient and unit of the network, and a consent for clinical images made here.
+/// Picks a patient and a unit of the cluster, and records a consent for clinical images.
 async fn consenting(cluster: &Cluster) -> anyhow::Result<(Id, Id, Id)> {
     let request = v1::ListPatientsRequest { read: Some(LINEARIZABLE), page: None };
     let patients: Vec<_> = cluster.patients(request).try_collect().await?;
@@ -146,9 +146,9 @@ async fn consenting(cluster: &Cluster) -> anyhow::Result<(Id, Id, Id)> {
     Ok((Id::from_wire(&patient.id)?, Id::from_wire(&patient.unit_id)?, consent))
 }
 
-/// Kills the node that takes an upload when half of it was sent; the same call goes on through the other unit.
+/// Kills the node that receives an upload after half of it was sent. The same call continues through the other unit.
 async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut Account<'_>) -> anyhow::Result<()> {
-    // Of the keyed nodes, which are the endpoints, the first one is where this begins.
+    // The endpoints are the keyed nodes, and the upload starts at the first of them.
     let at = network.nodes().iter().position(|node| node.spec().keyed).context("there is no unit")?;
     let killed = name(network, at)?;
     let (teller, lang) = (account.teller, account.teller.lang);
@@ -176,7 +176,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     let tell = |progress| match progress {
         Progress::Sent { bytes } if bytes >= LARGE_BYTES as u64 / 2 => {
             if let Some(half) = half.take() {
-                // Whoever waits for it outlives this.
+                // The send cannot fail, because the receiver outlives the upload.
                 let _ = half.send(());
             }
         }
@@ -186,7 +186,7 @@ async fn interrupt(network: &mut LocalNetwork, cluster: &Cluster, account: &mut 
     let through = cluster.spread(0);
     let putting = through.put_image(&image, Arc::new(content.clone()), tell);
     let killing = async {
-        // An upload that failed before has dropped its end, and tells why itself.
+        // An upload that fails before the halfway point drops the sender, and reports its own error.
         match at_half.await {
             Ok(()) => network.kill(at).await,
             Err(_) => Ok(()),

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 const FOLDER: &str = "sem-internet";
-/// The unit of the examples.
+/// The unit that the printed examples cut off.
 const UNIT: &str = "jardins";
 
 pub(super) struct Switches {
@@ -21,7 +21,7 @@ pub(super) struct Switches {
 }
 
 impl Switches {
-    /// Every start begins with all links whole.
+    /// Creates the switches. Every start of the demo begins with all links up.
     pub(super) fn new(network: &LocalNetwork) -> anyhow::Result<Self> {
         let switches = Self { folder: network.directory().join(FOLDER), off: BTreeSet::new() };
         let folder = switches.folder.display();
@@ -36,7 +36,7 @@ impl Switches {
         say!(lang, "demo-try-cut", unit = UNIT, file = quoted(&self.folder.join(UNIT)), plantao)
     }
 
-    /// Cuts and mends links as the files say.
+    /// Cuts and restores links to match the files in the folder.
     pub(super) fn follow(&mut self, network: &LocalNetwork, teller: &Teller) -> anyhow::Result<()> {
         let nodes = network.nodes().iter().enumerate();
         let off: BTreeSet<usize> = nodes.filter(|(_, node)| self.file(node).exists()).map(|(at, _)| at).collect();
@@ -47,7 +47,7 @@ impl Switches {
             network.reconnect(at)?;
             teller.line(&say!(teller.lang, "demo-link-back", node = super::name(network, at)?));
         }
-        // A node that came back has also mended its links to those that stay cut off.
+        // Reconnecting a node also restores its links to nodes that must stay cut off, so cut those again.
         for &at in &off {
             network.cut_off(at)?;
         }

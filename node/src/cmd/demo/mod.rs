@@ -1,10 +1,9 @@
-//! `plantaod demo`: a whole network on this computer, as processes of this program. Without `--once` it stays up until
-//! Ctrl-C and prints what to try ([`foreground`]), or on a terminal serves a [`room`].
-//! With it, it tells the whole story and ends ([`story`]).
+//! `plantaod demo`: a whole cluster on this computer, as processes of this program. Without `--once` it stays up until Ctrl-C and
+//! prints what to try ([`foreground`]), or on a terminal serves a [`room`].
+//! With `--once` it runs all scenarios and exits ([`story`]).
 //!
-//! The account goes to standard output, progress to standard error. Only what a
-//! broken disk does to a node's files is done to them here ([`damage`]); otherwise the network is driven as an operator and
-//! asked as a program would ([`plantao_node_local::local_network`]).
+//! Results go to standard output, progress to standard error. Only the simulation of a broken disk touches a node's files
+//! ([`damage`]). Everything else uses the cluster as an operator or a program would ([`plantao_node_local::local_network`]).
 
 mod charts;
 mod cut_off;
@@ -40,15 +39,15 @@ use teller::Teller;
 use tempfile::TempDir;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// A claim did not hold (ran fine, goal not met).
+/// The exit code when the demo ran to its end, but a claim did not hold.
 const EXIT_NOT_HELD: u8 = 10;
-/// Ended by a signal.
+/// The exit code when a signal ended the demo.
 const EXIT_INTERRUPTED: u8 = 130;
-/// Short name of the network.
+/// The cluster's short name.
 const CLUSTER: &str = "demo";
 /// The folder of the invented clinic's files.
 const SYNTHETIC: &str = "clinica-sintetica";
-/// How often a temporary directory that still changes is tried again, and the pause: killed processes end soon.
+/// Removal of the temporary directory is retried this often, because killed processes may still write to it for a moment.
 const REMOVALS: u32 = 50;
 const REMOVAL_PAUSE: Duration = Duration::from_millis(100);
 
@@ -70,7 +69,7 @@ pub struct DemoOptions {
 /// Runs the demonstration. Its processes end with it, however it ends.
 ///
 /// # Errors
-/// When the network cannot be made or asked; a promise that did not hold is no error but the exit code 10.
+/// The cluster cannot be created or queried. A claim that did not hold is not an error, and gives exit code 10.
 pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
     let mut interrupts = Interrupts::new().context("cannot wait for signals")?;
     let place = Place::new(options.dir.as_deref()).context(Phrase("server-cannot-make-directory-of-cluster"))?;
@@ -81,7 +80,8 @@ pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
         told = Box::pin(show(&options, place.path(), &mut network, &teller)) => Some(told),
         () = interrupts.next() => None,
     };
-    // A demonstration without --once ends by Ctrl-C, in order; everything else leaves nothing worth an orderly stop.
+    // Only Ctrl-C without `--once` stops the nodes gracefully. In every other case there is nothing to preserve, so they are
+    // killed.
     let ended = match network.as_mut() {
         Some(network) if told.is_none() && !options.once => foreground::stop(network, &mut interrupts, &teller).await,
         Some(network) => network.kill_all().await,
@@ -126,18 +126,19 @@ async fn show(
     Err(ended_by_itself(&name(network, fallen)?, reason, teller))
 }
 
-/// A node that ends by itself ends the demonstration. Its reason is the error.
+/// Builds the error that ends the demo when a node exits unexpectedly.
 fn ended_by_itself(node: &str, reason: Error, teller: &Teller) -> anyhow::Error {
     teller.line(&say!(teller.lang, "demo-ended-by-itself", node));
     reason.into()
 }
 
-/// Three nodes of one computer can only play that they have a disk each.
+/// Returns the settings with which three nodes on one computer pretend to have a disk each.
 fn settings() -> Vec<String> {
     ["chunks.simulated_media=true", "privacy.confirm_handovers=false"].map(str::to_owned).into()
 }
 
-/// The network in `directory`, not yet running: the one that is there, or an empty one and the nodes that it lacks.
+/// Opens the cluster in `directory`, or creates an empty one, without starting it. Also returns the nodes that are still to be
+/// created.
 fn open(options: &DemoOptions, directory: &Path) -> anyhow::Result<(LocalNetwork, Vec<NodeSpec>)> {
     let program = std::env::current_exe().context("cannot find this program's own file")?;
     let cluster = CLUSTER.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
@@ -153,7 +154,7 @@ fn open(options: &DemoOptions, directory: &Path) -> anyhow::Result<(LocalNetwork
     Ok((network, missing))
 }
 
-/// Starts the nodes that are there, or makes the missing ones.
+/// Starts the existing nodes, or creates the missing ones.
 async fn start(network: &mut LocalNetwork, missing: &[NodeSpec]) -> Result<(), Error> {
     if missing.is_empty() {
         network.start_all().await?;
@@ -169,7 +170,7 @@ const fn profile_flag() -> &'static str {
     if cfg!(debug_assertions) { "" } else { " --release" }
 }
 
-/// The files to import: those that were named, or a synthetic clinic.
+/// Returns the files to import: those named on the command line, or a synthetic clinic.
 async fn clinic(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathBuf> {
     if let Some(import) = &options.import {
         return Ok(import.clone());
@@ -182,7 +183,7 @@ async fn clinic(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathB
     Ok(directory)
 }
 
-/// Where the network lives.
+/// The directory that holds the demo's cluster.
 enum Place {
     Kept(PathBuf),
     Temporary(TempDir),
@@ -198,7 +199,6 @@ impl Place {
         }
     }
 
-    /// For the network: below a temporary directory, so that its own may be made by whoever makes the network.
     fn path(&self) -> &Path {
         match self {
             Self::Kept(directory) => directory,
@@ -225,7 +225,7 @@ struct Interrupts([Signal; 3]);
 
 impl Interrupts {
     fn new() -> std::io::Result<Self> {
-        // Hang-up too: the nodes are no children of the terminal, and would outlive it.
+        // SIGHUP is handled too: the nodes are not attached to the terminal, and would outlive it.
         let [a, b, c] = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
         Ok(Self([signal(a)?, signal(b)?, signal(c)?]))
     }
@@ -240,7 +240,7 @@ impl Interrupts {
     }
 }
 
-/// One node's name, for sentences.
+/// Returns the name of the node at position `at`, for messages.
 fn name(network: &LocalNetwork, at: usize) -> Result<String, Error> {
     network.nodes().get(at).map(|node| node.name().to_owned()).ok_or(Error::NoSuchNode)
 }

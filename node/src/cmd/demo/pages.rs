@@ -1,4 +1,4 @@
-//! The page of each unit of the demonstration.
+//! Runs the web app of each unit of the demo.
 
 use super::door::Door;
 use super::people::{PAGE_IDENTITY, Welcome};
@@ -13,13 +13,13 @@ use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
 use tokio::process::{Child, Command};
 
-/// One unit's page. It ends when it is dropped.
+/// One unit's web app. Dropping this value ends the process.
 pub(super) struct Page {
     /// The position of its node.
     pub(super) at: usize,
     command: Command,
     child: Child,
-    /// When it starts again, after a visitor has killed it.
+    /// The time at which the web app restarts, after a visitor has killed it.
     returns: Option<Instant>,
     key_pin: String,
     pub(super) address: String,
@@ -37,7 +37,7 @@ impl Page {
         self.follow(Duration::ZERO)
     }
 
-    /// Starts the page again when it has been away for so long.
+    /// Restarts the web app once it has been down for `away`.
     pub(super) fn follow(&mut self, away: Duration) -> std::io::Result<()> {
         if !self.is_unplugged
             && self.child.try_wait()?.is_some()
@@ -49,7 +49,8 @@ impl Page {
     }
 }
 
-/// How to see a desk go on without its computer. Only a browser that accepts the certificates installs the door's worker.
+/// Explains how to see a session continue after its unit's server fails. Only a browser that accepts the demo's certificates
+/// installs the gateway's service worker.
 pub(super) fn what_to_try(lang: Lang, network: &LocalNetwork, pages: &[Page], door: &Door) -> Option<String> {
     let page = pages.first()?;
     let node = network.nodes().get(page.at)?;
@@ -59,7 +60,7 @@ pub(super) fn what_to_try(lang: Lang, network: &LocalNetwork, pages: &[Page], do
     Some(say!(lang, "demo-try-gateway", node = node.name(), browser, kill, address = door.programs))
 }
 
-/// They give Chromium a profile of its own, which accepts only the certificates of the demonstration besides the usual ones.
+/// Returns flags that give Chromium a separate profile, which accepts the demo's certificates besides the usual ones.
 pub(super) fn browser_flags(network: &LocalNetwork, pages: &[Page], door: &Door) -> [String; 2] {
     let pins = Vec::from_iter(pages.iter().map(|page| page.key_pin.as_str()).chain([door.key_pin.as_str()]));
     [
@@ -88,7 +89,7 @@ pub(super) fn start(
     teller.line(&say!(teller.lang, "demo-in-browser"));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();
-        // A page stands in its unit: without internet it cannot reach the other unit's node either.
+        // A web app is inside its unit, so without internet it cannot reach the other unit's node either.
         let other_node = network.public_from(*at, units[next].0)?.to_string();
         let mut command = Command::new(&program);
         command
@@ -97,10 +98,10 @@ pub(super) fn start(
             .arg("--identity")
             .arg(network.context(PAGE_IDENTITY).cert);
         command.args(["--node", &node.public(), "--node", &other_node, "--http", http, "--https", https]);
-        // A node passes on no address with `localhost`, and `plantao person reset` would then guess the port of its link.
+        // A node does not advertise a `localhost` address, and `plantao person reset` would then guess the port in its link.
         command.args(["--host", "127.0.0.1,localhost"]);
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
-        // The page would make the same certificates itself, a moment later.
+        // The web app would create the same certificates itself a moment later.
         let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
         if teller.has_room {
             command.stderr(std::fs::File::create(node.directory().join("web.log"))?);

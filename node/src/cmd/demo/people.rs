@@ -32,9 +32,9 @@ const OFFICE: [(&str, &str, Kind); 5] = [
     ("artur", "Artur Mendes", Kind::Auditor),
     ("tiago", "Tiago Farias", Kind::Operator),
 ];
-/// With a digit, a recovery code of each of them, so that a visitor needs no authenticator app.
+/// This prefix plus a digit is a recovery code of each office user, so a visitor needs no authenticator app.
 pub(super) const CODE: &str = "demo-codigo-";
-/// With it, the demonstration signs them in again in a kept network.
+/// A fixed authenticator key, so that the demo can sign the office users in again in a cluster kept from an earlier run.
 const AUTHENTICATOR_KEY: &[u8; 20] = b"plantao demonstracao";
 
 pub(super) struct Welcome {
@@ -74,7 +74,7 @@ pub(super) async fn invite(network: &LocalNetwork, is_invented: bool) -> anyhow:
     let invite = async |(login, name, role): (&str, &str, Kind), second_person: &Cluster| {
         let works_in = |unit: &&v1::Unit| match login {
             "helena" if is_invented => unit.slug == "jardins",
-            // A kept network has the units of the control room's writes.
+            // A cluster kept from an earlier run also has the units that the control room's load created.
             _ => is_staff(role) && !unit.slug.starts_with("carga-"),
         };
         let request = v1::InvitePersonRequest {

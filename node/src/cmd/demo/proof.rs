@@ -1,5 +1,5 @@
-//! The end of the story: 3-2-1, proven by a node that believes none. Three processes of one computer share its disk, so
-//! the network of the demonstration declares simulated media, and the verdict says so.
+//! The demo's last scenario: one node challenges the others to prove 3-2-1. Three processes on one computer share its disk, so
+//! the demo's cluster declares simulated media, and the verdict says so.
 
 use super::figures::{Figures, ProofFigures, millis};
 use super::teller::Teller;
@@ -10,11 +10,11 @@ use plantao_proto::admin::v1::{Proof, ProveRequest, Verdict};
 use plantao_text::say;
 use std::time::{Duration, Instant};
 
-/// How long copies that are on their way may take.
+/// The time allowed for copies that are still being transferred.
 const PROVEN_MAX: Duration = Duration::from_secs(300);
 const LOOK_PAUSE: Duration = Duration::from_millis(500);
 
-/// Tells it.
+/// Runs the proof and prints its verdict.
 pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: &Teller) -> anyhow::Result<()> {
     let lang = teller.lang;
     teller.step(&say!(lang, "demo-proof-step"));
@@ -26,7 +26,7 @@ pub(super) async fn tell(network: &LocalNetwork, figures: &mut Figures, teller: 
         let is_over = begun.elapsed() > PROVEN_MAX;
         match asked {
             Ok(proof) if is_over || proof.verdict() == Verdict::HoldsSimulated => break proof,
-            // An election in the middle, on a machine that stood still: it is asked again.
+            // A stalled machine can cause an election during the proof, so errors are retried until the deadline.
             Err(error) if is_over => return Err(error.into()),
             Ok(_) | Err(_) => {}
         }

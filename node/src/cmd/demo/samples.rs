@@ -1,4 +1,4 @@
-//! Drawn photographs and a small PDF for the charts of the demonstration. Pure.
+//! Pure functions that draw photographs and a small PDF for the demo's charts.
 
 use bytes::Bytes;
 use jpeg_encoder::{ColorType, Encoder};
@@ -22,7 +22,7 @@ pub(super) fn photograph(darkness: i32) -> anyhow::Result<Bytes> {
     Ok(file.into())
 }
 
-/// One page with these lines, which are ASCII without parentheses.
+/// Builds a one-page PDF with these lines, which must be ASCII without parentheses.
 pub(super) fn pdf(lines: &[&str]) -> Bytes {
     let text = format!("BT /F1 14 Tf 24 TL 72 770 Td ({}) Tj ET", lines.join(") Tj T* ("));
     let objects = [

@@ -1,5 +1,5 @@
-//! `demo --once`: import, refused double bookings, images, a steady load, every node lost once, a blackout, a unit
-//! without internet, the door, and then the question whether all that was promised held.
+//! `demo --once` runs these scenarios: import, refused double bookings, images, a steady load, the loss of each node, a power
+//! cut, a unit without internet, and the gateway. It then reports whether every claim held.
 
 use super::figures::{DigestFigures, Failover, Fault, Figures, LoadFigures, hexadecimal, millis};
 use super::teller::Teller;
@@ -27,19 +27,19 @@ const IMPORT_MAX: Duration = Duration::from_secs(20);
 const RESIDENT_MAX: u64 = 150 << 20;
 const RESIDENT_WITH_IMAGES_MAX: u64 = 256 << 20;
 const START_MAX: Duration = Duration::from_secs(2);
-/// Promise 3: writes succeed again within this.
+/// The time within which writes must succeed again after the leader is lost (promise 3).
 const fn failover_max(timers: Timers) -> Duration {
     match timers {
         Timers::Wan => Duration::from_millis(3_000),
         Timers::Lan => Duration::from_millis(1_600),
     }
 }
-/// Acknowledged writes before and after each fault: a second of the load.
+/// The demo waits for this many acknowledged writes before and after each fault: one second of load.
 const FLOWING: usize = 200;
-/// Issues of an import that are shown.
+/// At most this many problems of an import are printed.
 const ISSUES_SHOWN: usize = 10;
 
-/// Tells the story.
+/// Runs all scenarios.
 pub(super) async fn tell(
     options: &DemoOptions,
     directory: &Path,
@@ -56,7 +56,7 @@ pub(super) async fn tell(
     figures.create_ms = millis(begun.elapsed());
     teller.detail(&say!(lang, "demo-cluster-up", took = teller.seconds(begun.elapsed())));
     let files = clinic(options, directory).await?;
-    // A read that fails ends the story, and a machine that is busy with other things may need a while.
+    // The read deadline is long, because a failed read ends the demo and a busy machine may be slow.
     let mut patient = ConnectOptions::default();
     patient.retry.read_deadline = Duration::from_secs(60);
     let cluster = network.connect(&patient)?;
@@ -192,7 +192,7 @@ async fn import(
     Ok(())
 }
 
-/// By node.
+/// Resident memory in bytes, by node name.
 type Resident = BTreeMap<String, u64>;
 
 fn resident(network: &LocalNetwork) -> Resident {
@@ -214,7 +214,7 @@ async fn import_once(
     Ok(report)
 }
 
-/// Line and reason; never a line's content.
+/// Prints the line number and reason of each problem, never the line's content.
 pub(super) fn issues(issues: &[Issue], teller: &Teller) {
     for issue in issues.iter().take(ISSUES_SHOWN) {
         let code = issue.code.map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
@@ -240,7 +240,7 @@ fn counts(report: &ImportReport, teller: &Teller) -> String {
     .join(", ")
 }
 
-/// The load, and under it every fault.
+/// Injects each fault while a write load runs.
 struct Faults<'a> {
     network: &'a mut LocalNetwork,
     load: Load,
@@ -338,7 +338,7 @@ async fn faults(
 }
 
 impl Faults<'_> {
-    /// Waits until the load flows.
+    /// Waits until writes are being acknowledged again.
     async fn flow(&self) -> anyhow::Result<()> {
         self.load.acknowledged_after(Instant::now(), FLOWING).await?;
         Ok(())

@@ -1,4 +1,4 @@
-//! How the demonstration speaks: lines on standard output, progress on standard error, both in the visitor's language.
+//! The demo's output: results on standard output and progress on standard error, both in the visitor's language.
 
 use plantao_client::import::{Phase, Progress};
 use plantao_text::{Lang, decimal, say};
@@ -7,10 +7,10 @@ use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// Between two lines of progress on a terminal.
+/// The minimum interval between progress updates on a terminal.
 const PROGRESS_PAUSE: Duration = Duration::from_millis(100);
 
-/// Speaks. A closed pipe ends nothing: what is shown is also in the exit code and the figures.
+/// Prints the demo's output. A closed pipe is ignored, because the exit code and the figures also carry the results.
 #[derive(Debug)]
 pub(super) struct Teller {
     terminal: bool,
@@ -21,12 +21,12 @@ pub(super) struct Teller {
     kept: Mutex<String>,
 }
 
-/// What progress was shown.
+/// The state that limits how often progress is printed.
 #[derive(Debug, Default)]
 struct Shown {
-    /// When last.
+    /// The time of the last progress update.
     at: Option<Instant>,
-    /// Whether the end of the phase was: it is told twice, by its last line and by itself.
+    /// Whether the end of the phase was printed. The import reports the end twice: with its last line, and separately.
     ended: bool,
 }
 
@@ -36,7 +36,6 @@ impl Teller {
         Self { terminal, shown: Mutex::default(), lang, has_room: false, kept: Mutex::default() }
     }
 
-    /// One line, or several.
     pub(super) fn line(&self, text: &str) {
         match self.kept.lock() {
             Ok(mut kept) if self.has_room => kept.extend([text, "\n"]),
@@ -53,32 +52,30 @@ impl Teller {
         let _ = writeln!(out, "{text}").and_then(|()| out.flush());
     }
 
-    /// A heading.
     pub(super) fn step(&self, text: &str) {
         self.line(&format!("\n== {text}"));
     }
 
-    /// A line below a heading.
     pub(super) fn detail(&self, text: &str) {
         self.line(&format!("   {text}"));
     }
 
-    /// An error with its causes.
+    /// Formats an error with its causes.
     pub(super) fn reason(&self, error: impl Display) -> String {
         self.lang.say(format_args!("{error:#}"))
     }
 
-    /// `2.41 s`, or `2,41 s`.
+    /// Formats a duration as `2.41 s` or `2,41 s`, depending on the language.
     pub(super) fn seconds(&self, duration: Duration) -> String {
         format!("{} s", decimal(self.lang, duration.as_secs_f64(), 2))
     }
 
-    /// `text`, and how long it took.
+    /// Appends the duration `took` to `text`.
     pub(super) fn timed(&self, text: &str, took: Duration) -> String {
         say!(self.lang, "demo-timed", text, took = self.seconds(took))
     }
 
-    /// `14,592`, or `14.592`.
+    /// Formats a number as `14,592` or `14.592`, depending on the language.
     pub(super) fn grouped(&self, number: u64) -> String {
         let (digits, mut text) = (number.to_string(), String::new());
         for (at, digit) in digits.chars().enumerate() {
@@ -90,7 +87,8 @@ impl Teller {
         text
     }
 
-    /// For [`plantao_client::import::OnProgress`]; on a terminal one line that changes, else one at the end of a phase.
+    /// The callback for [`plantao_client::import::OnProgress`]. It updates one line on a terminal, and otherwise prints a line at
+    /// the end of each phase.
     pub(super) fn progress(&self, what: &str, progress: Progress) {
         let ended = progress.done >= progress.total;
         if self.has_room || !self.due(ended) {
@@ -141,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn figures_follow_the_language() {
+    fn numbers_are_formatted_for_the_language() {
         let [portuguese, english] = [Lang::PtBr, Lang::En].map(Teller::new);
         assert_eq!([&portuguese, &english].map(|it| it.seconds(Duration::from_millis(2_406))), ["2,41 s", "2.41 s"]);
         for (number, text) in [(0, "0"), (999, "999"), (1_000, "1.000"), (14_592, "14.592"), (1_234_567, "1.234.567")] {

@@ -24,7 +24,7 @@ pub(super) struct Unit {
     pub(super) slug: &'static str,
     pub(super) id: Id,
     pub(super) reception: Cluster,
-    /// The person in the unit's first column.
+    /// The professional in the first column of the unit's agenda.
     pub(super) clinician: Cluster,
 }
 
@@ -115,12 +115,12 @@ struct Booking {
     practitioner: usize,
     room: usize,
     start_ms: i64,
-    /// With its minutes.
+    /// The service's name, and its length in minutes.
     service: (&'static str, i64),
     state: AppointmentState,
 }
 
-/// Leaves a time alone that the imported agenda or an earlier start has taken.
+/// Makes a booking, unless the imported agenda or an earlier start has taken the slot.
 async fn book(unit: &Unit, booking: Booking) -> anyhow::Result<()> {
     let Booking { patient, practitioner, room, start_ms, service: (service, minutes), state } = booking;
     let appointment_id = Id::random()?.to_wire();

@@ -1,5 +1,5 @@
-//! `--affected`: the patients of an incident and their contacts, and nothing else, for the day on which no node runs. The rule
-//! and the table are those of the incident file.
+//! `--affected`: writes only the patients affected by an incident and their contacts, for use when no node runs. The selection
+//! rule and the table are the same as in the incident file.
 
 use super::{convert, identities};
 use crate::cmd::archived::zone;
@@ -43,7 +43,7 @@ fn time(text: &str) -> Result<ClusterTime, String> {
     Ok(ClusterTime::saturating_from_millis(ms))
 }
 
-/// A day without a time lasts to its end, as in `plantao privacy incident scope`.
+/// Parses the end of a period. A day without a time means the end of that day, as in `plantao privacy incident scope`.
 fn end_time(text: &str) -> Result<ClusterTime, String> {
     if text.contains(':') {
         return time(text);
@@ -52,7 +52,7 @@ fn end_time(text: &str) -> Result<ClusterTime, String> {
     Ok(ClusterTime::saturating_from_millis(last_second.millis() + 1_000))
 }
 
-/// `known_until` is the date of the disk.
+/// Writes the table of affected patients. `known_until` is the time of the last change that the source has.
 pub(super) fn write(
     plain: &Plaintext<'_>,
     asked: &AffectedArguments,
@@ -79,7 +79,7 @@ pub(super) fn write(
     }
     sheets::sort_by_name(&mut patients);
 
-    // Only a whole list gets the name. A temporary file is readable by its owner alone.
+    // The file gets its final name only when the list is complete. A temporary file is readable only by its owner.
     let (mut file, path) = (tempfile::NamedTempFile::new_in(folder)?, folder.join(TABLE));
     file.write_all(sheets::affected(&patients).as_bytes()).context(Phrase("server-file-cannot-written"))?;
     file.as_file().sync_all()?;
@@ -99,7 +99,7 @@ pub(super) fn write(
     Ok(())
 }
 
-/// The main registration, completed by its duplicates; `None` if the patient is erased or hidden.
+/// Returns the patient's main registration, with gaps filled from its duplicates, or `None` if the patient is erased or hidden.
 fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<DemographicsContent>> {
     let (view, mut person) = (plain.view(), None::<DemographicsContent>);
     for id in rows::same_person(view, patient)? {

@@ -15,7 +15,8 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
-/// Gives the files that lack a chunk. Locks are left out, and so are deleted files: an earlier `--at` has those.
+/// Writes the repository, and returns the files that lack a chunk. Skips locks and deleted files; an earlier `--at` has the
+/// latter.
 pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: &Path) -> Result<Vec<String>> {
     let Some(computer) = rows::computer(plain.view(), name)? else {
         bail!(text!("server-copy-no-backups-of-computer", plain = names(plain)?.join(", ")))
@@ -64,7 +65,7 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: Chunks<'_>, out: 
     Ok(incomplete)
 }
 
-/// The computers that the rows know.
+/// Lists the names of the computers that have backups in the state.
 pub(super) fn names(plain: &Plaintext<'_>) -> Result<Vec<String>> {
     Ok(rows::computers(plain.view())?.into_iter().map(|row| row.name).collect())
 }

@@ -1,4 +1,4 @@
-//! Rows and opened content as the values that the client library turns into FHIR and tables.
+//! Converts rows and decrypted content to the values that the client library turns into FHIR and tables.
 
 use plantao_client::time::format_rfc3339;
 use plantao_client::{Id, fhir};
@@ -48,7 +48,7 @@ pub(super) fn consent(consent: &str, row: &ConsentRow, document: &[u8]) -> Value
     fhir::consent(consent, &row)
 }
 
-/// `path` leads to its bytes.
+/// Describes an image or a document. `path` is the file that holds its bytes.
 pub(super) fn file(file: ImageId, row: &ImageRow, about: &ImageContent, newer: Option<ImageId>, path: &str) -> Value {
     let described = v1::Image {
         kind: row.kind.clone(),

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {
     let (view, name) = (plain.view(), typed.trim().to_lowercase());
-    // Everybody whom the network has recorded: by id, the name that tells them apart and a shorter one.
+    // All actors that the cluster has recorded, by id. Each has a unique name and a short name.
     let mut known: BTreeMap<ActorId, (String, String)> = BTreeMap::new();
     for person in rows::people(view)? {
         known.insert(person.id, (person.id.to_string(), plain.profile(&person)?.login));
@@ -45,7 +45,7 @@ pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {
             bail!(text!("server-several-identities-called", typed, names = names.join(", ")))
         }
     }
-    // Only the trail knows a certificate that the network has not recorded.
+    // A certificate that the cluster has not recorded appears only in the audit trail.
     let by_id = name.parse::<Id>().ok().map(|id| ActorId::from_bytes(*id.as_bytes()));
     let by_name = networks.iter().filter_map(|network| actor_of(&format!("spiffe://{network}/unit/{name}")));
     for id in by_id.into_iter().chain(actor_of(&name)).chain(by_name) {

@@ -1,5 +1,5 @@
-//! `plantaod extract`: everything in clear, for people and for `plantao import`, with the paper passphrase. It reads an
-//! archive, or any node's directory with its storage slot. No node has to run again.
+//! `plantaod extract`: decrypts all data with the recovery key, and writes it as files for people and for `plantao import`. It
+//! reads an archive, or any node's directory with its storage slot. No node has to run again.
 //!
 //! ```text
 //! archive ─► replay ────────┐
@@ -52,7 +52,7 @@ pub struct Extract {
     affected: affected::AffectedArguments,
 }
 
-/// What comes with the rows of an archive or a directory.
+/// The inputs that an extract needs from an archive or a directory, besides the rows.
 struct Source<'a> {
     cluster: ClusterId,
     root: RootKey,
@@ -61,10 +61,10 @@ struct Source<'a> {
     chunks: Chunks<'a>,
 }
 
-/// Runs it.
+/// Runs `plantaod extract`.
 ///
 /// # Errors
-/// The source is in use or damaged, or the passphrase is another network's.
+/// The source is in use or damaged, or the recovery key belongs to another cluster.
 pub fn run(arguments: &Extract, runtime: &Handle) -> anyhow::Result<()> {
     if arguments.archive.from.is_empty() { arguments.read_directory() } else { arguments.read_archive(runtime) }
 }
@@ -131,7 +131,7 @@ impl Extract {
         if waiting > 0 {
             writeln!(out, "{}", text!("server-requests-in-node-outbox-left", waiting))?;
         }
-        // No damage: a node of a large network holds a share of the images.
+        // Absent images are not damage: in a large cluster, each node holds only a share of the images.
         absent.iter().try_for_each(|image| writeln!(out, "{}", text!("server-not-on-node", image)))?;
         self.report_loss(tail.gap.into_iter().collect())
     }
@@ -142,7 +142,7 @@ impl Extract {
         Ok(())
     }
 
-    /// Gives the images that lack a chunk.
+    /// Writes the extract, and returns the images that lack a chunk.
     fn write(&self, view: &dyn View, source: Source<'_>) -> anyhow::Result<Vec<String>> {
         let Source { cluster, root, until, chunks } = source;
         let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));

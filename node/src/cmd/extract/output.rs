@@ -61,17 +61,17 @@ impl Output {
         writeln!(self.list(list)?, "{line}")
     }
 
-    /// A row for a spreadsheet.
+    /// Appends a row to a table that people open in a spreadsheet.
     pub(super) fn row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
         self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(";"))
     }
 
-    /// A row about an image or a document, for programs.
+    /// Appends a row about an image or a document to a table that programs read.
     pub(super) fn file_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
         self.line(table, cells.iter().copied().map(quoted).collect::<Vec<_>>().join(","))
     }
 
-    /// The zone of a unit, by its name in the rows.
+    /// Returns the time zone with the name that a unit's row gives.
     pub(super) fn zone(&self, name: Option<&str>) -> TimeZone {
         name.and_then(|name| find_zone(name).ok()).unwrap_or_else(|| self.zone.clone())
     }
@@ -83,7 +83,7 @@ impl Output {
     }
 }
 
-/// As the clocks of `zone` show it, in a form that sorts.
+/// Formats `at` as local time in `zone`, in a form that sorts chronologically.
 pub(super) fn local_time(at: ClusterTime, zone: &TimeZone) -> String {
     let at = Timestamp::from_millisecond(at.millis()).unwrap_or(Timestamp::MAX);
     zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string()

@@ -1,4 +1,4 @@
-//! Every item of a state, opened and written out: the directory first, because the others refer to it.
+//! Decrypts and writes out every item of a state. Units, professionals and rooms come first, because other items refer to them.
 
 mod carried;
 mod files;
@@ -51,7 +51,7 @@ pub(super) struct Found {
     pub(super) trail_entries: u64,
     /// Patients of imports, present or erased, whom the next import of their source cannot find by their label.
     pub(super) without_label: u64,
-    /// Each with whether an operator has accepted its loss.
+    /// The images that lack a chunk, each with whether an operator has accepted the loss.
     pub(super) incomplete_images: Vec<(ImageId, bool)>,
 }
 
@@ -67,11 +67,11 @@ pub(super) struct Walk<'a> {
     out: Output,
     chunks: Chunks<'a>,
     versions: Versions,
-    /// By the prefix of its row, and its id.
+    /// Units, professionals and rooms, keyed by row prefix and id.
     directory: BTreeMap<(u8, [u8; 16]), Named>,
     authors: BTreeMap<ActorId, String>,
     numbering: carried::Numbering,
-    /// They must follow the origins of all patients.
+    /// Notes about labels are held back, because they must be written after the origins of all patients.
     notes: Vec<Carried>,
     found: Found,
 }
@@ -89,11 +89,11 @@ struct Document<'a> {
 struct Change<'a> {
     at: ClusterTime,
     by: ActorId,
-    /// With the version to which its frame is bound.
+    /// The encrypted reason, and the version that its encryption is bound to.
     reason: Option<(u32, &'a Sealed)>,
 }
 
-/// A row that leaves the extract together with its patient, when the undo of an import has withdrawn them.
+/// A row that is left out of the extract if the undo of an import has withdrawn its patient.
 trait OfPatient {
     fn patient(&self, _id: [u8; 16]) -> Option<PatientId> {
         None
@@ -103,7 +103,7 @@ trait OfPatient {
 impl OfPatient for UnitRow {}
 impl OfPatient for PractitionerRow {}
 impl OfPatient for RoomRow {}
-/// It still waits for a person.
+/// A pending item stays in the extract even then, because a person still has to resolve it.
 impl OfPatient for rows::PendingRow {}
 
 impl OfPatient for PatientRow {
@@ -139,7 +139,7 @@ impl<'a> Walk<'a> {
         self.found.counts.patients = self.each(prefix::PATIENT, Self::patient)?;
         self.found.without_label += self.unlisted_labels()?;
         self.erasure_tokens()?;
-        // An import makes the later of two overlapping bookings the encaixe.
+        // Overbookings (encaixes) are written last, because an import makes the later of two overlapping bookings the encaixe.
         for is_encaixe in [false, true] {
             let is_due = |row: &AppointmentRow| row.encaixe.is_some() == is_encaixe;
             self.found.counts.bookings += self.each_that(prefix::APPOINTMENT, is_due, Self::booking)?;
@@ -206,7 +206,7 @@ impl<'a> Walk<'a> {
 
     fn practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
         let content = self.plain.directory(row.unit, &id, &row.content)?;
-        // The ids of bookings may derive from this one, so it must stay the same in the next network.
+        // The ids of bookings may derive from this id, so it must stay the same in the cluster that imports the extract.
         let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).unwrap_or_else(|| uuid(id));
         let unit = self.named(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         self.out.line("roles.ndjson", fhir::practitioner_role(&fhir_id, &unit))?;
@@ -301,7 +301,7 @@ impl<'a> Walk<'a> {
                 .to_string(),
         );
         self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
-        // Its source's booking has another id now, which the next network must find.
+        // A superseded booking is left out: it has another id in its source, and the importing cluster must find that one.
         if !rows::import_mark(view, Subject::Booking(appointment))?
             .is_some_and(|mark| mark.is_superseded && mark.version == row.version)
         {
@@ -334,7 +334,7 @@ impl<'a> Walk<'a> {
             self.origin(Subject::Booking(appointment), imported, None, &[brought])?;
         }
         for version in self.history(row.version) {
-            // Networks below format level 3 kept none.
+            // Clusters below format level 3 kept no earlier versions of a booking.
             let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
             let change =
                 Change { at: then.at, by: then.by, reason: Some(then.reason_version).zip(then.reason.as_ref()) };
@@ -377,13 +377,13 @@ impl<'a> Walk<'a> {
         let brought = brought.map(|(bytes, _)| [Sha256::digest(&bytes).into(), essence(&bytes)]).unwrap_or_default();
         if let Some(version) = row.withdrawn_in {
             self.withdrawn_record(subject, row.patient, &brought)?;
-            // It is kept, but an import must not put it back into the chart.
+            // A withdrawn record stays in the extract, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
             let reason = self.plain.of_patient(row.patient, &id, version, Kind::Reason, &frame)?;
             line["withdrawn"] = String::from_utf8_lossy(&reason).into();
         } else {
             let mut resource = convert::record(&uuid(id), row, &bytes);
-            // A source has said what it knows of its own record. Whoever imported it is not its author.
+            // An imported record keeps the authorship that its source gave it. The person who imported it is not its author.
             let author = self.authors.get(&by).filter(|_| imported.is_none());
             if imported.as_ref().is_none_or(|(now, _)| now.is_changed_by_staff())
                 || rows::patient(self.plain.view(), row.patient)?.is_none_or(|patient| patient.unit != row.unit)
@@ -404,7 +404,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// All versions of an item that was changed, if they are wanted.
+    /// Returns the range of versions to write: all versions of a changed item if they were requested, and otherwise none.
     fn history(&self, current: u32) -> std::ops::RangeInclusive<u32> {
         1..=if self.versions == Versions::All && current > 1 { current } else { 0 }
     }
@@ -439,7 +439,7 @@ fn uuid(id: [u8; 16]) -> String {
     plantao_client::Id::from_bytes(id).to_string()
 }
 
-/// The label, if FHIR allows it and an import derives this id from it.
+/// Returns the label if it is a valid FHIR id and an import derives `id` from it.
 fn label_of(kind: LabelKind, id: [u8; 16], label: &str) -> Option<String> {
     (is_fhir_id(label) && *id_for_label(kind, label).as_bytes() == id).then(|| label.to_owned())
 }

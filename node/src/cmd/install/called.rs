@@ -1,14 +1,14 @@
-//! The connections of a machine that cannot call the inviting node, and waits for that node's call instead.
+//! Connections for a server that cannot connect to the inviting node, and waits for that node to connect instead.
 
 use plantao_client::transport::{Later, Network, Port, Socket, Sockets};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-/// A network in which to connect means to accept the next call at `listener`.
+/// Returns a `Network` whose `connect` accepts the next incoming connection at `listener`.
 ///
-/// The port is open only while a connection is needed, so no stale call waits there and the installation can check the port.
-/// A stranger who calls first fails the handshake, because the invitation pins the node's certificate.
+/// The port is open only while a connection is needed, so no stale connection waits there and the installation can check the
+/// port. A stranger who connects first fails the handshake, because the invitation pins the node's certificate.
 pub(super) fn network(listener: SocketAddr) -> Network {
     Network::Foreign(Arc::new(Called(listener)))
 }

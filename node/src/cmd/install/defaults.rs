@@ -1,11 +1,11 @@
-//! What Linux says about this machine, as the default answers. Nothing here sends a packet.
+//! Default answers for the installation, taken from what Linux reports about this server. Nothing here sends a packet.
 
 use std::fs;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-/// Where the manual mounts the medium with a node's keys.
+/// The path at which the manual mounts the key drive.
 pub(super) const KEY_MEDIUM: &str = "/media/chave";
 
 pub(super) fn host_name() -> Option<String> {
@@ -13,12 +13,12 @@ pub(super) fn host_name() -> Option<String> {
     name.trim().split('.').next().map(str::to_lowercase)
 }
 
-/// This machine's IPv4 addresses, without loopback.
+/// Returns this server's IPv4 addresses, without loopback.
 pub(super) fn addresses() -> Vec<Ipv4Addr> {
     local_addresses(&fs::read_to_string("/proc/net/fib_trie").unwrap_or_default())
 }
 
-/// This machine's address in the network of its router, where the unit's other computers are.
+/// Returns this server's address in its router's subnet, where the unit's other computers are.
 pub(super) fn address_at_router() -> Option<Ipv4Addr> {
     nearest_to_router(&addresses(), &fs::read_to_string("/proc/net/route").ok()?)
 }
@@ -38,7 +38,7 @@ fn local_addresses(trie: &str) -> Vec<Ipv4Addr> {
     found
 }
 
-/// A lasting IPv6 address by which other networks can call this machine.
+/// Returns a stable IPv6 address at which other networks can reach this server.
 pub(super) fn ipv6_address() -> Option<Ipv6Addr> {
     lasting_ipv6(&fs::read_to_string("/proc/net/if_inet6").ok()?)
 }
@@ -60,7 +60,7 @@ pub(super) fn is_dual_stack() -> bool {
     fs::read_to_string("/proc/sys/net/ipv6/bindv6only").is_ok_and(|only| only.trim() == "0")
 }
 
-/// The mounted medium that is not the one for keys, if there is exactly one.
+/// Returns the mounted removable drive other than the key drive, if there is exactly one.
 pub(in crate::cmd) fn removable_medium() -> Option<String> {
     let mounts = fs::read_to_string("/proc/self/mounts").ok()?;
     let points = mounts.lines().filter_map(|line| line.split(' ').nth(1)).map(|point| point.replace("\\040", " "));
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_default_ipv6_address_is_global_and_lasts() {
+    fn the_default_ipv6_address_is_global_and_stable() {
         let table = "00000000000000000000000000000001 01 80 10 80       lo\n\
                      fe800000000000000000000000000007 02 40 20 80     eth0\n\
                      fd000000000000000000000000000007 02 40 00 80     eth0\n\

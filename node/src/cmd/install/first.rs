@@ -1,4 +1,4 @@
-//! `plantaod setup`: the first machine of a new or restored network.
+//! `plantaod setup`: installs the first server of a new or restored cluster.
 
 use super::machine::{Machine, MachineArguments, NOT_FINISHED, Purpose, Unfinished};
 use super::residence::Residence;
@@ -141,7 +141,7 @@ pub(in crate::cmd) fn setup(arguments: &Setup, console: Console, runtime: &Handl
     runtime.block_on(start(&machine, &config, &authority, &contexts, residence, console)).context(NOT_FINISHED)
 }
 
-/// The steps after the configuration is in place. Each may be repeated.
+/// Runs the steps that follow the installation of the configuration. Each step is idempotent.
 async fn start(
     machine: &Machine<'_>,
     config: &Config,
@@ -154,7 +154,7 @@ async fn start(
     let node = Ports { host: service::local(config.listen.admin).ip().to_string(), first: config.listen.public.port() };
     let access = OperatorAccess { name: config.node.name.parse()?, node, contexts, options: ConnectOptions::default() };
     if let Some(key_box) = &machine.key_box {
-        // The link leads the key that comes next into the box.
+        // Create the symlink first, so that the operator's key, which is written next, goes into the key store.
         let key = contexts.with_file_name(authority.cluster().as_str()).join(format!("{}.key", access.name));
         Service::Trial.write_key(Some(key_box), &std::path::absolute(key)?, &[])?;
     }
@@ -179,7 +179,7 @@ async fn start(
     Ok(())
 }
 
-/// A restored network lists the certificates of its former authority, which no node accepts.
+/// Revokes the certificates of the former CA, which a restored cluster still lists but no node accepts.
 async fn revoke_earlier_certificates(cluster: &Cluster, authority: &Authority) -> anyhow::Result<()> {
     let issued = authority.list()?;
     let known = cluster.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_none());
@@ -200,7 +200,7 @@ impl Setup {
     }
 }
 
-/// Creates the authority on its medium, and the certificates of node 1 and of its page.
+/// Creates the CA on the CA drive, and the certificates of node 1 and of its web app.
 fn certify(
     machine: &mut Machine<'_>,
     config: &Config,
@@ -225,7 +225,7 @@ fn certify(
     Ok(authority)
 }
 
-/// On a terminal, a wrong letter on the paper is found now, and not on the day of a restore.
+/// Shows the recovery key. On a terminal, the operator types it back, so a copying mistake is found before a restore.
 fn show_paper(phrase: &RecoveryPhrase, console: Console) -> anyhow::Result<()> {
     console.say(text!("install-paper", phrase = phrase.to_text().as_str()));
     while std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {

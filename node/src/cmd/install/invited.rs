@@ -1,4 +1,4 @@
-//! `plantaod join INVITATION`: a further machine. `join::invitations` shows the messages.
+//! `plantaod join INVITATION`: installs an additional server. `join::invitations` shows the messages.
 
 use super::machine::{Machine, NOT_FINISHED, Purpose, Unfinished};
 use super::service::check_free;
@@ -28,9 +28,9 @@ use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
 
 const ASK_EVERY: Duration = Duration::from_millis(300);
-/// A line may be down this long while the machine waits for the operator.
+/// The internet link may be down for this long while the server waits for the operator.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
-/// In this time a change of members reaches all units, and the operator's command hears that its certificate has arrived.
+/// Within this time a membership change reaches all units, and the operator's command learns that its certificate has arrived.
 const SPREAD_TIME: Duration = Duration::from_secs(4);
 /// Beyond this a clock is wrong, not merely unsynchronised. `plantao doctor` reports smaller differences.
 const CLOCKS_APART_SECONDS_MAX: u64 = 300;
@@ -44,7 +44,8 @@ pub(in crate::cmd) async fn join(
     join_through(&mut None, invitation, machine, recovery_file, console).await
 }
 
-/// A machine that stands in for a lost hub reaches the inviting node through that `stand_in`, which ends when the node needs the port.
+/// Joins the cluster. A server that replaces a lost relay reaches the inviting node through the temporary relay `stand_in`, which
+/// stops when the node needs the port.
 pub(super) async fn join_through(
     stand_in: &mut Option<StandIn>,
     invitation: &Invitation,
@@ -132,7 +133,7 @@ pub(super) async fn join_through(
     joined.rooted.context(Phrase("server-recovery-key-did-not-open"))
 }
 
-/// The machine's credentials, on the network by which it meets the inviting node.
+/// Returns the server's TLS client, set up for the direction in which it connects with the inviting node.
 fn tls(invitation: &Invitation, machine: &mut Machine<'_>, console: Console) -> anyhow::Result<ClientTls> {
     if !invitation.is_called {
         return Ok(invitation.tls()?);
@@ -149,8 +150,8 @@ async fn tls_through(stand_in: &StandIn, invitation: &Invitation) -> anyhow::Res
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
 
-/// The units have no majority between the end of the stand-in and the start of the node, and they use the node as a relay only if
-/// it is a member by then.
+/// Waits until `node` is a member. The units have no majority between the end of the temporary relay and the start of the node,
+/// and they use the node as a relay only if it is a member by then.
 async fn wait_until_member(stand_in: &StandIn, node: u64) {
     let began = Instant::now();
     while !stand_in.is_member(node) && began.elapsed() < SILENCE_MAX {
@@ -159,7 +160,7 @@ async fn wait_until_member(stand_in: &StandIn, node: u64) {
     sleep(SPREAD_TIME).await;
 }
 
-/// The listener closes a moment after the stand-in has stopped.
+/// Stops the temporary relay and waits for its port, because the listener closes a moment later.
 async fn free_port(stand_in: StandIn, config: &Config) {
     let began = Instant::now();
     stand_in.stop().await;
@@ -168,7 +169,7 @@ async fn free_port(stand_in: StandIn, config: &Config) {
     }
 }
 
-/// What the machine is invited as.
+/// Asks the inviting node what the invitation offers this server.
 async fn ask_for_offer(
     client: &mut JoinServiceClient<Channel>,
     invitation: &Invitation,
@@ -195,7 +196,8 @@ async fn start(machine: &Machine<'_>, config: &Config) -> anyhow::Result<()> {
     machine.finish(purpose).await.context(NOT_FINISHED)
 }
 
-/// With a wrong clock the node would refuse its own certificate, after the network has given it a number.
+/// Checks the clock before joining. With a wrong clock, the node would reject its own certificate after the cluster had given it
+/// an id.
 fn compare_clocks(own_seconds: i64, network_ms: i64) -> anyhow::Result<()> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_default();
     ensure!(
@@ -209,7 +211,7 @@ fn compare_clocks(own_seconds: i64, network_ms: i64) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Ends with the invitation at the latest, which the operator's command closes after its hour.
+/// Waits for the operator's confirmation, at most until the operator's command closes the invitation after an hour.
 async fn wait_for_operator(
     client: &mut JoinServiceClient<Channel>,
     application: &ApplyRequest,
@@ -219,7 +221,7 @@ async fn wait_for_operator(
         match client.apply(application.clone()).await {
             Ok(answer) if answer.get_ref().joined.is_some() => return Ok(answer.into_inner()),
             Ok(_) => heard = Instant::now(),
-            // A status with a source is one of the transport, not an answer.
+            // A status with a source is a transport error, not a response from the node.
             Err(status) if std::error::Error::source(&status).is_some() && heard.elapsed() < SILENCE_MAX => {}
             Err(status) => return Err(anyhow!(reason(&status))),
         }

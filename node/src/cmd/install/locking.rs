@@ -18,7 +18,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 pub(in crate::cmd) const OFF_SITE: Phrase = Phrase("server-off-site-node-never-locked");
-/// A node needs a few seconds to choose its first keeper, and five more for each member that it cannot call.
+/// A node needs a few seconds to choose its first unlock server, and five more for each member that it cannot reach.
 const KEEPER_TIME_MAX: Duration = Duration::from_secs(20);
 
 #[derive(Debug, clap::Args)]
@@ -32,7 +32,7 @@ pub(super) struct LockArguments {
 }
 
 impl LockArguments {
-    /// Whether to lock a unit. Refuses if that would fail later, and writes nothing.
+    /// Decides whether to lock a unit. Fails early if locking would fail later, and writes nothing.
     pub(super) fn decide(&self, is_trial: bool) -> anyhow::Result<bool> {
         if self.no_lock || is_trial && !self.lock && self.card_file.is_none() {
             return Ok(false);
@@ -42,7 +42,8 @@ impl LockArguments {
         Ok(true)
     }
 
-    /// A token joins with keys that the operator has put in place, so it cannot lock. It refuses a unit whose root key a thief would get.
+    /// Refuses a unit whose root key a thief would get. A join by token uses keys that the operator has put in place, so it
+    /// cannot lock the server.
     pub(super) fn check_for_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
         let root =
             config.slots.root.as_ref().and_then(SlotSource::file).filter(|_| !config.listen.peer.ip().is_loopback());
@@ -60,7 +61,7 @@ pub(in crate::cmd) fn is_on_key_drive(file: &Path, own: [&Path; 2]) -> bool {
     KeyFolder::of(file).is_none() && !own.into_iter().any(is_beside)
 }
 
-/// Starts `plantaod unlock`, unless it runs.
+/// Starts `plantaod unlock`, unless it is already running.
 pub(in crate::cmd) async fn start_service(
     key_box: &KeyBox,
     config_file: &Path,
@@ -86,7 +87,7 @@ pub(in crate::cmd) async fn start_service(
     answers.context(Phrase("server-service-plantao-unlock-not-running"))
 }
 
-/// Tries the keepers as the closed box will, and says what opens this computer.
+/// Tries the unlock servers as a locked server would, and reports what can unlock this server.
 pub(in crate::cmd) async fn report_keepers(key_box: &KeyBox, config: &Config, console: Console) -> anyhow::Result<()> {
     console.say(try_keepers(key_box, config, console.lang).await?);
     if key_box.opened()?.contents.may_hold_old_keys {

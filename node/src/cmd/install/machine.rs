@@ -1,4 +1,4 @@
-//! The files of a machine that is being installed.
+//! The files of a server that is being installed.
 
 use super::defaults::{self, KEY_MEDIUM};
 use super::locking::{self, LockArguments};
@@ -26,10 +26,10 @@ use std::path::{Path, PathBuf};
 use std::{fs, path};
 use zeroize::Zeroizing;
 
-/// The `StateDirectory` of the package's unit.
+/// The `StateDirectory` of the package's systemd unit.
 const DATA_DIR: &str = "/var/lib/plantao";
 
-/// What stands before each failure after [`Machine::commit`].
+/// The message that introduces any failure after [`Machine::commit`].
 pub(super) const NOT_FINISHED: Phrase = Phrase("server-installation-not-finished");
 
 /// What `setup` and `join INVITATION` both take.
@@ -53,14 +53,14 @@ pub(in crate::cmd) struct MachineArguments {
     locking: LockArguments,
 }
 
-/// A unit opens patients' content; an off-site node only keeps it.
+/// A unit decrypts patients' content. An off-site node only stores it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
     Unit,
     OffSite,
 }
 
-/// Which command began an installation that has its configuration in place and is not finished.
+/// The command that began an installation which has its configuration in place but is not finished.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Unfinished {
     Setup { authority: PathBuf },
@@ -68,7 +68,7 @@ pub(super) enum Unfinished {
 }
 
 impl Unfinished {
-    /// The file holds the authority's directory, or nothing after `join`.
+    /// Returns the path of the marker file, which holds the CA's directory after `setup` and is empty after `join`.
     fn file(config_file: &Path) -> PathBuf {
         config_file.with_extension("unfinished")
     }
@@ -86,7 +86,7 @@ impl Unfinished {
     }
 }
 
-/// A machine without a working node. Dropping it before [`Machine::commit`] removes what was written.
+/// A server without a working node. Dropping it before [`Machine::commit`] removes what was written.
 pub(in crate::cmd) struct Machine<'a> {
     arguments: &'a MachineArguments,
     settings: &'a [String],
@@ -95,23 +95,23 @@ pub(in crate::cmd) struct Machine<'a> {
     data: PathBuf,
     keys: PathBuf,
     service: Service,
-    /// For the certificate; other nodes call the first.
+    /// The names and addresses in the certificate. Other nodes connect to the first.
     pub(super) hosts: Vec<SubjectName>,
-    /// The address at which the inviting node calls this machine, if it does.
+    /// The address at which the inviting node connects to this server, if the connection goes in that direction.
     called_at: Option<SubjectName>,
-    /// `None` while nobody has named it. The configuration then says Brazil.
+    /// `None` until the operator names a country. The configuration then says Brazil.
     pub(super) country: Option<Country>,
-    /// The site of the node that this machine replaces.
+    /// The site of the node that this server replaces.
     pub(super) inherited_site: Option<Slug>,
     pub(super) unfinished: Option<Unfinished>,
     /// This process listens on the peer port itself, until the node starts.
     pub(super) holds_peer_port: bool,
-    /// Whether its keys go into a box.
+    /// Whether the server's keys go into a key store.
     is_to_lock: bool,
     pub(super) key_box: Option<KeyBox>,
-    /// Only paths that held nothing before.
+    /// The paths to remove on failure. Only paths that held nothing before are listed.
     written: Vec<PathBuf>,
-    /// Without it, a forgotten `join` would remove the keys and data of a later one.
+    /// Excludes concurrent installations. Without this lock, a forgotten `join` would remove the keys and data of a later one.
     lock: Option<fs::File>,
 }
 
@@ -124,7 +124,7 @@ impl MachineArguments {
         self.locking.check_for_token(config, config_file)
     }
 
-    /// Refuses a machine that has a node already.
+    /// Inspects the server, and fails if it already has a node.
     pub(in crate::cmd) fn inspect<'a>(
         &'a self,
         config: &'a ConfigArguments,
@@ -175,7 +175,8 @@ impl MachineArguments {
 }
 
 impl Machine<'_> {
-    /// The operator has named this machine's address in the invitation. Gives the listener at which the call arrives.
+    /// Prepares for a connection from the inviting node, at the address that the operator put in the invitation. Returns the
+    /// local listener for it.
     pub(super) fn expect_call(&mut self, called_at: &Ports) -> anyhow::Result<SocketAddr> {
         let (first, host) = (self.arguments.port, called_at.host.parse()?);
         ensure!(called_at.first == first, text!("server-invitation-for-server-with-port", first = called_at.first));
@@ -206,7 +207,7 @@ impl Machine<'_> {
         Ok(Ports { host: host.to_string(), first: self.arguments.port })
     }
 
-    /// Whether a thief of this machine would get the files at `path` too.
+    /// Whether a thief of this server would also get the files at `path`.
     pub(super) fn holds(&self, path: &Path) -> bool {
         let volume = Volume::of(path);
         let is_beside = |own: &PathBuf| Volume::of(own).shares_a_disk_with(&volume);
@@ -214,7 +215,7 @@ impl Machine<'_> {
             && (volume.kind == VolumeKind::Own || [&self.file, &self.data, &self.keys].into_iter().any(is_beside))
     }
 
-    /// Decides whether this machine is locked. `paper` is the file of the paper passphrase, which opens the machine's archive.
+    /// Decides whether to lock this server. `paper` is the file with the recovery key, which decrypts the server's archive.
     pub(super) fn decide_lock(&mut self, purpose: Purpose, paper: Option<&Path>) -> anyhow::Result<()> {
         let MachineArguments { locking, keys, .. } = self.arguments;
         ensure!(purpose == Purpose::Unit || !locking.lock, locking::OFF_SITE);
@@ -248,7 +249,7 @@ impl Machine<'_> {
     /// Writes keys and a draft of the configuration, and checks that the ports are free.
     pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, purpose: Purpose) -> anyhow::Result<Config> {
         self.reserve()?;
-        // Another one may have finished while this one asked its questions.
+        // Another installation may have finished while this one asked its questions.
         ensure!(!self.file.exists(), text!("server-server-node-already", file = self.file.display()));
         create_dir_durably(&self.keys)?;
         if self.is_to_lock {
@@ -277,7 +278,7 @@ impl Machine<'_> {
         Ok(config)
     }
 
-    /// The network must not record another country than the configuration has, as after `--set node.country`.
+    /// Fails if the cluster would record a different country than the configuration has, as after `--set node.country`.
     pub(super) fn check_country(&self, config: &Config) -> anyhow::Result<()> {
         let configured = &config.node.country;
         let fits = self.country.as_ref().is_none_or(|country| country.as_str() == configured);
@@ -294,7 +295,7 @@ impl Machine<'_> {
     ) -> anyhow::Result<()> {
         create_dir_durably(&self.file.with_file_name("tls"))?;
         let tls = &config.tls;
-        // A machine that served another network may still have that network's list.
+        // A server that belonged to another cluster may still have that cluster's revocation list.
         let list = tls.roots.with_file_name(REVOKED_FILE);
         if list.exists() {
             fs::remove_file(&list).with_context(|| text!("system-cannot-write", path = list.display()))?;
@@ -345,7 +346,7 @@ impl Machine<'_> {
         Ok(())
     }
 
-    /// The configuration that an unfinished installation has put in place.
+    /// Loads the configuration that an unfinished installation has put in place.
     pub(super) fn resume(&mut self) -> anyhow::Result<Config> {
         self.reserve()?;
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
@@ -358,13 +359,13 @@ impl Machine<'_> {
     pub(super) async fn start(&self, config: &Config) -> anyhow::Result<()> {
         if let Some(key_box) = &self.key_box {
             locking::start_service(key_box, &self.file, self.console).await?;
-            // The power may have failed since an unfinished installation.
+            // The key store must be unlocked. A power cut since an unfinished installation would have locked it.
             drop(key_box.opened()?);
         }
         self.service.start(&self.file, config, self.console).await
     }
 
-    /// Starts the page, if this machine has one, and ends the installation.
+    /// Starts the web app, if this server has one, and ends the installation.
     pub(super) async fn finish(&self, purpose: Purpose) -> anyhow::Result<()> {
         if purpose == Purpose::Unit && self.page().settings_file().exists() {
             self.page().start().await?;
@@ -397,13 +398,13 @@ impl Machine<'_> {
         [self.keys.join("storage.key")].into_iter().chain(root).collect()
     }
 
-    /// The interfaces on which a machine listens that others call at `host`.
+    /// Returns the address to listen on, for a server that other nodes reach at `host`.
     fn listen_ip(&self, host: Option<&SubjectName>) -> IpAddr {
         match host {
             Some(SubjectName::Ip(ip)) if self.is_trial() => *ip,
             _ if self.is_trial() => Ipv4Addr::LOCALHOST.into(),
             Some(SubjectName::Ip(IpAddr::V6(_))) => Ipv6Addr::UNSPECIFIED.into(),
-            // A name may have addresses of both kinds.
+            // A name may resolve to both IPv4 and IPv6 addresses.
             Some(SubjectName::Dns(_)) if defaults::is_dual_stack() => Ipv6Addr::UNSPECIFIED.into(),
             _ => Ipv4Addr::UNSPECIFIED.into(),
         }
@@ -457,7 +458,7 @@ impl Machine<'_> {
 impl Drop for Machine<'_> {
     fn drop(&mut self) {
         for path in &self.written {
-            // The failure that led here is the one to report.
+            // Errors of the cleanup are ignored, so that the original failure is reported.
             let remove = |path: &Path| fs::remove_file(path).or_else(|_| fs::remove_dir_all(path));
             if *path == self.data {
                 contents(path).for_each(|entry| drop(remove(&entry)));
@@ -469,12 +470,13 @@ impl Drop for Machine<'_> {
     }
 }
 
-/// The link into a former box does not count, although its key may still be in memory.
+/// Whether the key file is on the disk. A symlink into a former key store does not count, although its key may still be in
+/// memory.
 fn is_on_disk(key: &Path) -> bool {
     key.exists() && KeyFolder::of(key).is_none()
 }
 
-/// What a directory holds, without the `lost+found` of a fresh file system.
+/// Lists a directory, without the `lost+found` of a fresh file system.
 fn contents(directory: &Path) -> impl Iterator<Item = PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     entries.filter(|entry| entry.file_name() != "lost+found").map(|entry| entry.path())

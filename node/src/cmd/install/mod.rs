@@ -1,4 +1,4 @@
-//! One command for each machine: `plantaod setup` on the first, `plantaod join INVITATION` on the others.
+//! Installs a server with one command: `plantaod setup` on the first, `plantaod join INVITATION` on the others.
 //!
 //! ```text
 //! questions ─► checks ─► keys ─► draft of the configuration ─► certificates ─► data directory ─► configuration ─► services

@@ -1,4 +1,4 @@
-//! `plantaod move`: gives the node, its page and this computer's own context a new address.
+//! `plantaod move`: gives the node, its web app and this server's own CLI context a new address.
 
 use super::service;
 use crate::cmd::ConfigArguments;
@@ -28,11 +28,11 @@ pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Con
     let first = |text: &str| text.trim().trim_matches('"').split([',', ':']).next()?.parse::<Ipv4Addr>().ok();
     let old = first(hosts).or(first(&peer));
     let old = old.context(Phrase("server-settings-name-no-ip-address"))?;
-    // In another network, the same private address is another computer.
+    // Contexts are changed only if there is just one, because in another network the same private address is another server.
     let contexts = Contexts::default_path()
         .ok()
         .filter(|file| Contexts::load_or_empty(file).is_ok_and(|all| all.contexts.len() == 1));
-    // The page comes last, so that a repeated command still finds the former address.
+    // The web app's settings change last, so that a repeated command still finds the former address there.
     for file in contexts.iter().chain([&config.config, &page]).filter(|file| old != *new && file.exists()) {
         replace_in(file, old.into(), (*new).into()).with_context(|| file.display().to_string())?;
     }
@@ -54,7 +54,7 @@ pub(in crate::cmd) fn move_to(Move { address: new, config }: &Move, console: Con
     Ok(())
 }
 
-/// Changes only that address, so that comments, the owner and the mode stay.
+/// Replaces only the address in the file, and keeps its comments, owner and mode.
 fn replace_in(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Result<()> {
     let (file, is_end) = (file.canonicalize()?, |c: char| !c.is_ascii_digit() && c != '.');
     let (text, was, next) = (std::fs::read_to_string(&file)?, file.metadata()?, file.with_extension("moved"));

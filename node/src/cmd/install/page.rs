@@ -16,14 +16,14 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 pub(in crate::cmd) struct Page<'a> {
-    /// The node's; `web.env` goes beside it.
+    /// The node's configuration file. `web.env` goes beside it.
     pub(in crate::cmd) config_file: &'a Path,
     pub(in crate::cmd) is_trial: bool,
     pub(in crate::cmd) console: Console,
 }
 
 impl Page<'_> {
-    /// Writes all its files. `node` is the node's public listener.
+    /// Writes all files of the web app. `node` is the node's public listener.
     pub(super) fn write(
         &self,
         node: SocketAddr,
@@ -59,7 +59,7 @@ impl Page<'_> {
         Ok(write_durably(&self.settings_file(), lines.as_bytes())?)
     }
 
-    /// Starts it with the settings in its file, and waits for its port.
+    /// Starts the web app with the settings in its file, and waits for its port.
     pub(super) async fn start(&self) -> anyhow::Result<()> {
         let Some(program) = page_program() else {
             self.console.say(text!("install-page-missing"));
@@ -94,7 +94,7 @@ impl Page<'_> {
         Ok(())
     }
 
-    /// Those with which it calls the network, if this machine has a page.
+    /// Returns the credentials with which the web app calls the cluster, if this server has a web app.
     pub(in crate::cmd) fn credentials(&self) -> Option<CredentialsPaths> {
         let certificate =
             self.path("PLANTAO_WEB_IDENTITY").or(self.directory().map(|directory| directory.join("web.crt")))?;
@@ -102,7 +102,7 @@ impl Page<'_> {
         certificate.exists().then_some(CredentialsPaths { certificate, key, roots })
     }
 
-    /// The files and folders without which it could not show the card's form.
+    /// Returns the files and folders that the web app needs to show the form for the unlock code.
     pub(in crate::cmd) fn needed_while_locked(&self) -> Vec<PathBuf> {
         let own = [self.directory(), self.path("PLANTAO_WEB_CERTIFICATE"), self.path("PLANTAO_WEB_KEY")];
         own.into_iter().flatten().chain([self.settings_file()]).collect()
@@ -123,7 +123,7 @@ impl Page<'_> {
         self.config_file.with_file_name("web.env")
     }
 
-    /// Its user, its directory and its log.
+    /// Returns the web app's user, directory and log file.
     fn places(&self) -> anyhow::Result<(Service, PathBuf, PathBuf)> {
         Ok(if self.is_trial {
             (Service::Trial, self.config_file.with_file_name("web"), self.config_file.with_file_name("web.log"))
@@ -133,8 +133,8 @@ impl Page<'_> {
     }
 }
 
-/// The names of the page. Links use the first: the one that the operator `named`, or else the address in the local network.
-/// The first of `of_node` is for other nodes, and may belong to a router or a VPN that staff cannot reach.
+/// Returns the web app's host names. Links use the first: the one that the operator `named`, or else the address in the local
+/// network. The first of `of_node` is for other nodes, and may belong to a router or a VPN that staff cannot reach.
 pub(super) fn hosts(named: Option<&SubjectName>, listener: SocketAddr, of_node: &[SubjectName]) -> Vec<SubjectName> {
     let local = match listener.ip() {
         ip if ip.is_unspecified() => defaults::address_at_router(),

@@ -1,5 +1,5 @@
-//! `plantaod relay`: the successor of a lost hub. Units behind NAT have no majority without a hub, and only a majority can admit a
-//! member. So the new computer first relays under a certificate of the lost hub's number, and joins through itself.
+//! `plantaod relay`: replaces a lost relay. Units behind NAT have no majority without a relay, and only a majority can admit a
+//! member. So the new server first relays under a certificate with the lost relay's node id, and joins through itself.
 //!
 //! ```text
 //! relay ─► the units find each other ─► the operator: member replace ─► paste the invitation ─► join ─► the node takes the port
@@ -57,7 +57,7 @@ pub(in crate::cmd) async fn relay(arguments: &Relay, console: Console) -> anyhow
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
         match invited::join_through(&mut stand_in, &invitation, inspect()?, None, console).await {
-            // The units must keep their majority for the next attempt.
+            // Keep relaying after a failed join, because the next attempt needs the units' majority.
             Err(error) if stand_in.is_some() => console.say(text!("relay-not-joined", why = format!("{error:#}"))),
             ended => return ended,
         }
@@ -73,7 +73,7 @@ fn paths(certificate: &Path) -> CredentialsPaths {
     }
 }
 
-/// Says who is relayed meanwhile. Without any input it relays until it is stopped.
+/// Waits for a pasted invitation, and meanwhile reports which nodes are relayed. Without input, it relays until it is stopped.
 async fn wait_for_invitation(stand_in: &StandIn, lines: &mut mpsc::Receiver<String>, console: Console) -> Invitation {
     let (mut told, mut reminded) = (BTreeSet::new(), Instant::now());
     loop {
@@ -97,7 +97,7 @@ async fn wait_for_invitation(stand_in: &StandIn, lines: &mut mpsc::Receiver<Stri
     }
 }
 
-/// On a plain thread, because the runtime would wait for a read of the terminal when it ends.
+/// Reads standard input on a plain thread, because the runtime's shutdown would wait for a blocked read of the terminal.
 fn typed_lines() -> mpsc::Receiver<String> {
     let (typed, lines) = mpsc::channel(1);
     std::thread::spawn(move || {

@@ -1,4 +1,4 @@
-//! The country of the first machine. `plantao member add` asks for that of every further one.
+//! Asks for the country of the first server. `plantao member add` asks for the country of each further server.
 
 use super::machine::Machine;
 use crate::cmd::console::Console;
@@ -11,17 +11,17 @@ use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, 
 use plantao_text::say;
 use std::io::IsTerminal as _;
 
-/// The node of `setup`, also after a restore.
+/// The id of the node that `setup` creates, also after a restore.
 const FIRST_NODE: u64 = 1;
 
-/// What the operator has declared. It has a basis if, and only if, the country is abroad.
+/// The country that the operator has declared. It comes with a legal basis if, and only if, it is outside Brazil.
 pub(super) struct Residence {
     country: Country,
     basis: Option<Basis>,
 }
 
 impl Residence {
-    /// `None` without `--country` and without a terminal: the machine then stays unconfirmed.
+    /// Asks for the country. Returns `None` without `--country` and without a terminal, and the country then stays unconfirmed.
     pub(super) fn ask(
         machine: &mut Machine<'_>,
         default: Country,
@@ -46,7 +46,7 @@ impl Residence {
         Ok(Some(Self { country, basis }))
     }
 
-    /// Tells the running network. It may be repeated.
+    /// Records the country in the running cluster. The call is idempotent.
     pub(super) async fn record(&self, cluster: &Cluster) -> Result<(), Error> {
         let country = self.country.to_string();
         if let Some(basis) = &self.basis {

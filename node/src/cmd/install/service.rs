@@ -1,4 +1,4 @@
-//! The user that runs a node or its page, and its first start.
+//! The system user that runs a node or its web app, and the first start of each.
 
 use crate::cmd::console::Console;
 use crate::cmd::key_box::{KeyBox, Owner};
@@ -23,13 +23,13 @@ const START_TIME_MAX: Duration = Duration::from_secs(60);
 /// An error and its causes fit into this much of a log.
 const LAST_LINES: usize = 5;
 const LAST_BYTES: u64 = 4_096;
-/// The file that the package's unit reads.
+/// The configuration file that the package's systemd unit reads.
 const UNIT_CONFIG: &str = "/etc/plantao/plantaod.toml";
 
 pub(in crate::cmd) enum Service {
     /// A user that the package made.
     Package { user: u32, group: u32 },
-    /// The caller.
+    /// The user who runs this command, as in a trial installation.
     Trial,
 }
 
@@ -85,7 +85,7 @@ impl Service {
         Ok(())
     }
 
-    /// Stops the node in order. It cannot start while the caller holds its directory.
+    /// Stops the node gracefully, and returns the lock on its directory. The node cannot start while the caller holds that lock.
     pub(in crate::cmd) async fn stop(file: &Path, config: &Config) -> anyhow::Result<DirectoryLock> {
         let (data, until) = (DataDir::new(&config.node.data_dir), Instant::now() + START_TIME_MAX);
         if is_under_systemd(file) {
@@ -102,7 +102,7 @@ impl Service {
         }
     }
 
-    /// For a file that only this user may read.
+    /// Returns the ownership for a file that only this user may read.
     fn owner(&self) -> Owner {
         let (user, group) = match *self {
             Self::Package { user, group } => (user, group),
@@ -111,11 +111,11 @@ impl Service {
         Owner { user, group, mode: 0o600 }
     }
 
-    /// Writes a private key for this user: into the box of a locked machine, or else to the disk.
+    /// Writes a private key for this user: into the key store of a locked server, or else to the disk.
     pub(super) fn write_key(&self, key_box: Option<&KeyBox>, path: &Path, key: &[u8]) -> anyhow::Result<()> {
         let Some(key_box) = key_box else { return Ok(write_durably(path, key)?) };
         let mut open = key_box.opened()?;
-        // An earlier installation has used this disk.
+        // A key file at this path means that an earlier installation has left keys on this disk.
         open.contents.may_hold_old_keys |= path.symlink_metadata().is_ok_and(|found| found.is_file());
         open.insert(path, self.owner(), key)
     }
@@ -131,7 +131,7 @@ impl Service {
     }
 }
 
-/// A program that was told to start.
+/// A program whose start was requested, and that may not be ready yet.
 pub(super) enum Started {
     Unit { name: &'static str, has_failed: bool },
     Process { process: Child, log: PathBuf },
@@ -143,7 +143,7 @@ impl Started {
         Ok(Self::Unit { name, has_failed: !status.success() })
     }
 
-    /// Fails with the program's own last words.
+    /// Waits until the program listens. If it does not, the error includes the end of its log.
     pub(super) async fn wait_for(&mut self, listener: SocketAddr) -> anyhow::Result<()> {
         self.wait_until(async || TcpStream::connect(local(listener)).await.is_ok()).await
     }
@@ -162,7 +162,7 @@ impl Started {
         bail!(text!("server-log-ends", last_lines = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")))
     }
 
-    /// Where a person reads its log.
+    /// Tells the operator where to read the program's log.
     pub(super) fn log(&self) -> String {
         match self {
             Self::Unit { name, .. } => format!("journalctl -u {name}"),
@@ -194,7 +194,7 @@ impl Started {
     }
 }
 
-/// The `plantaod run` that has locked this file.
+/// Returns the `plantaod run` process that holds the lock on this file.
 fn holder_of(file: &Path) -> Option<Pid> {
     let found = file.metadata().ok()?;
     let id = format!("{:02x}:{:02x}:{}", rustix::fs::major(found.dev()), rustix::fs::minor(found.dev()), found.ino());
@@ -212,7 +212,7 @@ fn runs(config: &Config) -> bool {
     config.node.data_dir.join("lock").exists() && DataDir::new(&config.node.data_dir).lock().is_err()
 }
 
-/// Another program's listener would look like a successful start.
+/// Fails if a port is taken, because another program's listener would look like a successful start.
 pub(super) fn check_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
     for address in listeners {
         TcpListener::bind(address).with_context(|| text!("server-cannot-opened-end-program-uses", address))?;
@@ -220,7 +220,7 @@ pub(super) fn check_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Where this machine reaches its own listener.
+/// Returns the address at which this server reaches its own listener.
 pub(in crate::cmd) fn local(listener: SocketAddr) -> SocketAddr {
     if listener.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, listener.port()).into() } else { listener }
 }

@@ -1,4 +1,4 @@
-//! Hands a new card to the operator, and takes one that somebody has typed.
+//! Hands a new unlock code to the operator, and reads an unlock code that a person types.
 
 use super::{KeyBox, Opener};
 use crate::cmd::console::Console;
@@ -38,7 +38,7 @@ pub(in crate::cmd) fn check_place(file: Option<&Path>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Makes the card of the computer `name`. It is in `file`, or the operator has typed it back.
+/// Creates the unlock code of the server `name`. On success the code is in `file`, or the operator has typed it back.
 pub(in crate::cmd) fn hand_over(name: &str, file: Option<&Path>, console: Console) -> anyhow::Result<RecoveryPhrase> {
     check_place(file)?;
     let card = RecoveryPhrase::generate(&SystemEntropy);
@@ -58,7 +58,7 @@ pub(in crate::cmd) fn hand_over(name: &str, file: Option<&Path>, console: Consol
     bail!(Phrase("server-you-did-not-retype-unlock"))
 }
 
-/// The text of a card, from `file` or from the terminal.
+/// Reads an unlock code from `file` or from the terminal.
 pub(in crate::cmd) fn read(file: Option<&Path>, console: Console) -> anyhow::Result<Zeroizing<String>> {
     if let Some(file) = file {
         let bytes = Zeroizing::new(read_bounded(file, FILE_BYTES_MAX)?);
@@ -69,7 +69,7 @@ pub(in crate::cmd) fn read(file: Option<&Path>, console: Console) -> anyhow::Res
 }
 
 impl KeyBox {
-    /// Opens the box, or checks the card of an open one.
+    /// Unlocks the key store with a typed code. If the key store is already unlocked, only checks the code.
     pub(in crate::cmd) fn try_card(&self, typed: &str, now_ms: i64) -> anyhow::Result<CardVerdict> {
         // A phone adds invisible marks to copied text.
         let typed = Zeroizing::new(typed.replace(|letter| ('\u{200b}'..='\u{200f}').contains(&letter), ""));
@@ -80,7 +80,7 @@ impl KeyBox {
             return open.save().map(|()| CardVerdict::Right);
         }
         open.contents.card_openings += 1;
-        // The unit must open on a full disk too.
+        // A failed save is ignored, because the server must unlock even when its disk is full.
         let _ = open.save();
         Ok(CardVerdict::Opened)
     }
@@ -90,7 +90,7 @@ impl KeyBox {
 mod tests {
     use super::*;
 
-    /// Like a USB disk, memory is no built-in disk, so only the node's own paths can rule it out.
+    /// `/dev/shm` stands in for a USB disk: it is not a built-in disk, so only the node's own paths can rule it out.
     #[test]
     fn an_unlock_code_is_refused_beside_data_on_a_disk_that_is_not_built_in() {
         let [code, data, config] = ["/dev/shm/code.txt", "/dev/shm/data", "/etc/plantaod.toml"].map(Path::new);

@@ -1,6 +1,6 @@
-//! The files of a box: how each gets into memory, back into the box, and off the disk.
+//! The files in a key store: how each is put into memory, saved back to the key store, and removed from the disk.
 //!
-//! Root works here in folders that other users own, so nothing follows a link or reuses a file.
+//! Root works here in folders that other users own, so nothing follows a symlink or reuses a file.
 
 use super::OpenBox;
 use anyhow::{Context as _, ensure};
@@ -38,7 +38,7 @@ pub(in crate::cmd) struct BoxedFile {
     owner: Owner,
     #[cbor(n(2), with = "minicbor::bytes")]
     bytes: Vec<u8>,
-    /// `NAME.next`, which is about to replace it.
+    /// The content of `NAME.next`, which is about to replace this file.
     #[cbor(n(3), with = "minicbor::bytes")]
     next: Option<Vec<u8>>,
 }
@@ -48,7 +48,7 @@ impl Owner {
         Self { user: file.uid(), group: file.gid(), mode: file.mode() & 0o777 }
     }
 
-    /// Replaces the file at once and durably.
+    /// Replaces the file atomically and durably.
     pub(in crate::cmd) fn write(self, path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
         let temporary = path.with_added_extension("new");
         let _ = fs::remove_file(&temporary);
@@ -66,7 +66,7 @@ impl BoxedFile {
         folder.0.join(self.owner.user.to_string()).join(&self.name)
     }
 
-    /// The file itself comes last, because programs wait for it.
+    /// Writes the file to the folder in memory. The file itself appears last, because programs wait for it.
     pub(super) fn put(&self, folder: &KeyFolder) -> anyhow::Result<()> {
         let (place, of_user) = (self.place(folder), folder.0.join(self.owner.user.to_string()));
         fs::create_dir_all(&of_user)?;
@@ -76,7 +76,8 @@ impl BoxedFile {
         self.owner.write(&place, &self.bytes)
     }
 
-    /// Takes over what is in memory. A file that was deleted or spoiled there is put back, because the box is its only copy.
+    /// Reloads the content from the folder in memory. A file that was deleted or damaged there is put back, because the key store
+    /// has its only copy.
     pub(super) fn refresh(&mut self, folder: &KeyFolder) -> anyhow::Result<()> {
         let place = self.place(folder);
         // In this order, a rename between the two reads loses nothing.
@@ -90,7 +91,7 @@ impl BoxedFile {
 }
 
 impl OpenBox<'_> {
-    /// Puts `bytes` into the box, and then a link at `path`. It overwrites a file that was there.
+    /// Stores `bytes` in the key store, and then puts a symlink at `path`. A former file at `path` is overwritten with zeros.
     pub(in crate::cmd) fn insert(&mut self, path: &Path, owner: Owner, bytes: &[u8]) -> anyhow::Result<()> {
         ensure!(self.contents.files.len() < FILES_MAX, Phrase("server-key-store-holds-at-most"));
         let name = blake3::hash(path.as_os_str().as_encoded_bytes()).to_hex()[..16].to_owned();
@@ -109,7 +110,7 @@ impl OpenBox<'_> {
         Ok(())
     }
 
-    /// Moves a file from the disk into the box, unless it is there.
+    /// Moves a file from the disk into the key store, unless it is already there.
     pub(in crate::cmd) fn take(&mut self, path: &Path) -> anyhow::Result<()> {
         if KeyFolder::of(path).is_some() {
             return Ok(());
@@ -118,7 +119,7 @@ impl OpenBox<'_> {
         self.insert(path, Owner::of(&path.metadata()?), &bytes)
     }
 
-    /// Writes every file back to the disk, also one whose link is gone: the box may be its only copy.
+    /// Writes every file back to the disk, even if its symlink is gone, because the key store may have its only copy.
     pub(in crate::cmd) fn release_all(&mut self) -> anyhow::Result<()> {
         self.save()?;
         let escaped = self.escaped();
@@ -129,7 +130,7 @@ impl OpenBox<'_> {
         })
     }
 
-    /// Whether a file in memory differs from the box, as after an editor has written through its link.
+    /// Whether a file in memory differs from the key store, as after an editor has written through its symlink.
     pub(in crate::cmd) fn is_edited(&self) -> bool {
         self.contents
             .files
@@ -137,7 +138,7 @@ impl OpenBox<'_> {
             .any(|file| !read(&file.place(&self.place.folder)).is_ok_and(|bytes| bytes == file.bytes))
     }
 
-    /// Boxed files whose links some program has replaced with a file on the disk.
+    /// Returns the stored files whose symlink another program has replaced with a file on the disk.
     pub(in crate::cmd) fn escaped(&self) -> Vec<PathBuf> {
         self.contents
             .files
@@ -148,7 +149,7 @@ impl OpenBox<'_> {
     }
 }
 
-/// Replaces whatever is at `path`, at once and durably.
+/// Atomically and durably replaces whatever is at `path` with a symlink to `target`.
 pub(super) fn link(path: &Path, target: &Path) -> anyhow::Result<()> {
     let temporary = path.with_added_extension("new");
     let _ = fs::remove_file(&temporary);

@@ -1,4 +1,5 @@
-//! The folder in memory. It is a `ramfs`, because a `tmpfs` can be swapped out. A trial has no root, and uses `/dev/shm`.
+//! The in-memory folder for decrypted keys. It is a `ramfs`, because a `tmpfs` can be swapped out. A trial installation runs
+//! without root, and uses `/dev/shm`.
 
 use super::KeyBox;
 use anyhow::{Context as _, ensure};
@@ -15,7 +16,7 @@ const TRIALS: &str = "/dev/shm";
 const RAMFS_MAGIC: u32 = 0x8584_58f6;
 
 impl KeyBox {
-    /// The one that the package's units may write.
+    /// Returns the folder that the package's systemd units may write to.
     pub(in crate::cmd) fn machine_folder() -> KeyFolder {
         KeyFolder(Path::new("/run").join(FOLDER))
     }
@@ -28,7 +29,7 @@ impl KeyBox {
         self.folder.0.starts_with(TRIALS)
     }
 
-    /// Makes the folder, unless it is there.
+    /// Creates the in-memory folder, unless it exists.
     pub(in crate::cmd) fn prepare_memory(&self) -> anyhow::Result<()> {
         let folder = &self.folder.0;
         let prepare = || {

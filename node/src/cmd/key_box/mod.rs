@@ -1,11 +1,12 @@
-//! The box of a locked computer: its key files, sealed on the disk and open only in memory (docs/decisions/security.md).
+//! The key store of a locked server: its key files, encrypted on the disk and decrypted only in memory
+//! (docs/decisions/security.md).
 //!
 //! ```text
-//! /etc/plantao/lock/box, box2     two copies of the sealed box
+//! /etc/plantao/lock/box, box2     two copies of the encrypted key store
 //! /etc/plantao/lock/memory ─────► /run/plantao-keys/open         present while it is open; opens the box again
 //! /etc/plantao/keys/root.key ───► /run/plantao-keys/USER/NAME    one for each boxed file
 //! ```
-//! No process holds any state, so the service and the commands may stop at any time. They take turns by a file lock. All calls
+//! No process holds any state, so the service and the commands may stop at any time. A file lock serialises them. All calls
 //! block.
 
 pub(super) mod card;
@@ -31,14 +32,14 @@ const COPIES: [&str; 2] = ["box", "box2"];
 const BOX_BYTES_MAX: u64 = 16 << 20;
 const CLOSED: Phrase = Phrase("server-server-locked");
 
-/// Where a computer's box is.
+/// The location of a server's key store.
 #[derive(Clone)]
 pub(super) struct KeyBox {
     directory: PathBuf,
     pub(super) folder: KeyFolder,
 }
 
-/// The file `open` in memory.
+/// The content of the in-memory file `open`, which exists while the key store is unlocked.
 #[derive(Encode, Decode)]
 struct Opening {
     #[n(0)]
@@ -47,17 +48,17 @@ struct Opening {
     secret: [u8; 32],
 }
 
-/// An open box. No other process uses it while this lives.
+/// An unlocked key store. This value holds the file lock, so no other process uses the key store meanwhile.
 pub(super) struct OpenBox<'a> {
     place: &'a KeyBox,
     pub(super) sealed: SealedBox,
     pub(super) contents: Contents,
-    /// Random for each opening after a power cut.
+    /// A random id of the current unlock. It changes when the server is unlocked after a power cut.
     pub(super) opening: u64,
     _turn: File,
 }
 
-/// Keys in memory reach the disk through swap, also through swap that only the next boot turns on.
+/// Refuses unencrypted swap, through which keys in memory would reach the disk. Swap that only the next boot turns on counts too.
 pub(super) fn check_swap() -> anyhow::Result<()> {
     check_active_swap()?;
     refuse_swap(&plantao_node_services::monitoring::health::plain_swap_at_boot())
@@ -78,7 +79,7 @@ impl KeyBox {
         config_file.with_file_name("lock")
     }
 
-    /// `None` on a computer that is not locked.
+    /// Finds the server's key store, or returns `None` if the server has no lock.
     pub(super) fn find(config_file: &Path) -> anyhow::Result<Option<Self>> {
         let directory = Self::directory(config_file);
         match directory.join("memory").read_link() {
@@ -88,7 +89,7 @@ impl KeyBox {
         }
     }
 
-    /// Makes an empty box, and opens it from the disk with its card.
+    /// Creates an empty key store, then reads it back from the disk and unlocks it with its unlock code.
     pub(super) fn create(
         config_file: &Path,
         folder: KeyFolder,
@@ -98,7 +99,7 @@ impl KeyBox {
         let place = Self { directory: Self::directory(config_file), folder };
         create_dir_durably(&place.directory)?;
         place.prepare_memory()?;
-        // Of an earlier box on this computer.
+        // An earlier key store on this server may have left this file.
         let _ = fs::remove_file(place.opening_file());
         files::link(&place.directory.join("memory"), &place.folder.0)?;
         place.write(&SealedBox::new(card, contents)?)?;
@@ -114,14 +115,14 @@ impl KeyBox {
         self.opening_file().exists()
     }
 
-    /// What a thief can read.
+    /// Reads the encrypted key store from the disk. A thief could read the same.
     pub(super) fn read(&self) -> anyhow::Result<SealedBox> {
         let sound = |copy: &&str| SealedBox::decode(&read_bounded(&self.directory.join(copy), BOX_BYTES_MAX).ok()?);
         COPIES.iter().find_map(sound).context(sealed::DAMAGED)
     }
 
-    /// Puts the files into memory, unless they are there. `None` if `opener` does not fit. It writes nothing to the disk, which
-    /// may be full.
+    /// Unlocks the key store and puts its files into memory, unless they are there. Returns `None` if `opener` is wrong. Writes
+    /// nothing to the disk, which may be full.
     pub(super) fn open_with(&self, opener: Opener<'_>) -> anyhow::Result<Option<OpenBox<'_>>> {
         let turn = self.take_turn()?;
         let Some(contents) = self.read()?.open(opener)? else { return Ok(None) };
@@ -134,7 +135,7 @@ impl KeyBox {
         self.opened_in(turn).map(Some)
     }
 
-    /// Fails while the box is closed.
+    /// Returns the unlocked key store, and fails while it is locked.
     pub(super) fn opened(&self) -> anyhow::Result<OpenBox<'_>> {
         self.opened_in(self.take_turn()?)
     }
@@ -146,10 +147,10 @@ impl KeyBox {
         Ok(OpenBox { place: self, sealed, contents, opening: id, _turn: turn })
     }
 
-    /// Deletes the box and its files in memory. The service then ends.
+    /// Deletes the key store and its files in memory. The unlock service then exits.
     pub(super) fn remove(&self) -> std::io::Result<()> {
         fs::remove_dir_all(&self.directory)?;
-        // A mount point stays, empty.
+        // If the folder is a mount point, it is emptied but cannot be removed.
         let _ = fs::remove_dir_all(&self.folder.0);
         Ok(())
     }
@@ -170,7 +171,7 @@ impl KeyBox {
 }
 
 impl OpenBox<'_> {
-    /// Empties the folder in memory. The box stays on the disk.
+    /// Locks the key store by emptying the folder in memory. The encrypted copies stay on the disk.
     pub(super) fn close(mut self) -> anyhow::Result<()> {
         if self.is_edited() {
             self.save()?;
@@ -181,7 +182,7 @@ impl OpenBox<'_> {
         Ok(users.into_iter().try_for_each(fs::remove_dir_all)?)
     }
 
-    /// Writes the box, with the files as they are in memory now.
+    /// Writes the key store to the disk, with the current content of the files in memory.
     pub(super) fn save(&mut self) -> anyhow::Result<()> {
         self.contents.files.values_mut().try_for_each(|file| file.refresh(&self.place.folder))?;
         self.sealed.fill(&self.contents)?;

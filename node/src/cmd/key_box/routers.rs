@@ -1,4 +1,4 @@
-//! The hardware addresses of this computer's routers. Keepers compare them, and this computer never stores them.
+//! The MAC addresses of this server's routers. Unlock servers compare them, and this server never stores them.
 
 use super::KeyBox;
 use plantao_client::routes::{DISCARD_PORT, gateways};
@@ -6,7 +6,8 @@ use std::fs;
 use std::net::{Ipv4Addr, UdpSocket};
 
 impl KeyBox {
-    /// In a virtual machine the gateway may be the host, and behind a USB port it may be a modem.
+    /// Whether the router could move with the server: in a virtual machine it may be the host, and behind a USB port it may be a
+    /// modem.
     pub(in crate::cmd) fn has_portable_router() -> bool {
         let [processors, routes] =
             ["/proc/cpuinfo", "/proc/net/route"].map(|file| fs::read_to_string(file).unwrap_or_default());
@@ -18,7 +19,7 @@ impl KeyBox {
         processors.contains(" hypervisor") || devices.any(|device| device.to_string_lossy().contains("/usb"))
     }
 
-    /// Empty until a router has answered. A trial takes the words of the file `lock/router` instead.
+    /// Returns the MAC addresses of the routers that have answered. A trial installation reads them from the file `lock/router`.
     pub(in crate::cmd) fn routers(&self) -> Vec<String> {
         if self.is_trial() {
             let named = fs::read_to_string(self.directory.join("router")).unwrap_or_else(|_| "trial".to_owned());
@@ -31,7 +32,7 @@ impl KeyBox {
             match hardware_address(&neighbours, gateway) {
                 Some(address) if found.contains(&address) => {}
                 Some(address) => found.push(address),
-                // The kernel asks for the address only when it has something to send, which a spare line seldom has.
+                // The kernel sends an ARP request only when it has a packet to send, which is rare on a backup internet link.
                 None => {
                     drop(UdpSocket::bind("0.0.0.0:0").and_then(|socket| socket.send_to(&[], (gateway, DISCARD_PORT))))
                 }

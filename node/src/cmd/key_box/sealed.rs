@@ -1,8 +1,8 @@
-//! The bytes of a box. It is a storage key in ordinary slots, and one frame under that key.
+//! The file format of a key store: a storage key wrapped in ordinary slots, and one frame encrypted with that key.
 //!
 //! ```text
 //! file = "PLTBOX01" | CBOR of SealedBox | BLAKE3 of all before [32]
-//! a slot's cluster is the id of the box; its node is 0 for the card, a keeper's number, or 2^64 - 1 for the memory
+//! a slot's cluster is the key store's id; its node is 0 for the unlock code, an unlock server's id, or 2^64 - 1 for the memory
 //! ```
 
 use super::files::BoxedFile;
@@ -24,18 +24,18 @@ use zeroize::Zeroizing;
 
 pub(super) const DAMAGED: Phrase = Phrase("server-server-key-store-damaged");
 const MAGIC: &[u8] = b"PLTBOX01";
-/// The frame is sealed like a row with this key.
+/// The frame is encrypted as if it were a row with this row key.
 const PLACE: &[u8] = b"box";
 
-/// The box as it lies on the disk.
+/// The key store as it is stored on the disk.
 #[derive(Encode, Decode)]
 pub(in crate::cmd) struct SealedBox {
     #[n(0)]
     id: ClusterId,
-    /// Yields the key with which this computer asks its keepers.
+    /// The seed of the key with which this server makes requests to its unlock servers.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub(in crate::cmd) seed: [u8; 32],
-    /// In the order in which it asks them.
+    /// The unlock servers, in the order in which this server asks them.
     #[n(2)]
     pub(in crate::cmd) keepers: Vec<KeeperAddress>,
     #[n(3)]
@@ -44,10 +44,10 @@ pub(in crate::cmd) struct SealedBox {
     frame: Vec<u8>,
 }
 
-/// What is in the frame.
+/// The decrypted content of the key store's frame.
 #[derive(Encode, Decode)]
 pub(in crate::cmd) struct Contents {
-    /// By the path at which programs read each.
+    /// The stored files, keyed by the path at which programs read them.
     #[n(0)]
     pub(in crate::cmd) files: BTreeMap<PathBuf, BoxedFile>,
     #[cbor(n(1), with = "minicbor::bytes")]
@@ -58,7 +58,7 @@ pub(in crate::cmd) struct Contents {
     pub(in crate::cmd) stage: Stage,
     #[n(4)]
     pub(in crate::cmd) may_hold_old_keys: bool,
-    /// The key files were on another medium when this computer was converted.
+    /// Whether the key files were on a key drive when this server got its lock.
     #[n(5)]
     pub(in crate::cmd) had_stick: bool,
     #[n(6)]
@@ -67,7 +67,7 @@ pub(in crate::cmd) struct Contents {
     pub(in crate::cmd) card_openings: u64,
 }
 
-/// What a conversion has to do next.
+/// The next step in locking a server that was installed without a lock.
 #[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub(in crate::cmd) enum Stage {
@@ -79,7 +79,7 @@ pub(in crate::cmd) enum Stage {
     Done,
 }
 
-/// Each has a slot of its own.
+/// A secret that can unlock the key store. Each kind has its own slot.
 #[derive(Clone, Copy)]
 pub(in crate::cmd) enum Opener<'a> {
     Card(&'a RecoveryPhrase),
@@ -98,7 +98,7 @@ impl Opener<'_> {
 }
 
 impl Contents {
-    /// Without files. A computer that needs a conversion has had its keys on its disk.
+    /// Creates contents without files. A server that still needs converting has had its keys on its disk.
     pub(in crate::cmd) fn new(stage: Stage) -> Self {
         Self {
             files: BTreeMap::new(),
@@ -136,7 +136,7 @@ impl SealedBox {
         minicbor::decode(bytes.strip_prefix(MAGIC)?).ok()
     }
 
-    /// `None` if `opener` does not fit.
+    /// Decrypts the contents, or returns `None` if `opener` is wrong.
     pub(super) fn open(&self, opener: Opener<'_>) -> anyhow::Result<Option<Contents>> {
         let Some(key) = self.unwrap(opener)? else { return Ok(None) };
         let plain = Zeroizing::new(self.seal(key).open(PLACE, &self.frame).context(DAMAGED)?);
@@ -152,7 +152,7 @@ impl SealedBox {
         self.wrap(&self.key(contents)?, Opener::Card(card))
     }
 
-    /// A keeper that stays keeps its secret, and any other loses its slot.
+    /// Replaces the list of unlock servers. One that stays keeps its secret, and one that is dropped loses its slot.
     pub(in crate::cmd) fn set_keepers(
         &mut self,
         contents: &mut Contents,
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_current_card_and_keepers_open_a_box() {
+    fn only_the_current_unlock_code_and_unlock_servers_open_a_key_store() {
         let ([former, card], mut contents) =
             ([(); 2].map(|()| RecoveryPhrase::generate(&SystemEntropy)), Contents::new(Stage::Done));
         let mut sealed = SealedBox::new(&former, &contents).unwrap();
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn no_changed_byte_passes_or_causes_a_panic_behind_a_right_digest() {
+    fn a_changed_byte_is_detected_and_causes_no_panic_even_with_a_valid_digest() {
         let contents = Contents::new(Stage::Done);
         let file = SealedBox::new(&RecoveryPhrase::generate(&SystemEntropy), &contents).unwrap().encode();
         for (at, bit) in (0..file.len() - 32).flat_map(|at| (0..8).map(move |bit| (at, bit))) {

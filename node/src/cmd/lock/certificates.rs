@@ -1,4 +1,4 @@
-//! Replaces the certificates whose keys have been on this computer's disk, and revokes the former ones.
+//! Replaces the certificates whose keys have been on this server's disk, and revokes the former ones.
 
 use super::Unit;
 use crate::cmd::install::{Service, local, removable_medium};
@@ -39,7 +39,7 @@ impl Unit<'_> {
         Ok(Issuer(Authority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?))
     }
 
-    /// What an installation puts on a machine: those of its node, of its page, and of the operator who has the node's name.
+    /// Returns the credentials that an installation creates: for the node, its web app, and the operator named after the node.
     pub(super) fn own_credentials(&self) -> anyhow::Result<Vec<CredentialsPaths>> {
         let tls = &self.config.tls;
         let node =
@@ -55,7 +55,7 @@ impl Unit<'_> {
         Ok([node].into_iter().chain(self.page().credentials()).chain(own).collect())
     }
 
-    /// Of this user's contexts.
+    /// Returns the keys of this user's CLI contexts that lie on the disk, outside the key store.
     pub(super) fn readable_keys(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
         let keys = contexts()?.into_iter().flat_map(|context| context.admin_key.into_iter().chain([context.key]));
         Ok(keys.filter(|key| key.exists() && KeyFolder::of(key).is_none()).collect())
@@ -84,7 +84,7 @@ impl Issuer {
             patiently(|| network.admit((&signed.record).into())).await.context(NO_NETWORK)?;
             new.push((paths, key, signed));
         }
-        // Its open connections would end with the revocation.
+        // Stop the node first, because the revocation would end its open connections.
         let stopped = Service::stop(&unit.config_file, &unit.config).await?;
         let replaced = new.iter().try_for_each(|(paths, key, signed)| {
             replace_credentials(paths, key.key_pem().as_bytes(), signed.certificate_pem.as_bytes())
@@ -118,7 +118,8 @@ impl Issuer {
         Ok(Request::like(&record.with_context(|| text!("server-ca-not-issued", file))?)?)
     }
 
-    /// Most units have no operator's access, so the command makes one of its own, whose key stays in this process.
+    /// Connects to the cluster as an operator. Most units have no operator certificate, so the command issues one whose key stays
+    /// in this process.
     fn connect(&self, unit: &Unit<'_>) -> anyhow::Result<(Cluster, IssuedRecord)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
         ensure!(node.cluster() == self.0.cluster(), Phrase("server-ca-of-another-cluster"));
@@ -139,7 +140,7 @@ impl Issuer {
     }
 }
 
-/// Revokes the command's own certificate. The node may end the connection before it answers, and refuses the next one.
+/// Revokes the command's own certificate. The node may close the connection before it responds, and refuses the next connection.
 async fn leave(network: &Cluster, own: &IssuedRecord) -> anyhow::Result<()> {
     let Err(error) = network.revoke(vec![own.into()]).await else { return Ok(()) };
     for node in network.admin_nodes() {
@@ -150,7 +151,7 @@ async fn leave(network: &Cluster, own: &IssuedRecord) -> anyhow::Result<()> {
     Err(error.into())
 }
 
-/// A node that has just started verifies its rows first.
+/// Retries `call` for a while, because a node that has just started verifies its rows first.
 async fn patiently<'a, T>(call: impl Fn() -> BoxFuture<'a, Result<T, Error>>) -> Result<T, Error> {
     let began = Instant::now();
     loop {

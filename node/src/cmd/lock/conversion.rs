@@ -3,8 +3,8 @@
 //! ```text
 //! checks ─► card ─► box ─► Keys: the files move into the box, and new ones wrap the slots ─► Certificates ─► Done ─► a keeper
 //! ```
-//! The box records the stage. After a power cut at any point, the card opens it and the same command goes on. On a locked
-//! computer the command starts the service, and replaces all keys if one has reached the disk.
+//! The key store records the stage. After a power cut at any point, the unlock code opens it and the same command resumes. On a
+//! locked server the command starts the service, and replaces all keys if one has reached the disk.
 //!
 //! The storage key and the root key themselves stay, so an old key file and an old slot that somebody recovers from an SSD still
 //! open the data. That is why a converted server says that old keys may remain.
@@ -42,7 +42,7 @@ impl Unit<'_> {
         Ok(())
     }
 
-    /// Everything that can refuse comes before the card.
+    /// Starts the conversion. Every check that can fail runs before the unlock code is handed out.
     async fn begin(&self) -> anyhow::Result<(KeyBox, Issuer)> {
         ensure!(self.is_trial() || rustix::process::geteuid().is_root(), Phrase("server-lock-needs-root"));
         let owner = self.config.node.data_dir.metadata()?.uid();

@@ -1,4 +1,4 @@
-//! `plantaod lock`: locks an installed unit, and looks after its card and its box.
+//! `plantaod lock`: locks an installed unit, and manages its unlock code and its key store.
 
 mod certificates;
 mod conversion;
@@ -55,7 +55,7 @@ enum Command {
     },
 }
 
-/// The computer on which the command runs.
+/// The server on which the command runs.
 struct Unit<'a> {
     arguments: &'a Lock,
     config_file: PathBuf,
@@ -109,7 +109,7 @@ impl Unit<'_> {
     }
 
     fn replace_card(&self, key_box: &KeyBox) -> anyhow::Result<()> {
-        // The node must not wait for the box while somebody types.
+        // Release the key store at once, so that the node does not wait for it while a person types.
         drop(key_box.opened()?);
         self.check_card_file()?;
         let card = card::hand_over(&self.config.node.name, self.arguments.card_file.as_deref(), self.console)?;
@@ -151,7 +151,7 @@ impl Unit<'_> {
         [&self.config_file, &self.config.node.data_dir]
     }
 
-    /// Whether it is one of several nodes on one computer.
+    /// Whether this is a trial installation, with several nodes on one computer.
     fn is_trial(&self) -> bool {
         self.config.chunks.simulated_media || self.config.listen.peer.ip().is_loopback()
     }

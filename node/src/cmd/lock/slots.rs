@@ -3,7 +3,7 @@
 //! ```text
 //! KEY.next is in the box ─► each slot is wrapped under it ─► KEY.next replaces KEY
 //! ```
-//! A slot always opens with one of the two, so every step can be repeated.
+//! A slot always opens with either `KEY` or `KEY.next`, so every step can be repeated.
 
 use super::{Unit, load};
 use crate::cmd::install::{Service, locking};
@@ -24,7 +24,7 @@ use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
 impl Unit<'_> {
-    /// Fails unless each can be read.
+    /// Returns the key files of the slots, and fails if one cannot be read.
     pub(super) fn slot_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
         let file = |source: &SlotSource| {
             let file = source.file().context(Phrase("server-credential-of-systemd-cannot-locked"))?;
@@ -37,7 +37,8 @@ impl Unit<'_> {
         locking::is_on_key_drive(file, self.own_paths())
     }
 
-    /// A file on a stick gets a new place beside the configuration, so that the stick can go.
+    /// Moves the slots' key files into the key store. A file on a key drive gets a new path beside the configuration, so that the
+    /// drive can be removed.
     pub(super) fn take_slot_files(&mut self, key_box: &KeyBox, service: &Service) -> anyhow::Result<()> {
         let keys = self.config_file.with_file_name("keys");
         for file in self.slot_files()? {
@@ -59,11 +60,11 @@ impl Unit<'_> {
         Ok(())
     }
 
-    /// The node must be stopped.
+    /// Wraps each slot under a new key. The node must be stopped.
     pub(super) fn rewrap_slots(&self, key_box: &KeyBox, identity: &NodeIdentity) -> anyhow::Result<()> {
         let (mut open, files, data) = (key_box.opened()?, self.slot_files()?, DataDir::new(&self.config.node.data_dir));
         for file in files.iter().filter(|file| !next(file).exists()) {
-            // In hexadecimal, it serves as a key and as a passphrase.
+            // The secret is hexadecimal, so it is valid both as a key file and as a passphrase.
             let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
             Owner::of(&file.metadata()?).write(&next(file), key.as_bytes())?;
         }

@@ -1,4 +1,4 @@
-//! Why a quorum is not recovered. Every refusal leaves the directory as it was.
+//! The reasons to refuse a quorum recovery. Every refusal leaves the directory unchanged.
 
 use plantao_message::{code, text};
 use plantao_node_store::storage::recovery::MarkError;
@@ -6,35 +6,32 @@ use plantao_node_store::storage::recovery::MarkError;
 /// A refusal of `plantaod quorum recover`.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RecoverError {
-    /// Another network than the operator meant.
+    /// The directory belongs to a different cluster than the operator named.
     #[error("{}", text!("code-OTHER_CLUSTER.detail", network, given = format!("{given:?}")))]
     OtherNetwork {
-        /// The directory's.
+        /// The name of the directory's cluster.
         network: String,
-        /// What was typed.
+        /// The name that the operator typed.
         given: String,
     },
-    /// There is nothing to recover.
+    /// The kept nodes are already a majority, so there is nothing to recover.
     #[error("{}", text!("code-KEPT_NODES_ARE_MAJORITY.detail", voters))]
     Majority {
         /// The voters, by name.
         voters: String,
     },
-    /// One survivor goes on.
+    /// The operator must keep exactly one node: the one that owns this directory.
     #[error("{}", text!("code-KEPT_NODE_IS_ANOTHER.detail", kept = format!("{kept:?}"), node))]
     Kept {
-        /// What was named.
+        /// The nodes that the operator named.
         kept: String,
-        /// Whose directory it is.
+        /// The node that owns the directory.
         node: String,
     },
-    /// Nobody knows what it acknowledged.
+    /// The directory may lack entries that this node acknowledged.
     #[error("{}", text!("code-DIRECTORY_UNRECOVERABLE.detail", why))]
-    Untrusted {
-        /// What is wrong.
-        why: String,
-    },
-    /// A mark in the directory forbids it.
+    Untrusted { why: String },
+    /// A marker file in the directory forbids the recovery.
     #[error(transparent)]
     Mark(#[from] MarkError),
 }
@@ -52,7 +49,7 @@ impl RecoverError {
     }
 }
 
-/// What, its number, and what to do, as one text for a terminal.
+/// Formats the error, its code and the advice as one text for a terminal.
 pub(super) fn told(error: &RecoverError) -> String {
     format!("{error} (PLT-{}); {}", error.code(), code::fix(error.code()))
 }

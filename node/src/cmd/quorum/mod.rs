@@ -1,6 +1,6 @@
-//! `plantaod quorum`: a majority is gone for good. `show` says what this survivor has; `recover` lets the network go on
-//! with it alone, under a new incarnation (docs/decisions/replication.md). Both work on a stopped node's
-//! directory; a running node that is told to go on alone stops for it (docs/decisions/replication.md).
+//! `plantaod quorum`, for a cluster whose majority is permanently lost. `show` reports what this survivor has. `recover` makes it
+//! the only voter of a new incarnation (docs/decisions/replication.md). Both work on a stopped node's directory; a running node
+//! that an operator orders to continue alone stops first.
 
 mod error;
 mod steps;
@@ -83,7 +83,7 @@ struct Recover {
     output: Output,
 }
 
-/// What was done.
+/// The JSON report of a completed quorum recovery.
 #[derive(Serialize)]
 struct Recovered {
     schema_version: u32,
@@ -96,10 +96,10 @@ struct Recovered {
     next: Vec<String>,
 }
 
-/// Runs it.
+/// Runs `plantaod quorum`.
 ///
 /// # Errors
-/// The directory is in use, is no node's, or is refused; nothing was changed then.
+/// The directory is in use, does not belong to a node, or is refused. Nothing was changed in these cases.
 pub fn run(arguments: &Quorum) -> anyhow::Result<ExitCode> {
     match &arguments.action {
         Action::Show(arguments) => show(arguments),
@@ -242,8 +242,8 @@ fn recover(arguments: &Recover) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// What an operator had the running node do, now that it has stopped: the same steps, on its own directory. Gives the incarnation
-/// that begins. Blocks.
+/// Performs the quorum recovery that an operator ordered from a running node, after that node has stopped. The steps are those of
+/// `recover`. Returns the new incarnation. Blocks.
 ///
 /// # Errors
 /// As `plantaod quorum recover`: nothing was changed, or the same command finishes what was begun.
@@ -261,7 +261,7 @@ pub(super) fn recover_own(config: &Config, order: &Order) -> anyhow::Result<u32>
     Ok(runtime.block_on(steps::execute(&data, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
 }
 
-/// Exactly this node is kept, it can be trusted, and without the others it can do nothing.
+/// Checks that `keep` names exactly this node, that its directory can be trusted, and that it is not a majority by itself.
 fn check_kept(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> {
     let names = |ids: &BTreeSet<u64>| {
         let named = survivor.membership.members.iter().filter(|member| ids.contains(&member.id));
@@ -278,7 +278,7 @@ fn check_kept(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> 
             .collect();
         match by_name.as_slice() {
             [one] => kept.insert(*one),
-            // No such member, or a name that a removed and a new node share: its number is one.
+            // No member matches, or a removed and a new node share the name. A node id is unambiguous.
             _ => return Err(kept_error(survivor, keep)),
         };
     }
@@ -299,14 +299,15 @@ fn kept_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
     RecoverError::Kept { kept: keep.join(","), node }
 }
 
-/// On whose word it is done.
+/// The origin of a request for quorum recovery.
 struct Asked<'a> {
-    /// The operator, by his certificate; `None`: whoever has a shell on this machine, who is nobody that can be proven.
+    /// The operator, identified by a certificate. `None` means a user with a shell on this server, whose identity cannot be
+    /// proven.
     by: Option<ActorId>,
     reason: &'a str,
 }
 
-/// Everything that will be written, decided once.
+/// Computes everything that the recovery will write. The plan is fixed once, so a retry writes the same bytes.
 fn plan(
     survivor: &Survivor,
     asked: &Asked<'_>,
@@ -334,11 +335,11 @@ fn plan(
             reason: Tag(*blake3::hash(asked.reason.trim().as_bytes()).as_bytes()),
         },
     };
-    // Cluster time never goes back, whatever this machine's clock says.
+    // Cluster time never goes back, whatever this server's clock says.
     let at = survivor.last_time.map_or(now, |last| last.max(now));
     let us_by_certificate = Identity::Node { cluster: identity.cluster_name.parse()?, id: us };
-    // By the node's right, which every program knows; in the operator's name, so that his deeds are found by it
-    // (docs/decisions/replication.md).
+    // The actor has the node's role, which every program version knows, but the operator's id, so that an audit finds the
+    // operator's actions (docs/decisions/replication.md).
     let node = node_actor(&us_by_certificate);
     let actor = Actor { id: asked.by.unwrap_or(node.id), ..node };
     let envelope = node_envelope(identity.node, actor, command, at, entropy);
@@ -356,7 +357,7 @@ fn plan(
     })
 }
 
-/// The plan, for somebody who has not confirmed it.
+/// Prints the plan for an operator who has not confirmed it yet.
 #[expect(clippy::print_stderr, reason = "what is asked for is no result")]
 fn propose(survivor: &Survivor) -> anyhow::Result<()> {
     let shown = survivor.shown(false);

@@ -1,4 +1,5 @@
-//! How a recovered quorum is written, so that a crash anywhere leaves the old network or a half that is repeated.
+//! Writes a quorum recovery so that a crash at any point leaves either the old cluster or an unfinished recovery that can be
+//! repeated.
 //!
 //! ```text
 //! 1 recovery   what will be written, to the byte        before it: the old network; from it on the node does not run
@@ -8,8 +9,8 @@
 //! 5 log        opened anew, as a start does, and compared
 //! 6 recovery   removed                                  the node runs
 //! ```
-//! Never the log before the identity: a node of the old incarnation that takes itself for the only voter would lead beside
-//! the old majority. State, CHECKPOINT and snapshots are prefixes of this log, so nothing in them is wrong; the next start
+//! The identity must be written before the log. Otherwise a node of the old incarnation would believe that it is the only voter,
+//! and lead beside the old majority. State, CHECKPOINT and snapshots are prefixes of this log, so they stay valid. The next start
 //! applies the entries and writes the incarnation into CHECKPOINT.
 
 use super::error::RecoverError;
@@ -24,25 +25,26 @@ use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, Wal, WalOption
 use std::sync::Arc;
 use tokio::sync::oneshot;
 
-/// What is durable.
+/// The last step of a quorum recovery that is durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Step {
-    /// The plan.
+    /// The plan is written.
     Begun,
-    /// The new incarnation.
+    /// The identity file has the new incarnation.
     Identity,
-    /// The vote.
+    /// The log has the vote of a higher term.
     Vote,
-    /// The entries.
+    /// The log has the recovery's entries.
     Entries,
-    /// That they are committed.
+    /// The log marks those entries as committed.
     Committed,
 }
 
-/// What a test does after a step; an error ends there, as a crash would.
+/// A test hook that runs after each step. An error aborts the recovery there, as a crash would.
 pub(super) type After<'a> = &'a mut dyn FnMut(Step) -> anyhow::Result<()>;
 
-/// Writes all of it, or what is missing of it. The caller holds the directory's lock. May be repeated until it succeeds.
+/// Performs the steps of the plan that are still missing. The caller holds the directory's lock, and may retry until this
+/// succeeds.
 pub(super) async fn execute(
     data: &DataDir,
     plan: &BegunRecovery,
@@ -92,7 +94,8 @@ async fn write_log(
     after(Step::Vote)?;
     let base = plan.base.map(EntryId::from);
     if let Some(base) = base.filter(|base| wal.state().last < Some(*base)) {
-        // A snapshot led past the log: what lies between is in the state, as openraft's own start would find.
+        // A snapshot is ahead of the log, so the state already has the entries in between. openraft's own start would conclude
+        // the same.
         wal.purge(base).await.context(Phrase("server-log-cannot-aligned-with-snapshot"))?;
     }
     let planned = entries(plan);
@@ -111,7 +114,7 @@ async fn write_log(
     after(Step::Committed)
 }
 
-/// How many of the planned entries follow the base in the log; anything else there is refused.
+/// Returns how many of the planned entries already follow `base` in the log. Fails if any other entry follows it.
 async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyhow::Result<usize> {
     let first = base.map_or(0, |base| base.index + 1);
     let found = wal.read(first..u64::MAX, None).await.context(Phrase("server-log-cannot-read"))?;
@@ -122,7 +125,7 @@ async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyh
     Ok(found.len())
 }
 
-/// Opens the log as the next start does and looks that it says what was planned.
+/// Opens the log as the next start will, and checks that it matches the plan.
 async fn verify(
     data: &DataDir,
     identity: &NodeIdentity,

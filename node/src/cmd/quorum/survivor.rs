@@ -1,5 +1,5 @@
-//! A stopped node as the network may have to go on with it: who it is, who belongs to the group by its log, how far it
-//! has come. Read, and never written.
+//! Reads what a quorum recovery needs from a stopped node: its identity, the membership in its log, and its last entry. This
+//! module writes nothing.
 
 use super::error::RecoverError;
 use anyhow::Context;
@@ -23,22 +23,22 @@ use std::sync::Arc;
 /// Bytes of entries that are read at a time.
 const READ_BYTES: usize = 1 << 20;
 
-/// An open directory.
+/// The opened directory of a stopped node that a quorum recovery may keep.
 pub(super) struct Survivor {
     pub(super) identity: NodeIdentity,
     pub(super) seal: Arc<StorageSeal>,
     pub(super) membership: OfflineMembership,
     pub(super) log: WalState,
-    /// The last entry: of the log, or of the state where a snapshot led past the log.
+    /// The last entry of the log, or the last applied entry if a snapshot is ahead of the log.
     pub(super) last: Option<EntryId>,
     pub(super) applied: Option<EntryId>,
-    /// When the last command was stamped; `None` where no entry carries one.
+    /// The timestamp of the last command, or `None` if no entry has one.
     pub(super) last_time: Option<ClusterTime>,
-    /// Why it must not be gone on with.
+    /// The reason why a recovery must not use this directory, if there is one.
     pub(super) untrusted: Option<String>,
 }
 
-/// The same as JSON: the answer of `quorum show`, and what `--against` reads.
+/// A survivor as JSON: the output of `quorum show`, and the input of `--against`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Shown {
     pub(super) schema_version: u32,
@@ -62,7 +62,6 @@ pub(super) struct Shown {
     pub(super) recovery_begun: bool,
 }
 
-/// One member.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct ShownMember {
     pub(super) id: u64,
@@ -122,7 +121,7 @@ impl Survivor {
         Ok(survivor)
     }
 
-    /// Reads what is not applied yet: memberships, and how late the last command is.
+    /// Reads the entries that are not applied yet, for their memberships and the time of the last command.
     async fn follow(&mut self, wal: &Wal) -> anyhow::Result<()> {
         let mut next = self.applied.map_or(0, |id| id.index + 1);
         let end = self.log.next_index();
@@ -143,7 +142,7 @@ impl Survivor {
         Ok(())
     }
 
-    /// What is told of it.
+    /// Builds the report of `quorum show`.
     pub(super) fn shown(&self, recovery_begun: bool) -> Shown {
         let index = |id: Option<EntryId>| id.map_or(0, |id| id.index);
         let members = self.membership.members.iter().map(|member| ShownMember {
@@ -178,12 +177,12 @@ impl Survivor {
 }
 
 fn rfc3339(time: ClusterTime) -> String {
-    // Every cluster time lies within the years that this can tell.
+    // The conversion cannot fail, because every cluster time is within the range of `Timestamp`.
     jiff::Timestamp::from_millisecond(time.millis()).map_or_else(|_| String::new(), |time| time.to_string())
 }
 
 impl Shown {
-    /// The bound on the loss, as a sentence.
+    /// Returns a sentence that bounds which writes a recovery from this node would lose.
     pub(super) fn loss(&self) -> String {
         let index = self.last.map_or(0, |last| last.index);
         match &self.last_written_at {
@@ -192,7 +191,7 @@ impl Shown {
         }
     }
 
-    /// Of these, the one that has the most: the highest last term, then the highest last index, then the lowest number.
+    /// Returns the most up-to-date survivor: by highest last term, then highest last index, then lowest node id.
     pub(super) fn best<'a>(all: &[&'a Self]) -> Option<&'a Self> {
         let place = |shown: &Self| shown.last.map(EntryId::from);
         let fit = all.iter().copied().filter(|shown| shown.untrusted.is_none());

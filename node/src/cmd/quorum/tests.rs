@@ -1,4 +1,4 @@
-//! What a crash between the steps leaves, and who may be kept.
+//! Tests crashes between the steps of a quorum recovery, and which node may be kept.
 
 use super::steps::{Step, execute};
 use super::survivor::{Shown, Survivor};
@@ -74,7 +74,7 @@ impl Place {
         Wal::open(&self.data, log_identity(&identity), self.seal.clone(), WalOptions::default()).unwrap()
     }
 
-    /// Everything is as planned, once.
+    /// Asserts that the directory matches the plan, and that no entry was written twice.
     async fn recovered(&self) {
         recovery::check(&self.data).unwrap();
         assert_eq!(NodeIdentity::load(&self.data.identity()).unwrap().incarnation, 2);
@@ -99,7 +99,7 @@ async fn append(wal: &Wal, entries: impl Iterator<Item = (EntryId, Vec<u8>)>) {
 
 /// A node whose identity is old and whose log says that it votes alone would lead beside the old majority.
 #[tokio::test]
-async fn a_crash_after_each_step_leaves_a_half_that_does_not_run_and_is_repeated() {
+async fn a_crash_after_any_step_blocks_the_start_and_the_recovery_can_be_repeated() {
     let steps = [Step::Begun, Step::Identity, Step::Vote, Step::Entries, Step::Committed];
     for (at, stop) in steps.into_iter().enumerate() {
         let place = Place::new().await;
@@ -113,7 +113,7 @@ async fn a_crash_after_each_step_leaves_a_half_that_does_not_run_and_is_repeated
         assert_eq!(grown, at >= 3, "{stop:?}");
         assert!(!grown || incarnation == 2);
         drop(wal);
-        // Crashes while it is repeated, too.
+        // The retry also crashes, after each step.
         for again in steps {
             place.execute(Some(again)).await.unwrap_err();
         }
@@ -124,7 +124,7 @@ async fn a_crash_after_each_step_leaves_a_half_that_does_not_run_and_is_repeated
 
 /// A torn write may leave the first of the two entries.
 #[tokio::test]
-async fn half_of_the_entries_is_gone_on_with_and_other_entries_are_refused() {
+async fn recovery_resumes_after_one_of_its_entries_and_refuses_foreign_entries() {
     let place = Place::new().await;
     place.execute(Some(Step::Vote)).await.unwrap_err();
     let wal = place.open();
@@ -174,7 +174,7 @@ fn survivor(voters: &[u64], untrusted: Option<&str>) -> Survivor {
 }
 
 #[test]
-fn only_the_node_of_the_directory_is_kept_and_only_where_it_is_no_majority() {
+fn only_the_directorys_own_node_can_be_kept_and_only_if_it_is_no_majority() {
     let codes = |survivor: &Survivor, keep: &str| {
         let keep: Vec<String> = keep.split(',').map(ToOwned::to_owned).collect();
         let refused = check_kept(survivor, &keep);
@@ -200,7 +200,7 @@ fn only_the_node_of_the_directory_is_kept_and_only_where_it_is_no_majority() {
 }
 
 #[test]
-fn the_plan_goes_beyond_every_vote_and_names_who_is_dropped() {
+fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     let survivor = survivor(&[1, 2, US], None);
     let early = ClusterTime::saturating_from_millis(10);
     let asked = |reason| Asked { by: None, reason };
@@ -218,7 +218,7 @@ fn the_plan_goes_beyond_every_vote_and_names_who_is_dropped() {
     assert_eq!((recovery.kept, recovery.dropped_voters), (vec![NodeId(US)], vec![NodeId(1), NodeId(2)]));
     assert!(plan(&survivor, &asked("  "), early, &SystemEntropy).is_err());
     assert!(plan(&survivor, &asked(&"x".repeat(401)), early, &SystemEntropy).is_err());
-    // By the node's right, which every program knows, and in the name of whoever asked.
+    // The actor has the node's role, which every program version knows, and the id of the operator who asked.
     let operator = ActorId::from_bytes([7; 16]);
     for by in [None, Some(operator)] {
         let made = plan(&survivor, &Asked { by, reason: "fire" }, early, &SystemEntropy).unwrap();
@@ -235,7 +235,7 @@ fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
         let survivor = Survivor { last, ..survivor(&[1, 2, US], untrusted) };
         Shown { node, ..survivor.shown(false) }
     };
-    // A later term beats a longer log: what the longer one has more was never committed.
+    // A later term beats a longer log, because the longer log's extra entries were never committed.
     let all = [shown(1, Some(id(7, 1, 900)), None), shown(2, Some(id(8, 2, 700)), None), shown(3, None, None)];
     assert_eq!(Shown::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(2));
     let all = [shown(1, Some(id(7, 1, 900)), None), shown(2, Some(id(8, 2, 700)), Some("rotten"))];
@@ -246,7 +246,7 @@ fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
 }
 
 #[test]
-fn what_is_shown_is_read_back_and_names_the_bound() {
+fn the_report_round_trips_and_states_the_bound_on_lost_writes() {
     let shown = survivor(&[1, 2, US], None).shown(true);
     let json = serde_json::to_string(&shown).unwrap();
     assert_eq!(serde_json::from_str::<Shown>(&json).unwrap(), shown);

@@ -1,5 +1,5 @@
-//! Who can sign in to a restored network. An archive does not know who left after it was written, so only the manager whom the operator
-//! names can, and that manager confirms the others.
+//! Decides who can sign in to a restored cluster. An archive does not know who left after it was written, so only the manager
+//! whom the operator names can sign in, and that manager confirms the others.
 
 use crate::cmd::console::Console;
 use anyhow::Context as _;
@@ -16,7 +16,7 @@ use serde::Serialize;
 pub(super) struct Person {
     login: String,
     name: String,
-    /// The strictest one.
+    /// The strictest of the person's roles.
     role: &'static str,
     /// The person cannot sign in before a confirmation.
     unconfirmed: bool,
@@ -24,12 +24,12 @@ pub(super) struct Person {
     id: ActorId,
 }
 
-/// By login.
+/// Lists the people who still have access, sorted by login.
 pub(super) fn people(sources: &Sources, view: &dyn View) -> anyhow::Result<Vec<Person>> {
     let keyring = crate::cmd::archived::keyring(sources)?;
     let (plain, mut people) = (Plaintext::new(&keyring, view)?, Vec::new());
     for row in rows::people(view)?.iter().filter(|row| row.ended_at.is_none()) {
-        // A name that does not open must not stop a restore.
+        // A name that cannot be decrypted must not stop a restore.
         let (login, name) = plain.profile(row).map_or((row.id.to_string(), String::new()), |one| (one.login, one.name));
         let role = Kind::ALL.into_iter().find(|kind| role_of(*kind) == Some(row.role)).map_or("", Kind::as_str);
         people.push(Person { login, name, role, unconfirmed: row.awaits_second_to.is_some(), id: row.id });

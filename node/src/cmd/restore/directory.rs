@@ -1,4 +1,5 @@
-//! A data directory during a restore. Its folder `restoring` says that everything beside it is ours to remove.
+//! A data directory during a restore. The folder `restoring` marks everything beside it as the restore's own, and so safe to
+//! remove.
 
 use anyhow::{Context, bail, ensure};
 use plantao_message::{Phrase, text};
@@ -9,7 +10,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Locked, and emptied again unless it is finished.
+/// A locked data directory that is being restored. Dropping it before the restore finishes empties it.
 pub(super) struct Unfinished {
     data: DataDir,
     _lock: DirectoryLock,
@@ -38,12 +39,12 @@ impl Unfinished {
         &self.data
     }
 
-    /// For files that the node does not need.
+    /// Returns a folder for temporary files that the node will not need.
     pub(super) fn scratch(&self) -> PathBuf {
         self.data.restoring().join("newest")
     }
 
-    /// The one step that makes it a node.
+    /// Writes the identity, which is the single step that turns the directory into a node.
     pub(super) fn finish(self, identity: &NodeIdentity) -> anyhow::Result<()> {
         identity.create(&self.data.identity()).context(Phrase("server-identity-cannot-written"))?;
         fs::remove_dir_all(self.data.restoring())?;
@@ -60,7 +61,8 @@ impl Drop for Unfinished {
     }
 }
 
-/// What a restore writes, apart from chunks: those are verified by their names, and spare the next try hours.
+/// Lists the paths that a restore writes, except chunks. Chunks are verified by their names, and keeping them saves a retry
+/// hours.
 fn written(data: &DataDir) -> [PathBuf; 5] {
     [data.slots(), data.state(), data.snapshots(), data.log(), data.watermark()]
 }

@@ -1,4 +1,4 @@
-//! The chunks of restored images and backups, into the new node's chunk directory.
+//! Copies the chunks of restored images and backups into the new node's chunk directory.
 
 use anyhow::Context;
 use plantao_domain::rows::{ImageRow, prefix};
@@ -10,7 +10,7 @@ use plantao_node_data::archive::{Sources, chunks_of_image};
 use plantao_node_store::chunks::{ChunkDirectory, DirectoryOptions};
 use plantao_node_store::storage::scan::scan;
 
-/// Gives what stores a chunk of the sources, and says whether they have it.
+/// Returns a callback that copies one chunk from the sources, and reports whether they have it.
 pub(in crate::cmd) fn store_of<'a>(
     config: &Config,
     sources: &'a Sources,
@@ -19,7 +19,7 @@ pub(in crate::cmd) fn store_of<'a>(
     Ok(move |chunk| put_chunk(&directory, sources, chunk))
 }
 
-/// How many images have a chunk whose file no source has. It reads no chunk.
+/// Counts the images with a chunk file that no source has. It reads no chunk.
 pub(super) fn count_absent(sources: &Sources, view: &dyn View) -> anyhow::Result<u64> {
     let (listed, mut count) = (sources.listed_chunks()?, 0);
     for image in scan::<ImageRow>(view, prefix::IMAGE) {

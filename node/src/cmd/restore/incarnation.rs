@@ -1,8 +1,8 @@
-//! The first entries of a restored network: this node alone, a format level that it serves, and each revocation that the
-//! restored time lacks.
+//! The first entries of a restored cluster: a membership of this node alone, a format level that it supports, and each revocation
+//! made after the restored time.
 //!
-//! They are applied before the node ever runs. So it knows no other member and calls none: trying a restore on a spare
-//! machine cannot disturb a network that still works.
+//! They are applied before the node ever runs, so it knows no other member and contacts none. A trial restore on a spare server
+//! therefore cannot disturb a cluster that still works.
 
 use crate::cmd::archived::Progress;
 use crate::cmd::init::first_node;
@@ -34,19 +34,19 @@ use std::path::Path;
 /// What becomes of the restored mail settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::cmd) enum Mailing {
-    /// They stay, and nothing is sent until the operator says that this is the real cluster.
+    /// The settings are kept, but no e-mail is sent until the operator confirms that this is the real cluster.
     Hold,
     End,
 }
 
-/// When the images and the computers' backups come.
+/// When the images and the computers' backups are restored.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::cmd) enum Images {
     Now,
     Later,
 }
 
-/// What the operator wants of the restored network.
+/// The operator's options for the restored cluster.
 #[derive(Clone, Copy)]
 pub(in crate::cmd) struct Choices<'a> {
     /// The login of the only person who can sign in without a confirmation.
@@ -55,13 +55,13 @@ pub(in crate::cmd) struct Choices<'a> {
     pub(in crate::cmd) images: Images,
 }
 
-/// What happened after the restored time and must not be undone.
+/// The changes made after the restored time that a restore must not undo.
 #[derive(Default)]
 pub(super) struct Later {
     revocations: Vec<(Actor, Command)>,
-    /// Certificates with lower numbers may exist.
+    /// The next unused node id. Certificates with lower ids may exist.
     next_node: u64,
-    /// Rows that take access away, or keep a patient from being erased or from coming back.
+    /// Rows that end access, protect a patient from erasure, or keep an erased patient from reappearing.
     ended: Changes,
 }
 
@@ -115,8 +115,8 @@ impl Later {
         Ok(())
     }
 
-    /// Cancels the erasures that wait, notes the sources for their reports, and hides the patients of lists that cannot be
-    /// verified. Gives their number.
+    /// Cancels waiting erasures, records the sources for the erasure reports, and hides the patients on erasure lists that cannot
+    /// be verified. Returns the number of hidden patients.
     pub(super) fn keep_erasures(
         &mut self,
         sources: &Sources,
@@ -153,7 +153,7 @@ fn revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::R
     }
 }
 
-/// Writes those entries into `state`, and gives the number of revocations.
+/// Applies the new incarnation's first entries to `state`, and returns the number of revocations.
 pub(super) fn begin(
     config: &Config,
     identity: &NodeIdentity,

@@ -1,9 +1,9 @@
-//! `plantaod restore`: the first node of a network, from archives and the paper passphrase, on an empty machine.
+//! `plantaod restore`: creates the first node of a cluster on an empty server, from archives and the recovery key.
 //!
 //! ```text
 //! verify heads ─► rows ─► new incarnation, alone ─► chunks ─► snapshot, log, slots ─► identity
 //! ```
-//! A directory without its identity is no node, so a power cut leaves nothing that runs, and the same command begins again.
+//! The identity is written last, so a power cut leaves no node that could start, and the same command begins again.
 
 mod access;
 mod directory;
@@ -62,10 +62,10 @@ pub struct Restore {
     output: Output,
 }
 
-/// Runs it.
+/// Runs `plantaod restore`.
 ///
 /// # Errors
-/// The directory is not empty, or the archives do not give what was asked for. It holds no node then.
+/// The directory is not empty, or the archives lack the requested data. No node is created in these cases.
 pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let mailing = if arguments.no_mail { Mailing::End } else { Mailing::Hold };
@@ -176,8 +176,8 @@ pub(super) struct NewNode {
 }
 
 impl NewNode {
-    /// The rows at `at_ms`, or the newest ones, in the data directory of `config`. `bring_chunks` gives those that are
-    /// lost. The restore ends only if the operator accepts that, so they are given up.
+    /// Restores the rows as of `at_ms`, or the newest ones, into the data directory of `config`. `bring_chunks` returns the lost
+    /// chunks. They are marked as given up, because the restore finishes only if the operator accepts their loss.
     pub(super) fn from_archive(
         config: &Config,
         sources: &Sources,
@@ -234,7 +234,8 @@ impl NewNode {
         Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })
     }
 
-    /// Makes it a node that starts: as after a snapshot from a leader, its log begins behind its rows.
+    /// Makes the directory ready to start. As after a snapshot from a leader, the log begins after the last entry that the rows
+    /// include.
     pub(super) fn finish(self, runtime: &Handle) -> anyhow::Result<NodeIdentity> {
         self.snapshots
             .build_with(&mut *self.state.freeze()?, Threads::Several)

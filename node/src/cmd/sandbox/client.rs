@@ -1,4 +1,4 @@
-//! What a drill asks of the restored node, over TLS and gRPC like any client.
+//! The requests that a drill sends to the restored node, over TLS and gRPC like any client.
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
@@ -19,9 +19,9 @@ fn wire(id: &[u8; 16]) -> Bytes {
     Bytes::copy_from_slice(id)
 }
 
-/// Gives how many it compared, as the next two do.
+/// Compares the sampled bookings with the restored ones, and returns how many it compared. The next two functions do likewise.
 pub(super) async fn read_bookings(cluster: &Cluster, samples: &[Sample]) -> anyhow::Result<u64> {
-    // A network without bookings must answer too.
+    // This call checks that the node responds even if the cluster has no bookings.
     cluster.list_units(v1::ListUnitsRequest { read: READ, page: None }).await?;
     for sample in samples {
         let request = v1::GetAppointmentRequest { read: READ, appointment_id: wire(&sample.id), content: true };

@@ -1,5 +1,5 @@
-//! The "new computer" of a drill. It listens on loopback and has an authority of its own, so it and the real network cannot
-//! talk to each other. The secret of its slots ends with the process, so what a power cut leaves of it is unreadable.
+//! The simulated new server of a drill. It listens on loopback and has its own CA, so it and the real cluster cannot talk to each
+//! other. The secret of its slots exists only in the process, so files left by a power cut are unreadable.
 
 use plantao_client::config::Context;
 use plantao_client::identity::{Identity, Kind, Scope, Slug};
@@ -13,7 +13,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::SystemTime;
 
-/// The paths and the slots are set afterwards. The real node watches the disk, so this one keeps no reserve.
+/// The paths and the slots are set afterwards. The real node watches the disk space, so the drill's node keeps no reserve.
 const SETTINGS: &str = r#"
 node = { data_dir = "/data", name = "drill", site = "drill", country = "BR", medium = "drill", peer_address = "127.0.0.1:1" }
 listen = { public = "127.0.0.1:0", admin = "127.0.0.1:0", peer = "127.0.0.1:0" }
@@ -58,7 +58,7 @@ impl Machine {
         Ok(Self { config, network, client })
     }
 
-    /// As clinic software does.
+    /// Connects to the restored node as clinic software would.
     pub(super) fn connect(&self, address: SocketAddr) -> anyhow::Result<Cluster> {
         let context = Context {
             cluster: self.network.to_string(),

@@ -1,5 +1,5 @@
-//! `plantaod drill-sandbox`, which a node starts for a drill (`drill::child`): the restore of `plantaod restore`, a real node
-//! on its result, and a client that reads from it.
+//! `plantaod drill-sandbox`, which a node starts for a drill (`drill::child`). It restores as `plantaod restore` does, starts a
+//! real node on the result, and reads from that node as a client.
 
 mod client;
 mod machine;
@@ -29,9 +29,9 @@ use std::time::{Duration, Instant};
 use tokio::runtime::Handle;
 use zeroize::Zeroizing;
 
-/// Reads its order, and prints its answer.
+/// Reads the drill's order from standard input, runs it, and prints the result.
 pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
-    // If memory runs out faster than the node notices, the kernel takes this process first. Some containers refuse it.
+    // If memory runs out faster than the node notices, the kernel kills this process first. Some containers forbid this write.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     plantao_node_store::crypto::process::close_to_others().context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let (mut root, mut order) = (Zeroizing::new([0; KEY_BYTES]), String::new());
@@ -40,7 +40,7 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     let order: Order = serde_json::from_str(&order)?;
     let is_rotated = order.is_rotated;
     std::thread::spawn(|| {
-        // Returns when the node is gone.
+        // This read returns when the parent node has exited.
         let _ = std::io::stdin().read_exact(&mut [0]);
         std::process::exit(super::exit::FAILED.into());
     });
@@ -118,7 +118,7 @@ fn rehearse(mut order: Order, root: RootKey, runtime: &Handle) -> anyhow::Result
     })
 }
 
-/// Drops samples that are newer than the archive: they show in the RPO.
+/// Drops the samples that are newer than the archive. That lag is reported as the RPO, not as a failure.
 fn keep_restored(samples: &mut Samples, view: &dyn View) {
     let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
     samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
@@ -130,8 +130,8 @@ fn keep_restored(samples: &mut Samples, view: &dyn View) {
     });
 }
 
-/// Opens the password and the sampled files of each computer, and gives the number of files. A sample that is newer than
-/// the archive shows in the RPO.
+/// Decrypts each computer's password and sampled files, and returns the number of files. A sample that is newer than the archive
+/// counts towards the RPO.
 fn read_backups(samples: &[BackupSample], sources: &Sources, view: &dyn View) -> anyhow::Result<u64> {
     let keyring = super::archived::keyring(sources)?;
     let (plain, mut count) = (Plaintext::new(&keyring, view)?, 0);

@@ -2,37 +2,37 @@
 
 use std::time::{Duration, Instant};
 
-/// Lets at most `rate` bytes a second pass in the long run, `burst` of them at once. It may go into debt by one
-/// spending, so that something larger than the burst passes too, and the debt is waited for.
+/// Limits throughput to `rate` bytes per second, with bursts of `burst` bytes. One transfer may overdraw the bucket, so that a
+/// transfer larger than the burst can pass. The next transfer waits until the debt is repaid.
 #[derive(Clone, Debug)]
 pub struct TokenBucket {
     /// Bytes a second; `None` is unlimited, 0 stops everything.
     rate: Option<u64>,
     burst: u64,
-    /// Millionths of a byte: at one byte a second a microsecond counts.
+    /// Tokens in millionths of a byte, so that a microsecond counts even at one byte per second. Negative when overdrawn.
     level: i128,
     at: Instant,
 }
 
 const MICRO: i128 = 1_000_000;
-/// Waiting is told in pieces no longer than this, because a cap may change meanwhile.
+/// Longest wait that the bucket returns at once, because the rate may change during the wait.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
 impl TokenBucket {
-    /// Full at `now`.
+    /// Creates a full bucket.
     pub fn new(rate: Option<u64>, burst: u64, now: Instant) -> Self {
         let burst = burst.max(1);
         Self { rate, burst, level: i128::from(burst) * MICRO, at: now }
     }
 
-    /// Changes the rate. What was saved up stays, up to the burst.
+    /// Changes the rate. The bucket keeps its tokens, up to the burst.
     pub fn set_rate(&mut self, rate: Option<u64>, now: Instant) {
         self.refill(now);
         self.rate = rate;
     }
 
-    /// How long to wait, at most a minute at a time, before something may pass; `None` is now. Call [`Self::spend`]
-    /// when it passes.
+    /// Returns how long to wait before asking again, at most a minute. `None` means that the caller may send, and must then call
+    /// [`Self::spend`].
     pub fn wait(&mut self, now: Instant) -> Option<Duration> {
         self.refill(now);
         let rate = self.rate?;
@@ -48,7 +48,7 @@ impl TokenBucket {
         Some(Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)).min(WAIT_MAX))
     }
 
-    /// Something of so many bytes passes, with or without having waited.
+    /// Charges a transfer to the bucket, whether or not the caller waited.
     pub fn spend(&mut self, bytes: u64) {
         if self.rate.is_some() {
             self.level -= i128::from(bytes) * MICRO;
@@ -64,7 +64,7 @@ impl TokenBucket {
                 let gained = i128::from(rate) * i128::try_from(elapsed.as_micros()).unwrap_or(i128::MAX >> 64);
                 self.level.saturating_add(gained).min(full)
             }
-            // A debt from capped hours does not outlive them.
+            // Lifting the cap cancels any debt from the capped hours.
             None => full,
         };
     }
@@ -77,7 +77,7 @@ mod tests {
     use proptest::prelude::*;
 
     proptest! {
-        /// A caller that always waits as long as it is told passes at the rate: never faster, and not much slower.
+        /// A caller that always waits for the returned time achieves the rate: never faster, and not much slower.
         #[test]
         fn the_rate_holds_in_the_long_run(
             rate in 1_000..10_000_000_u64,
@@ -92,7 +92,7 @@ mod tests {
                     prop_assert!(wait > Duration::ZERO && wait <= WAIT_MAX);
                     now += wait;
                 }
-                // Before this one passes: what passed so far fits into burst, time and the debt of the one before.
+                // The bytes sent so far fit into the burst, the refill since the start, and one overdraft.
                 let allowed = burst as f64 + (now - start).as_secs_f64() * rate as f64 + 1_100_001.0;
                 prop_assert!((passed as f64) <= allowed, "{passed} > {allowed}");
                 bucket.spend(*size);
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_passes_at_zero_and_everything_without_a_rate() {
+    fn rate_zero_blocks_and_no_rate_is_unlimited() {
         let start = Instant::now();
         let mut bucket = TokenBucket::new(Some(0), 1, start);
         bucket.spend(1);
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_stands_still_or_goes_back_gives_nothing() {
+    fn a_stopped_or_backward_clock_adds_no_tokens() {
         let start = Instant::now();
         let mut bucket = TokenBucket::new(Some(100), 100, start + Duration::from_secs(10));
         bucket.spend(200);

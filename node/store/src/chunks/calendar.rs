@@ -8,25 +8,23 @@
 //!
 //! cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = 08:00-18:00 20 Mbit/s
 //! ```
-//! A window may pass midnight; its end does not belong to it; two windows may not overlap. Without `else`, and for a
-//! link that is not named, there is no cap.
+//! A window may span midnight, and excludes its end. Windows must not overlap. There is no cap outside the windows of a calendar
+//! without `else`, nor on a link that no calendar covers.
 
 use std::fmt;
 use std::time::Duration;
 
-/// Minutes of a day.
 pub const DAY_MINUTES: u16 = 24 * 60;
-/// Windows of one calendar: one an hour.
+/// Maximum number of windows in a calendar: one per hour.
 const WINDOWS_MAX: usize = 24;
-/// Links that are named: nodes of one network.
+/// Maximum number of named links: one per node of the largest cluster.
 const LINKS_MAX: usize = 64;
 
-/// Bits a second that bulk may take.
+/// A bandwidth limit for bulk transfers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Cap {
-    /// No bound but the link's own.
     Unlimited,
-    /// So many bits a second; 0 is none at all.
+    /// Bits per second; 0 stops all bulk transfers.
     Bits(u64),
 }
 
@@ -57,7 +55,7 @@ impl fmt::Display for Cap {
 pub struct DayMinute(u16);
 
 impl DayMinute {
-    /// `None` beyond the day.
+    /// Returns `None` if `minute` is 1,440 or more.
     pub const fn new(minute: u16) -> Option<Self> {
         if minute < DAY_MINUTES { Some(Self(minute)) } else { None }
     }
@@ -78,7 +76,7 @@ impl fmt::Display for DayMinute {
     }
 }
 
-/// From `start` on, up to and without `end`; over midnight where `end` is not after `start`.
+/// The period from `start` to `end`, excluding `end`. The window spans midnight if `end` is not after `start`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Window {
     start: DayMinute,
@@ -92,7 +90,7 @@ impl Window {
     }
 }
 
-/// The caps of one link through a day.
+/// The bandwidth caps of one link, by time of day.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Calendar {
     windows: Vec<Window>,
@@ -103,10 +101,10 @@ impl Calendar {
     /// No cap at any hour.
     pub const UNLIMITED: Self = Self { windows: Vec::new(), otherwise: Cap::Unlimited };
 
-    /// Reads a calendar as above.
+    /// Parses a calendar in the grammar of the module comment.
     ///
     /// # Errors
-    /// Everything that is wrong with it, in the order of the text.
+    /// Returns all syntax errors, in the order of the text.
     pub fn parse(text: &str) -> Result<Self, Vec<CalendarFault>> {
         let (mut windows, mut otherwise, mut faults): (Vec<Window>, Option<Cap>, _) = (Vec::new(), None, Vec::new());
         for entry in text.split(',').map(str::trim) {
@@ -117,7 +115,7 @@ impl Calendar {
                     }
                 }
                 Ok(Entry::Window(window)) => {
-                    // Each window begins inside another one, or the other inside it, if they share a minute.
+                    // Two windows overlap exactly if one of them starts inside the other.
                     if windows.iter().any(|other| other.contains(window.start) || window.contains(other.start)) {
                         faults.push(CalendarFault::Overlap { entry: entry.to_owned() });
                     }
@@ -134,12 +132,11 @@ impl Calendar {
         if faults.is_empty() { Ok(calendar) } else { Err(faults) }
     }
 
-    /// The cap at a minute of the day.
     pub fn cap(&self, at: DayMinute) -> Cap {
         self.windows.iter().find(|window| window.contains(at)).map_or(self.otherwise, |window| window.cap)
     }
 
-    /// How long until the cap may be another: at most a day.
+    /// Returns the time until the next window starts or ends, at most a day.
     pub fn next_change(&self, at: DayMinute) -> Duration {
         let bounds = self.windows.iter().flat_map(|window| [window.start, window.end]);
         let minutes = bounds.map(|bound| match (bound.0 + DAY_MINUTES - at.0) % DAY_MINUTES {
@@ -149,8 +146,8 @@ impl Calendar {
         Duration::from_secs(u64::from(minutes.min().unwrap_or(DAY_MINUTES)) * 60)
     }
 
-    /// How long `bytes` take from `at` on, where the link itself gives `link_bytes_per_second`. `None` where that is
-    /// longer than ten years, or never.
+    /// Estimates how long a transfer of `bytes` takes if it starts at `at` on a link of `link_bytes_per_second`. Returns `None`
+    /// if the transfer never ends or takes more than ten years.
     pub fn time_for(&self, at: DayMinute, bytes: u64, link_bytes_per_second: u64) -> Option<Duration> {
         const LONGEST: Duration = Duration::from_secs(10 * 365 * 86_400);
         let rate = |at| {
@@ -213,10 +210,10 @@ impl Default for LinkCaps {
 }
 
 impl LinkCaps {
-    /// Reads caps as above.
+    /// Parses the caps of all links, in the grammar of the module comment.
     ///
     /// # Errors
-    /// Everything that is wrong, in the order of the text.
+    /// Returns all syntax errors, in the order of the text.
     pub fn parse(text: &str) -> Result<Self, Vec<CalendarFault>> {
         let (mut named, mut others, mut faults): (Vec<(String, Calendar)>, Option<Calendar>, _) =
             (Vec::new(), None, Vec::new());
@@ -257,52 +254,36 @@ impl LinkCaps {
     }
 }
 
-/// What is wrong with a calendar.
+/// An error in the text of a calendar. The string fields quote the offending text.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CalendarFault {
-    /// Neither a window nor `else`.
+    /// The entry is neither a window nor `else`.
     #[error("\"{entry}\" is not an entry: write it as \"07:00-20:00 1 Mbit/s\" or \"else unlimited\"")]
-    Entry {
-        /// As it stands there.
-        entry: String,
-    },
-    /// Not a time of the day.
+    Entry { entry: String },
+    /// The text is not a time of day.
     #[error("\"{time}\" is not a time of the day, 00:00 to 24:00")]
-    Time {
-        /// As it stands there.
-        time: String,
-    },
-    /// A window of no minute; a whole day is 00:00-24:00.
+    Time { time: String },
+    /// The window is empty. A whole day is written 00:00-24:00.
     #[error("the window \"{entry}\" is empty; a whole day is 00:00-24:00")]
-    Empty {
-        /// As it stands there.
-        entry: String,
-    },
-    /// Not a rate.
+    Empty { entry: String },
     #[error("\"{rate}\" is not a rate: write \"1 Mbit/s\", \"500 kbit/s\", \"none\" or \"unlimited\"")]
-    Rate {
-        /// As it stands there.
-        rate: String,
-    },
+    Rate { rate: String },
     /// Two windows share a minute.
     #[error("the window \"{entry}\" overlaps an earlier one")]
     Overlap {
-        /// The later one.
+        /// The second of the two entries in the text.
         entry: String,
     },
-    /// `else` stands there twice.
+    /// The calendar has two `else` entries.
     #[error("\"else\" may appear only once")]
     TwoElse,
-    /// Not a node's name.
+    /// The link's name is not a valid node name.
     #[error("\"{link}\" is not a node name: lowercase letters, digits and hyphens, 1 to 32, or *")]
-    Link {
-        /// As it stands there.
-        link: String,
-    },
+    Link { link: String },
     /// A link has two calendars.
     #[error("the link {link} already has a schedule")]
     SameLink { link: String },
-    /// More than anybody needs.
+    /// The text has too many windows or links.
     #[error("there are more than {most} {what}")]
     TooMany { what: &'static str, most: usize },
 }
@@ -327,7 +308,7 @@ fn parse_entry(entry: &str) -> Result<Entry, CalendarFault> {
     Ok(Entry::Window(Window { start: DayMinute(start), end: DayMinute(end % DAY_MINUTES), cap }))
 }
 
-/// Minutes, 24:00 included.
+/// Parses `HH:MM` into minutes since midnight. Accepts 24:00.
 fn parse_time(text: &str) -> Result<u16, CalendarFault> {
     let digits = |text: &str| -> Option<u16> {
         if text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit()) { text.parse().ok() } else { None }
@@ -358,7 +339,7 @@ fn parse_rate(text: &str) -> Result<Cap, CalendarFault> {
         return Err(refused());
     }
     match number.parse::<u64>().ok().and_then(|number| number.checked_mul(factor)) {
-        // Zero would be a typing error as often as a wish; the wish has a word of its own.
+        // A rate of 0 is as likely a typo as intended, so stopping transfers requires the word `none`.
         Some(0) | None => Err(refused()),
         Some(bits) => Ok(Cap::Bits(bits)),
     }

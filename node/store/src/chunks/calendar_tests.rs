@@ -10,7 +10,7 @@ fn at(hours: u16, minutes: u16) -> DayMinute {
 }
 
 #[test]
-fn the_hours_of_a_thin_line_are_read() {
+fn a_calendar_for_a_slow_link_is_parsed() {
     let calendar = Calendar::parse("07:00-20:00 1 Mbit/s, else unlimited").unwrap();
     for (time, cap) in [
         (at(0, 0), Cap::Unlimited),
@@ -33,9 +33,9 @@ fn the_hours_of_a_thin_line_are_read() {
     assert_eq!(Calendar::parse("00:00-24:00 2 Gbit/s").unwrap().cap(at(23, 59)), Cap::Bits(2_000_000_000));
 }
 
-/// Windows that touch do not overlap; the one above that passes midnight does.
+/// Windows that only touch do not overlap.
 #[test]
-fn every_fault_is_told_at_once() {
+fn parsing_reports_all_errors_at_once() {
     let faults = |text: &str| Calendar::parse(text).unwrap_err().iter().map(ToString::to_string).collect::<Vec<_>>();
     let all = faults("7:00-20:00 1 Mbit/s, 08:00-25:00 1 Mbit/s, 08:00-09:00 1 MB/s, else fast, foo, 10:00-10:00 none");
     assert_eq!(all.len(), 6, "{all:?}");
@@ -86,13 +86,13 @@ fn each_link_has_its_calendar() {
 }
 
 #[test]
-fn the_expected_time_counts_the_hours() {
+fn the_transfer_estimate_follows_the_cap_of_each_hour() {
     let calendar = Calendar::parse("07:00-20:00 1 Mbit/s, else 8 Mbit/s").unwrap();
     let link = 10_000_000;
-    // An hour before the window at a million bytes a second, then 125,000.
+    // The first hour runs at 1,000,000 bytes per second. The window then caps the rate at 125,000.
     assert_eq!(calendar.time_for(at(6, 0), 3_600_000_000, link), Some(Duration::from_secs(3600)));
     assert_eq!(calendar.time_for(at(6, 0), 3_600_125_000, link), Some(Duration::from_secs(3601)));
-    // The line itself is slower than the cap.
+    // The link itself is slower than the cap.
     assert_eq!(calendar.time_for(at(6, 0), 1_000_000, 1_000), Some(Duration::from_secs(1000)));
     assert_eq!(calendar.time_for(at(6, 0), 0, 0), Some(Duration::ZERO));
     assert_eq!(calendar.time_for(at(6, 0), 1, 0), None);
@@ -104,9 +104,8 @@ fn the_expected_time_counts_the_hours() {
 }
 
 proptest! {
-    /// What is shown is read again as the same.
     #[test]
-    fn a_calendar_survives_its_own_text(
+    fn a_printed_calendar_parses_back_to_itself(
         starts in proptest::collection::btree_set(0..1_440_u16, 1..8),
         caps in proptest::collection::vec(0..4_u8, 9),
     ) {
@@ -127,11 +126,11 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_read_or_refused(text in ".{0,60}") {
+    fn parsing_any_text_never_panics(text in ".{0,60}") {
         let _ = LinkCaps::parse(&text);
     }
 
-    /// The sum over minutes and the expected time agree.
+    /// The estimated transfer time agrees with the sum of the rates, minute by minute.
     #[test]
     fn a_second_less_than_expected_is_not_enough(start in 0..1_440_u16, bytes in 1..40_000_000_000_u64) {
         let calendar = Calendar::parse("07:00-20:00 1 Mbit/s, 20:00-21:00 none, else 4 Mbit/s").unwrap();

@@ -15,29 +15,29 @@ use plantao_domain::ChunkId;
 use plantao_message::text;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Chunks of one challenge: what a disk of 100 MB/s reads within a second; more are asked in several.
+/// Maximum number of chunks in a challenge: a disk of 100 MB/s reads them within a second. Larger samples are split.
 pub const CHALLENGE_CHUNKS_MAX: usize = 64;
-/// Chunks that find a loss of 1 % with a probability of 99 %: ln 0.01 / ln 0.99, rounded up.
+/// Sample size that detects a loss of 1 % with a probability of 99 %: ln 0.01 / ln 0.99, rounded up.
 pub const SAMPLE_CHUNKS: usize = 460;
 
-/// What a holder says about one chunk.
+/// A holder's answer to a challenge, for one chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Possession {
     Proof([u8; 32]),
-    /// It has no good copy.
+    /// The holder has no good copy.
     None,
-    /// It could not look just now; says nothing about the copy.
+    /// The holder could not read the copy this time. The copy may still be good.
     Unsure,
 }
 
-/// More chunks were asked for than a challenge may have.
+/// A challenge names more chunks than the limit allows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", text!("store-too-many-chunks", chunks, challenge_chunks_max = CHALLENGE_CHUNKS_MAX))]
 pub struct TooManyChunks {
     pub chunks: usize,
 }
 
-/// Proves that its maker had these bytes after the nonce was chosen.
+/// Computes a digest that only a node that had `bytes` after the nonce was chosen can know.
 pub fn proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(nonce);
     hasher.update(id.as_bytes());
@@ -45,11 +45,10 @@ pub fn proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
     *hasher.finalize().as_bytes()
 }
 
-/// Answers for chunks of this node, in the order in which they were asked for. A bad copy is set aside, as by every
-/// reader.
+/// Answers a challenge from this node's copies, in the order of `chunks`. Quarantines a bad copy, as every read does.
 ///
 /// # Errors
-/// Too many chunks; nothing is read then.
+/// Fails without reading anything if there are too many chunks.
 pub async fn answer(
     store: &ChunkStore,
     nonce: [u8; 32],
@@ -67,7 +66,7 @@ pub async fn answer(
 }
 
 fn possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> Possession {
-    // From the disk: a copy that only memory has is none.
+    // Bypass the page cache: a copy that is good only in memory does not count.
     match directory.check(id) {
         Ok(bytes) => Possession::Proof(proof(nonce, &id, &bytes)),
         Err(GetError::Missing { .. } | GetError::SetAside { .. }) => Possession::None,
@@ -86,12 +85,12 @@ pub struct Sample {
 }
 
 impl Sample {
-    /// For at most `count` chunks.
+    /// Starts a sample of at most `count` chunks.
     pub fn new(seed: [u8; 32], count: usize) -> Self {
         Self { seed, count, chosen: BTreeMap::new() }
     }
 
-    /// A chunk passes by.
+    /// Considers a chunk for the sample.
     pub fn offer(&mut self, id: ChunkId) {
         let rank = *blake3::keyed_hash(&self.seed, id.as_bytes()).as_bytes();
         let full = self.chosen.len() >= self.count;
@@ -104,7 +103,7 @@ impl Sample {
         }
     }
 
-    /// The chosen ones, in order of their ids; all that passed by if there were no more.
+    /// Returns the sample, ordered by id. If at most `count` chunks were offered, it contains all of them.
     pub fn take(self) -> BTreeSet<ChunkId> {
         self.chosen.into_values().collect()
     }
@@ -119,7 +118,7 @@ mod tests {
     use std::sync::Arc;
 
     #[tokio::test]
-    async fn only_whoever_has_the_bytes_can_prove_it() {
+    async fn a_proof_requires_a_good_copy_of_the_chunk() {
         let home = tempfile::tempdir().unwrap();
         let store = ChunkStore::new(Arc::new(testing::open(home.path())), 2);
         let (good, rotten) = (vec![1; 900], vec![2; 900]);
@@ -132,7 +131,7 @@ mod tests {
         let answers = answer(&store, [7; 32], asked.clone()).await.unwrap();
         let expected = Possession::Proof(proof(&[7; 32], &chunk_id(&good), &good));
         assert_eq!(answers, [expected, Possession::None, Possession::None]);
-        // Another nonce asks for another proof, and the copy that was found bad is out of the way.
+        // A new nonce gives a different proof, and the bad copy is in quarantine.
         assert_ne!(answer(&store, [8; 32], asked).await.unwrap()[0], expected);
         assert_eq!(store.directory().figures().bad.iter().sum::<u64>(), 1);
         let many = vec![chunk_id(&good); CHALLENGE_CHUNKS_MAX + 1];
@@ -151,7 +150,7 @@ mod tests {
         }
     }
 
-    /// The promise behind the number 460, over many seeds: of 20,000 chunks 200 are lost.
+    /// Checks the sample size of 460 over many seeds, with 200 of 20,000 chunks lost.
     #[test]
     fn a_sample_is_distinct_and_finds_a_loss_of_one_percent() {
         let ids: Vec<ChunkId> = (0..20_000_u32).map(|n| chunk_id(&n.to_be_bytes())).collect();

@@ -6,7 +6,7 @@
 //! file  = "PLTCHEK1" | partition u8 | count u32 | entry … | BLAKE3 of all before [32]
 //! entry = chunk id[32] | seconds since 1970 u32                              ids ascending, all of that partition
 //! ```
-//! These times are also the scrub's cursor: what was checked longest ago comes next, after a restart too.
+//! These times are also the scrub's cursor: the copy checked longest ago comes next, even after a restart.
 
 use super::held::Seconds;
 use super::set_digest::partition_of;
@@ -16,12 +16,11 @@ const MAGIC: [u8; 8] = *b"PLTCHEK1";
 const HEAD_BYTES: usize = 13;
 const ENTRY_BYTES: usize = 36;
 const DIGEST_BYTES: usize = 32;
-/// Chunks of one partition: 256 TiB in all at 1 MiB each, far beyond one disk; bounds the reader.
+/// Limits the file's size for the reader. At 1 MiB per chunk this allows 256 TiB over all partitions, far more than a disk.
 const ENTRIES_MAX: usize = 1 << 20;
-/// Longest file.
 pub(super) const FILE_BYTES_MAX: u64 = (HEAD_BYTES + ENTRIES_MAX * ENTRY_BYTES + DIGEST_BYTES) as u64;
 
-/// The bytes of the file. Entries beyond the bound are left out: their ages are lost at the next start.
+/// Encodes a check file. Entries beyond the limit are left out, and their check times are lost at the next start.
 pub(super) fn encode(partition: u8, entries: &[(ChunkId, Seconds)]) -> Vec<u8> {
     let entries = entries.get(..ENTRIES_MAX).unwrap_or(entries);
     let mut bytes = Vec::with_capacity(HEAD_BYTES + entries.len() * ENTRY_BYTES + DIGEST_BYTES);
@@ -61,7 +60,7 @@ pub(super) fn decode(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, Second
     Some(entries)
 }
 
-/// For `plantao_node::fuzzing`.
+/// Decodes a check file and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
     Some(encode(partition, &decode(partition, bytes)?))
 }
@@ -81,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_and_nothing_else() {
+    fn a_check_file_round_trips_and_damage_is_rejected() {
         let bytes = encode(7, &sample());
         assert!(decode(7, &bytes).unwrap() == sample());
         assert!(decode(7, &encode(7, &[])).unwrap().is_empty());
@@ -96,7 +95,7 @@ mod tests {
         }
     }
 
-    /// The digest alone would let a file through that another program wrote with care but wrongly.
+    /// The digest alone would accept a file with a valid checksum but invalid entries.
     #[test]
     fn entries_out_of_order_or_of_another_partition_are_refused() {
         let mut swapped = sample();

@@ -1,18 +1,17 @@
 //! Detects an image's type from its first bytes. This module decodes no image and guesses nothing from a file name.
 //! It uses the signatures of the client library, so a node never refuses a type that the sender has recognised.
 //!
-//! The preamble of a DICOM file may hold anything, the head of a program or of another image included (PS3.10, 7.1). It
-//! is kept as it came, because bytes are evidence; only an export may zero it.
+//! The preamble of a DICOM file may hold anything, even the header of a program or of another image (PS3.10, 7.1). The node
+//! stores the preamble unchanged, because the bytes are evidence. Only an export may zero it.
 
 use plantao_client_core::images;
 use std::fmt;
 
 /// Bytes that [`ContentType::sniff`] looks at.
 pub const SNIFFED_BYTES: usize = images::HEAD_BYTES;
-/// Bytes of the preamble of a DICOM file.
 pub const DICOM_PREAMBLE_BYTES: usize = 128;
 
-/// The types of files that are taken.
+/// The file types that a node accepts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ContentType {
     /// `image/jpeg`
@@ -21,7 +20,7 @@ pub enum ContentType {
     Png,
     /// `image/webp`
     Webp,
-    /// `image/heic`: HEIF with HEVC, as telephones make it.
+    /// `image/heic`: HEIF with HEVC, as phones write it.
     Heic,
     /// `application/dicom`
     Dicom,
@@ -34,7 +33,7 @@ pub enum ContentType {
 }
 
 impl ContentType {
-    /// The types of images that a network takes at every format level.
+    /// The image types that a cluster accepts at every format level.
     pub const ALL: [Self; 5] = [Self::Jpeg, Self::Png, Self::Webp, Self::Heic, Self::Dicom];
 
     /// The media type.
@@ -51,7 +50,7 @@ impl ContentType {
         }
     }
 
-    /// Reads a media type, in any case; parameters behind it are passed over. `None` for what is not taken.
+    /// Parses a media type, ignoring case and parameters. Returns `None` for an unsupported type.
     pub fn from_media_type(text: &str) -> Option<Self> {
         let essence = text.split(';').next().unwrap_or_default().trim();
         let mut all = Self::ALL.into_iter().chain([Self::Tiff, Self::Bmp]);
@@ -63,13 +62,13 @@ impl ContentType {
         })
     }
 
-    /// What begins so, if it is something that is taken. The first [`SNIFFED_BYTES`] are enough.
+    /// Detects a supported type from the start of a file. The first [`SNIFFED_BYTES`] are enough.
     pub fn sniff(head: &[u8]) -> Option<Self> {
         images::guess(head).and_then(|found| Self::from_media_type(images::name(found)))
     }
 }
 
-/// How a message calls what was found; `None` is nothing that is taken.
+/// Names a detected type for an error message. `None` stands for an unsupported format.
 pub fn describe(found: Option<ContentType>) -> &'static str {
     found.map_or("an unsupported format", ContentType::as_str)
 }
@@ -80,14 +79,13 @@ impl fmt::Display for ContentType {
     }
 }
 
-/// Whether the preamble of a DICOM file holds something. `false` for anything else.
+/// Whether `head` starts a DICOM file whose preamble is not all zeros.
 pub fn has_dicom_preamble(head: &[u8]) -> bool {
     head.get(DICOM_PREAMBLE_BYTES..).is_some_and(|rest| rest.starts_with(b"DICM"))
         && head.iter().take(DICOM_PREAMBLE_BYTES).any(|byte| *byte != 0)
 }
 
-/// Zeroes the preamble of a DICOM file at the beginning of its first bytes, for an export. Leaves anything else as it
-/// is.
+/// Zeroes the preamble of a DICOM file, for an export. Leaves other files unchanged.
 pub fn zero_dicom_preamble(head: &mut [u8]) {
     if has_dicom_preamble(head) {
         head.iter_mut().take(DICOM_PREAMBLE_BYTES).for_each(|byte| *byte = 0);
@@ -125,7 +123,7 @@ mod tests {
         ] {
             assert_eq!(ContentType::sniff(&head), wanted, "{head:?}");
         }
-        // Every prefix says the same or nothing.
+        // A truncated signature is not recognised.
         for whole in [b"\x89PNG\r\n\x1a\n".to_vec(), dicom(b"")] {
             let end = if whole[0] == 0 { SNIFFED_BYTES } else { whole.len() };
             for length in 0..end {
@@ -155,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn media_types_are_read_as_they_are_written() {
+    fn media_types_are_parsed_in_their_common_spellings() {
         for kind in ContentType::ALL {
             assert_eq!(ContentType::from_media_type(kind.as_str()), Some(kind));
         }

@@ -1,12 +1,12 @@
-//! The chunks of this node on its disk. Every call here blocks; [`super::store::ChunkStore`] gives them to workers.
+//! Stores this node's chunks on its disk. Every call blocks; [`super::store::ChunkStore`] runs the calls on worker threads.
 //!
 //! ```text
 //! put:  verify ─► [lock: here already? verify it] ─► incoming/n: write, fdatasync ─► [lock: rename]
 //!       ─► sync of the directory, shared with concurrent puts ─► receipt
 //! get:  read ─► verify ─► bytes         bad: [lock: verify again ─► quarantine/] ─► missing here
 //! ```
-//! The lock is per chunk (striped). Nothing reads or writes a chunk's file without verifying its whole digest; nothing
-//! is called durable before both syncs. It knows no network, no manifest and no key.
+//! The lock is per chunk (striped). Every read and write verifies the chunk's whole digest, and a put returns a receipt only
+//! after both syncs. This module knows nothing of other nodes, manifests or keys.
 
 use super::checks;
 use super::disk::{Disk, FileObserver, ReadFailure, Source, is_full};
@@ -29,28 +29,27 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
-/// Bad copies that are kept to be looked at; more are removed. At most as many MiB.
+/// Maximum number of bad copies kept for inspection, about 1 MiB each. Further bad copies are deleted.
 pub const QUARANTINE_COUNT_MAX: u64 = 256;
-/// Locks for chunks: far more than workers, so that two chunks rarely share one.
+/// Number of chunk locks. It far exceeds the number of workers, so that two busy chunks rarely share a lock.
 const STRIPES: usize = 128;
 
 /// The location of a chunk directory, and the disk space that it must leave free.
 #[derive(Clone, Debug)]
 pub struct DirectoryOptions {
-    /// Where it is; made if it is not there.
+    /// The directory is created if it does not exist.
     pub path: PathBuf,
-    /// Bytes of its disk that stay free for the log and the state, which may lie on the same one: images never stop the
-    /// agenda.
+    /// Free space left for the Raft log and the database, which may share the disk. Images must never stop the agenda.
     pub reserve_bytes: u64,
 }
 
-/// A chunk is durable on this node: written or found, verified, synced.
+/// Confirms that a chunk is durable on this node: its file is verified and synced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Receipt {
     pub id: ChunkId,
-    /// Bytes of its file.
+    /// Size of the chunk's file.
     pub bytes: u32,
-    /// The directory that holds it. One of another incarnation proves nothing.
+    /// Identifies the directory that holds the chunk. A receipt from another incarnation proves nothing.
     pub incarnation: StoreIncarnation,
     /// Whether the copy was here before.
     pub was_here: bool,
@@ -60,33 +59,32 @@ pub struct Receipt {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Presence {
     pub chunk: HeldChunk,
-    /// Since the last receipt for it was given here; since the start if none was. Receipts given before a start are not
-    /// known any more, so nothing may be removed sooner after a start than after a receipt.
+    /// Time since this node last issued a receipt for the chunk, or since the node started. A restart forgets earlier receipts,
+    /// so a removal must wait as long after a start as after a receipt.
     pub quiet_for: Duration,
 }
 
-/// What became of a chunk that was to be removed.
+/// The outcome of a request to remove a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Removal {
-    /// It is gone for good.
+    /// The file is deleted, and the deletion is durable.
     Removed {
-        /// Bytes that were given back.
+        /// Disk space freed.
         bytes: u32,
     },
-    /// The re-check refused.
+    /// The caller's final check, under the chunk's lock, refused the removal.
     Kept,
-    /// There was none.
     NotHere,
 }
 
-/// Counts since the start, and what is there now.
+/// Counters since the node started, and the directory's current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Figures {
     /// Chunks that were written.
     pub written: u64,
-    /// Puts of chunks that were here.
+    /// Puts that found a good copy already on disk.
     pub found_here: u64,
-    /// Chunks that were read and good.
+    /// Successful reads.
     pub read: u64,
     /// Copies that a scrub found good.
     pub scrubbed: u64,
@@ -98,7 +96,6 @@ pub struct Figures {
     pub full: u64,
     /// Whether puts are refused because a sync failed.
     pub poisoned: bool,
-    /// What is held.
     pub held: HeldSummary,
 }
 
@@ -120,7 +117,7 @@ fn count(counter: &AtomicU64) {
 /// The state of one incarnation of the directory. It is replaced as a whole when a lost directory is recreated.
 struct DirectoryInstance {
     incarnation: StoreIncarnation,
-    /// `None` only while the directory is being made anew.
+    /// `None` only while the directory is being recreated.
     lock: Option<DirectoryLock>,
     syncs: Box<[GroupSync]>,
 }
@@ -139,8 +136,7 @@ enum Copy {
     Unsure(io::Error),
 }
 
-/// The chunk directory of this node. One per data directory (the data directory's lock sees to that); shared between
-/// threads.
+/// This node's chunk directory, shared between threads. The data directory's lock ensures one per data directory.
 pub struct ChunkDirectory {
     layout: Layout,
     reserve_bytes: u64,
@@ -149,7 +145,7 @@ pub struct ChunkDirectory {
     entropy: SharedEntropy,
     opened: Instant,
     found: Found,
-    /// Held shared by whatever gives a receipt, so that its incarnation is the one in which the chunk was written.
+    /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
     life: RwLock<DirectoryInstance>,
     stripes: Box<[Mutex<()>]>,
     held: Held,
@@ -161,11 +157,10 @@ pub struct ChunkDirectory {
 }
 
 impl ChunkDirectory {
-    /// Opens the directory, or makes it: removes what interrupted writes left, and lists what is there. Reads no chunk.
+    /// Opens or creates the directory, deletes the files of interrupted writes, and indexes the chunks without reading them.
     ///
     /// # Errors
-    /// Something of it cannot be made, read or listed. Chunks that are bad are no error: they are found when they are
-    /// read.
+    /// Fails if part of the directory cannot be created, read or listed. Bad chunks are only detected later, when read.
     pub fn open(options: DirectoryOptions, clock: SharedClock, entropy: SharedEntropy) -> Result<Self, OpenStoreError> {
         Self::open_witnessed(options, clock, entropy, None)
     }
@@ -204,12 +199,12 @@ impl ChunkDirectory {
         })
     }
 
-    /// What the start found.
+    /// Returns the findings of the scan that opened the directory.
     pub fn found(&self) -> Found {
         self.found
     }
 
-    /// Which directory this is. To be registered through the log before receipts of it count.
+    /// Returns the directory's identity. Its receipts count only after the Raft log has registered this incarnation.
     pub fn incarnation(&self) -> StoreIncarnation {
         self.life().incarnation
     }
@@ -218,7 +213,7 @@ impl ChunkDirectory {
         self.layout.root()
     }
 
-    /// Whether the directory is still there, whole and under its incarnation: a small read and 256 look-ups of names.
+    /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
     pub fn is_there(&self) -> bool {
         let incarnation = self.life().incarnation;
         self.layout.is_still(incarnation)
@@ -229,7 +224,7 @@ impl ChunkDirectory {
         Layout::new(path.to_owned()).is_meant()
     }
 
-    /// Gives the directory a new incarnation. It keeps its chunks.
+    /// Gives the directory a new incarnation, and keeps its chunks.
     ///
     /// # Errors
     /// As [`Self::renew`].
@@ -238,29 +233,29 @@ impl ChunkDirectory {
         self.renew().map(drop)
     }
 
-    /// Opens the directory again while the node runs. One that was lost is made anew, with another incarnation. Waits for puts
-    /// that are under way.
+    /// Reopens the directory while the node runs, after waiting for puts in progress. A lost directory is recreated with a new
+    /// incarnation.
     ///
     /// # Errors
-    /// It cannot be made; [`PutError::Lost`] goes on.
+    /// Fails if the directory cannot be created. Puts then keep failing with [`PutError::Lost`].
     pub fn renew(&self) -> Result<StoreIncarnation, OpenStoreError> {
         let mut life = self.life.write().unwrap_or_else(PoisonError::into_inner);
-        // Only partitions may be gone, and the lock file still there.
+        // Release the lock first: if only partitions were lost, the same lock file is about to be locked again.
         life.lock = None;
         let Prepared { lock, incarnation, mut found } = self.layout.prepare(&*self.entropy)?;
         *life = DirectoryInstance::new(incarnation, lock);
         self.held.forget_all();
-        // Somebody may have put back chunks without the incarnation: what is there is taken, what is not is repaired.
+        // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
         self.layout.list_into(&self.held, Seconds::of(self.clock.now()), &mut found)?;
         self.quarantined.store(self.layout.quarantined().0, Ordering::Relaxed);
         Ok(incarnation)
     }
 
-    /// Makes chunk `id` durable here. A copy that is here is verified again and synced, and gets a new receipt; a bad
-    /// one is set aside and replaced.
+    /// Makes chunk `id` durable on this node. An existing copy is verified, synced and gets a new receipt. A bad copy is
+    /// quarantined and replaced.
     ///
     /// # Errors
-    /// See [`PutError`]. Without a receipt nothing is promised; trying again is harmless.
+    /// See [`PutError`]. After an error the chunk may not be durable, and a retry is safe.
     pub fn put(&self, id: ChunkId, bytes: &[u8]) -> Result<Receipt, PutError> {
         if bytes.is_empty() || bytes.len() > CHUNK_BYTES_MAX {
             return Err(PutError::Size { bytes: bytes.len(), bytes_max: CHUNK_BYTES_MAX });
@@ -280,8 +275,7 @@ impl ChunkDirectory {
             self.write(id, bytes)?;
             count(&self.counters.written);
         }
-        // Also for a copy that was here: a process that was killed between rename and sync left a name that only the
-        // system's memory has.
+        // Sync for an existing copy too: a process killed between rename and sync leaves a name that is only in the page cache.
         self.sync_partition(&life, id).map_err(|failure| match failure {
             Unsynced::Lost => PutError::Lost,
             Unsynced::Here(source) => PutError::Sync(source),
@@ -294,7 +288,7 @@ impl ChunkDirectory {
         let _lock = self.lock(&id);
         match self.inspect_copy(&id, Source::Cached) {
             Copy::Good(_) => {
-                // Noted under the lock: a removal that comes now sees that a receipt is about to be given.
+                // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
                 self.held.note_put(id, length, self.now(), self.uptime());
                 Ok(true)
             }
@@ -315,7 +309,7 @@ impl ChunkDirectory {
         }
         let path = self.layout.incoming().join(self.next_incoming.fetch_add(1, Ordering::Relaxed).to_string());
         let mut file = self.disk.create(&path).map_err(|source| self.unwritten("create", source))?;
-        // From here on, whatever happens, the file is either the chunk or gone.
+        // From here on, the temporary file either becomes the chunk or is deleted.
         let incoming = Incoming(&path);
         self.disk.write(&mut file, bytes).map_err(|source| self.unwritten("write", source))?;
         if !planted(Bug::ReceiptBeforeSync) {
@@ -349,8 +343,8 @@ impl ChunkDirectory {
         }
     }
 
-    /// A full disk that shows only in the sync costs this one file, which is removed. Any other failed sync may have
-    /// lost pages that still look written, so nothing is taken any more.
+    /// Classifies a failed sync. A full disk loses only this file, which is deleted. Any other failure may have dropped pages
+    /// that still look written, so the directory refuses all further puts.
     fn unsynced(&self, source: io::Error) -> PutError {
         if is_full(&source) {
             return self.unwritten("sync", source);
@@ -380,17 +374,17 @@ impl ChunkDirectory {
         }
     }
 
-    /// The bytes of chunk `id`, verified. A bad copy is set aside and counted, and the chunk is then missing here.
+    /// Reads and verifies chunk `id`. A bad copy is quarantined and counted, and the chunk is then missing on this node.
     ///
     /// # Errors
-    /// See [`GetError`]; [`GetError::is_missing_here`] tells those that another node's copy answers.
+    /// See [`GetError`]. If [`GetError::is_missing_here`] holds, the caller should ask another node.
     pub fn get(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
         let bytes = self.fetch(id, Source::Cached)?;
         count(&self.counters.read);
         Ok(bytes)
     }
 
-    /// As [`Self::get`], but reads from the disk itself, not from memory, and notes that the copy was checked.
+    /// As [`Self::get`], but bypasses the page cache and records the time of the check.
     ///
     /// # Errors
     /// As [`Self::get`].
@@ -400,7 +394,7 @@ impl ChunkDirectory {
             _ => self.fetch(id, Source::Disk)?,
         };
         let _lock = self.lock(&id);
-        // Removed meanwhile: then it must not come back into the list.
+        // A chunk that was removed during the read must not return to the index.
         if self.layout.chunk(&id).exists() {
             self.held.note_checked(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now());
         }
@@ -414,7 +408,7 @@ impl ChunkDirectory {
             Copy::Unsure(source) => return Err(GetError::Read { id, source }),
             Copy::Absent | Copy::Bad(_) => {}
         }
-        // Looked at again under the lock: a put may have brought a good copy meanwhile, which must not be set aside.
+        // Read again under the lock: a concurrent put may have written a good copy, which must not be quarantined.
         let _lock = self.lock(&id);
         match self.inspect_copy(&id, source) {
             Copy::Good(bytes) => Ok(bytes),
@@ -430,9 +424,8 @@ impl ChunkDirectory {
         }
     }
 
-    /// Removes chunk `id` if `allows` says so, which is asked under the chunk's lock: no receipt is given for it from
-    /// the question until it is gone. `allows` re-checks the replicated state and must be quick; it must not call this
-    /// directory.
+    /// Removes chunk `id` if `allows` returns true. `allows` runs under the chunk's lock, so no receipt is issued between the
+    /// check and the deletion. `allows` re-checks the replicated state. It must be quick, and must not call this directory.
     ///
     /// # Errors
     /// See [`RemoveError`].
@@ -457,8 +450,7 @@ impl ChunkDirectory {
         }
         self.held.forget(&id);
         drop(lock);
-        // A name that comes back with the power would be a copy that nothing refers to any more, and nobody would look
-        // for it.
+        // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
         self.sync_partition(&life, id).map_err(|failure| match failure {
             Unsynced::Here(source) => RemoveError::Sync(source),
             Unsynced::Lost | Unsynced::Elsewhere => RemoveError::Poisoned,
@@ -467,7 +459,7 @@ impl ChunkDirectory {
         Ok(Removal::Removed { bytes: chunk.bytes })
     }
 
-    /// The copy of chunk `id`, as far as is known without reading it.
+    /// Looks up chunk `id` in the in-memory index, without reading its file.
     pub fn held(&self, id: &ChunkId) -> Option<HeldChunk> {
         self.held.get(id)
     }
@@ -477,13 +469,13 @@ impl ChunkDirectory {
         self.held.page(after, limit)
     }
 
-    /// Looks at the names of one partition, reads no chunk, and forgets copies whose name is gone: somebody removed the
-    /// file, or its directory lost it. They are missing here from then on. How many there were.
+    /// Lists one partition, and drops from the index the copies whose files have vanished. Reads no chunk. Returns the number of
+    /// copies dropped, which count as missing from then on.
     ///
     /// # Errors
-    /// The names cannot be listed, which says nothing about the copies.
+    /// Fails if the partition cannot be listed. The copies may still be good.
     pub fn forget_vanished(&self, partition: u8) -> io::Result<usize> {
-        // Before the names: a copy that is put meanwhile is in neither list, and one that is in this list has its name.
+        // Read the index before the directory, so that a copy put in between is not mistaken for a vanished one.
         let listed = self.held.ids_of(partition);
         if listed.is_empty() {
             return Ok(0);
@@ -496,7 +488,7 @@ impl ChunkDirectory {
         let mut vanished = 0;
         for id in listed.iter().filter(|id| !there.contains(&id.to_string())) {
             let _lock = self.lock(id);
-            // Set aside and put anew since the names were read.
+            // Check again under the lock: the copy may have been quarantined and put again since the listing.
             if fs::symlink_metadata(self.layout.chunk(id)).is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
                 self.held.forget(id);
                 vanished += 1;
@@ -505,19 +497,18 @@ impl ChunkDirectory {
         Ok(vanished)
     }
 
-    /// When the copy of chunk `id` was written, by its file; `None` where there is none or the system does not say.
+    /// Returns the modification time of the chunk's file, or `None` if the file or its time is unavailable.
     pub fn written_at(&self, id: &ChunkId) -> Option<ClusterTime> {
         let modified = fs::symlink_metadata(self.layout.chunk(id)).ok()?.modified().ok()?;
         let since = modified.duration_since(std::time::UNIX_EPOCH).ok()?;
         Some(ClusterTime::saturating_from_millis(i64::try_from(since.as_millis()).ok()?))
     }
 
-    /// What is held of the chunks whose ids begin with `partition`.
+    /// Summarises the copies whose ids begin with the byte `partition`.
     pub fn partition(&self, partition: u8) -> HeldSummary {
         self.held.summary(partition)
     }
 
-    /// Counts since the start, and what is there now.
     pub fn figures(&self) -> Figures {
         let get = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let counters = &self.counters;
@@ -534,7 +525,7 @@ impl ChunkDirectory {
         }
     }
 
-    /// A number that grows whenever a copy leaves, for any reason.
+    /// Returns a counter that grows whenever a copy leaves the index, for any reason.
     pub fn departures(&self) -> u64 {
         self.held.departures()
     }
@@ -544,8 +535,7 @@ impl ChunkDirectory {
         self.counters.bad.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()
     }
 
-    /// The partition that was not checked for longest, if its oldest check is at least `age` ago, and its copies of
-    /// that age.
+    /// Returns the partition with the oldest check, and its copies last checked at least `age` ago. `None` if no copy is due.
     pub(super) fn most_overdue(&self, age: Duration) -> Option<(u8, Vec<ChunkId>)> {
         let age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
         let due = Seconds(self.now().0.checked_sub(age)?);
@@ -553,8 +543,7 @@ impl ChunkDirectory {
         Some((partition, self.held.overdue_of(partition, due)))
     }
 
-    /// Writes down when the copies of a partition were checked, if that is not written yet. A failure costs ages, not
-    /// copies: it is tried again with the next call.
+    /// Saves a partition's unsaved check times. A failure risks only those times, and the next call retries.
     pub(super) fn save_checks(&self, partition: u8) -> bool {
         let Some(entries) = self.held.take_unsaved(partition) else { return true };
         let saved = write_durably(&self.layout.checks(partition), &checks::encode(partition, &entries)).is_ok();
@@ -576,8 +565,8 @@ impl ChunkDirectory {
         }
     }
 
-    /// Takes a bad copy out of the way. Under the chunk's lock. Nothing is synced: after a power cut the bad copy is
-    /// there again, and found again.
+    /// Quarantines a bad copy. The caller holds the chunk's lock. Nothing is synced: if a power cut brings the bad copy back, a
+    /// read detects it again.
     fn set_aside(&self, id: &ChunkId, fault: Fault) {
         let at = Fault::ALL.iter().position(|other| *other == fault).unwrap_or_default();
         count(&self.counters.bad[at]);
@@ -585,18 +574,19 @@ impl ChunkDirectory {
         let from = self.layout.chunk(id);
         let number = self.quarantined.fetch_add(1, Ordering::Relaxed);
         let is_directory = fs::symlink_metadata(&from).is_ok_and(|metadata| metadata.is_dir());
-        // A directory is somebody's; it is never removed, only moved away.
+        // A directory in a chunk's place may hold a user's files, so it is only moved and never deleted.
         if number >= QUARANTINE_COUNT_MAX && !is_directory {
             let _ = fs::remove_file(&from);
             return;
         }
-        // Where it cannot be moved it stays: a put replaces it, and until then each reader finds it bad.
+        // If the move fails, the bad copy stays until a put replaces it, and every read rejects it.
         let to = self.layout.quarantine().join(format!("{id}-{}", self.next_aside.fetch_add(1, Ordering::Relaxed)));
         let _ = fs::rename(&from, to);
     }
 
     fn lock(&self, id: &ChunkId) -> MutexGuard<'_, ()> {
-        // The last byte, because the first is the partition: puts that share a directory sync should not share a lock.
+        // Use the id's last byte, because the first selects the partition. Puts that share a directory sync should not share a
+        // lock.
         let stripe = usize::from(id.as_bytes()[31]) % STRIPES;
         self.stripes[stripe].lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -619,19 +609,19 @@ impl ChunkDirectory {
     }
 }
 
-/// Why a name may not be durable.
+/// Why the sync of a partition directory failed.
 enum Unsynced {
     Lost,
     Here(io::Error),
     Elsewhere,
 }
 
-/// A file that is being written; removed when dropped, so that a put that fails gives its space back.
+/// A temporary file that is deleted on drop, so that a failed put frees its disk space.
 struct Incoming<'a>(&'a Path);
 
 impl Drop for Incoming<'_> {
     fn drop(&mut self) {
-        // What cannot be removed now is removed at the next start.
+        // If the deletion fails, the next start deletes the file.
         let _ = fs::remove_file(self.0);
     }
 }

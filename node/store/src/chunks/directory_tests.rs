@@ -22,7 +22,7 @@ fn bad(directory: &ChunkDirectory) -> u64 {
     directory.figures().bad.iter().sum()
 }
 
-/// What the files say about themselves must be what the directory says.
+/// Asserts that the in-memory index matches the files on disk.
 fn assert_consistent(home: &Path, directory: &ChunkDirectory) {
     assert_eq!(testing::names(&home.join("chunks/incoming")), Vec::<String>::new());
     let mut on_disk: Vec<String> = Vec::new();
@@ -35,7 +35,7 @@ fn assert_consistent(home: &Path, directory: &ChunkDirectory) {
 }
 
 #[test]
-fn a_chunk_that_was_taken_is_given_back_listed_and_private() {
+fn a_stored_chunk_is_readable_listed_and_private_to_its_user() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     assert!(directory.found().is_new);
@@ -61,7 +61,7 @@ fn a_chunk_that_was_taken_is_given_back_listed_and_private() {
 }
 
 #[test]
-fn what_is_not_the_chunk_it_is_said_to_be_is_refused_and_leaves_nothing() {
+fn a_put_with_wrong_digest_or_size_is_refused_and_leaves_no_file() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let id = chunk_id(&bytes(1));
@@ -76,8 +76,8 @@ fn what_is_not_the_chunk_it_is_said_to_be_is_refused_and_leaves_nothing() {
     assert_consistent(home.path(), &directory);
 }
 
-/// One damage of each sort, found by a read, by a scrub and by a put: set aside, counted, missing, and healed by the
-/// next put.
+/// A read, a scrub and a put each detect every kind of damage. The copy is quarantined, counted and reported missing, and the
+/// next put replaces it.
 #[test]
 fn every_damage_is_found_set_aside_and_healed() {
     type Damage = fn(&Path, &Path);
@@ -130,7 +130,7 @@ fn every_damage_is_found_set_aside_and_healed() {
     let home = tempfile::tempdir().unwrap();
     let quarantine = home.path().join("chunks/quarantine");
     for (damage, fault, inflict) in damages {
-        // As after a restart, so that damage done by one life is found by the next.
+        // Reopen the directory for each kind of damage, as a restart does.
         let directory = testing::open(home.path());
         for (finder, find) in finders {
             let name = format!("{damage}, found by {finder}");
@@ -155,10 +155,9 @@ fn every_damage_is_found_set_aside_and_healed() {
     }
 }
 
-/// A disk that does not give a file back makes it a bad copy; a system without descriptors or memory says nothing about
-/// it.
+/// An I/O or permission error marks the copy as bad. Running out of file descriptors or memory does not.
 #[test]
-fn an_unreadable_copy_is_bad_and_one_that_could_not_be_asked_is_not() {
+fn io_errors_mark_a_copy_bad_but_resource_exhaustion_does_not() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let id = put(&directory, 1);
@@ -170,7 +169,7 @@ fn an_unreadable_copy_is_bad_and_one_that_could_not_be_asked_is_not() {
     }
     assert_eq!(directory.get(id).unwrap(), bytes(1));
     for (call, errno) in [(Call::Open, Errno::ACCESS), (Call::Read, Errno::IO)] {
-        // One failure alone is asked again under the lock.
+        // A single failure is harmless, because the read is retried under the lock.
         directory.faults().order(call, 0, errno);
         assert_eq!(directory.get(id).unwrap(), bytes(1));
         directory.faults().order(call, 0, errno);
@@ -182,9 +181,9 @@ fn an_unreadable_copy_is_bad_and_one_that_could_not_be_asked_is_not() {
     assert_eq!(bad(&directory), 2);
 }
 
-/// Nothing half-visible, space given back, a clear error, and the store serves on.
+/// A put on a full disk fails with a clear error and leaves no partial file. The store keeps serving.
 #[test]
-fn a_full_disk_costs_the_one_chunk() {
+fn a_full_disk_fails_only_the_current_put() {
     for (call, errno) in [
         (Call::Create, Errno::NOSPC),
         (Call::Write, Errno::NOSPC),
@@ -207,7 +206,7 @@ fn a_full_disk_costs_the_one_chunk() {
 }
 
 #[test]
-fn what_is_reserved_for_the_log_is_not_touched() {
+fn a_put_never_uses_the_reserved_disk_space() {
     let home = tempfile::tempdir().unwrap();
     let options = DirectoryOptions { path: home.path().join("chunks"), reserve_bytes: u64::MAX };
     let directory = ChunkDirectory::open(options, Arc::new(ScriptedClock::new(1)), Arc::new(SystemEntropy)).unwrap();
@@ -218,8 +217,8 @@ fn what_is_reserved_for_the_log_is_not_touched() {
     assert_consistent(home.path(), &directory);
 }
 
-/// A file system of 3 MiB that really fills. Only where a user may mount one for itself; the errors that it gives are
-/// also ordered above, everywhere.
+/// Fills a real file system of 3 MiB. This runs only where a user may mount one; other tests inject the same errors on every
+/// system.
 #[test]
 #[allow(clippy::print_stdout)]
 fn a_disk_that_is_really_full_is_told_and_served() {
@@ -267,8 +266,7 @@ fn a_disk_that_is_really_full_is_told_and_served() {
     println!("the small disk was filled");
 }
 
-/// After a failed sync nobody knows what the system's memory still has: no receipt is given until the node was
-/// restarted.
+/// After a failed sync the page cache cannot be trusted, so the store issues no receipt until the node restarts.
 #[test]
 fn a_failed_sync_poisons_the_store_until_it_is_opened_again() {
     for call in [Call::SyncFile, Call::SyncDirectory] {
@@ -294,13 +292,13 @@ fn a_failed_sync_poisons_the_store_until_it_is_opened_again() {
     }
 }
 
-/// A put that is cut at any of its steps leaves the chunk whole or absent, and the next start nothing of it.
+/// A put that is interrupted at any step leaves the chunk whole or absent, and the next start deletes the leftovers.
 #[test]
-fn a_put_that_is_cut_anywhere_leaves_all_or_nothing() {
+fn an_interrupted_put_leaves_the_chunk_whole_or_absent() {
     let home = tempfile::tempdir().unwrap();
     let incoming = home.path().join("chunks/incoming");
     testing::open(home.path());
-    // What a process that was killed leaves: an empty file, half a file, a whole one that was not renamed.
+    // A killed process can leave an empty file, half a file, or a whole file that was not renamed.
     for (name, content) in [("0", &b""[..]), ("1", &bytes(1)[..99]), ("2", &bytes(1)[..])] {
         fs::write(incoming.join(name), content).unwrap();
     }
@@ -321,7 +319,7 @@ fn a_put_that_is_cut_anywhere_leaves_all_or_nothing() {
 }
 
 #[test]
-fn a_start_knows_what_is_there_and_passes_over_what_is_not_ours() {
+fn opening_indexes_chunks_and_ignores_foreign_files() {
     let home = tempfile::tempdir().unwrap();
     let (ids, incarnation) = {
         let directory = testing::open(home.path());
@@ -330,7 +328,7 @@ fn a_start_knows_what_is_there_and_passes_over_what_is_not_ours() {
     for name in ["README", &"0".repeat(63), &"A".repeat(64)] {
         fs::write(home.path().join("chunks/00").join(name), b"x").unwrap();
     }
-    // The right sort of name in the wrong partition is not a chunk either: nobody would look for it there.
+    // A valid name in the wrong partition is foreign too, because no read would look there.
     fs::write(home.path().join("chunks/00").join("ff".repeat(32)), b"x").unwrap();
     let directory = testing::open(home.path());
     assert_eq!(directory.found(), Found { foreign: 4, ..Found::default() });
@@ -343,7 +341,7 @@ fn a_start_knows_what_is_there_and_passes_over_what_is_not_ours() {
 }
 
 #[test]
-fn a_lost_directory_is_told_and_comes_back_as_another_one() {
+fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
     let home = tempfile::tempdir().unwrap();
     let chunks = home.path().join("chunks");
     let directory = testing::open(home.path());
@@ -374,7 +372,7 @@ fn a_lost_directory_is_told_and_comes_back_as_another_one() {
 }
 
 #[test]
-fn a_removal_asks_under_the_lock_and_gives_the_space_back() {
+fn a_removal_rechecks_under_the_lock_and_frees_the_space() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let (id, other) = (put(&directory, 1), put(&directory, 2));
@@ -396,8 +394,8 @@ fn a_removal_asks_under_the_lock_and_gives_the_space_back() {
     assert_consistent(home.path(), &directory);
 }
 
-/// The re-check must see a put that came before it, and a put that comes after must write anew: whichever comes first,
-/// a receipt means that the chunk is here. The hold of this re-check is an hour, and the copy of each turn is older.
+/// A removal must see an earlier put, and a later put must write the chunk again. In either order, a receipt means that the chunk
+/// exists. The removal requires an hour without receipts, and each round starts with an older copy.
 #[test]
 fn a_put_and_a_removal_never_leave_a_receipt_without_its_chunk() {
     const HOLD: Duration = Duration::from_secs(3_600);
@@ -411,7 +409,7 @@ fn a_put_and_a_removal_never_leave_a_receipt_without_its_chunk() {
         directory.held.note_put(id, 10_000, Seconds(0), 0);
         std::thread::scope(|scope| {
             let putting = scope.spawn(|| directory.put(id, &bytes(1)).unwrap());
-            // Either may come first; in the last turn the put certainly does.
+            // The put and the removal race, except in the last round, where the put always wins.
             (0..turn * 20).for_each(|_| std::hint::spin_loop());
             while turn == 199 && !putting.is_finished() {
                 std::thread::yield_now();
@@ -427,7 +425,7 @@ fn a_put_and_a_removal_never_leave_a_receipt_without_its_chunk() {
 }
 
 #[test]
-fn the_quarantine_is_bounded_and_never_eats_a_directory() {
+fn the_quarantine_is_bounded_and_never_deletes_a_directory() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let quarantine = home.path().join("chunks/quarantine");
@@ -455,10 +453,10 @@ fn the_quarantine_is_bounded_and_never_eats_a_directory() {
     assert_eq!(testing::names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX + 1);
 }
 
-/// Eight threads put, read, check, rot and remove the same dozen chunks. Nobody ever gets bytes that are not the chunk,
-/// and at the end the lists say what the disk says.
+/// Eight threads put, read, check, corrupt and remove the same dozen chunks. No read returns wrong bytes, and at the end the
+/// index matches the disk.
 #[test]
-fn everything_at_once_gives_good_bytes_or_none() {
+fn concurrent_operations_never_return_wrong_bytes() {
     const SEED: u64 = 0x706c_616e_7461_6f31;
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
@@ -484,7 +482,7 @@ fn everything_at_once_gives_good_bytes_or_none() {
                         11..=12 => drop(directory.check(id)),
                         13 => drop(directory.remove(id, |_| true).unwrap()),
                         _ => {
-                            // As rot does it: in place, on a file that may be being read.
+                            // Corrupt the file in place, as bit rot does, possibly during a read.
                             if let Ok(file) = fs::OpenOptions::new().write(true).open(testing::path_of(home, &id)) {
                                 std::os::unix::fs::FileExt::write_all_at(&file, b"rot", 5_000).unwrap();
                                 rotted.fetch_add(1, Ordering::Relaxed);
@@ -515,9 +513,9 @@ fn a_start_finds_every_chunk_without_reading_it() {
     assert_eq!(testing::open(home.path()).figures().held.count, 5_000);
 }
 
-/// Somebody removed files by hand: nothing reads them for weeks, and the list must not promise them until then.
+/// A file that was deleted by hand may not be read for weeks. The index must drop it sooner.
 #[test]
-fn a_copy_whose_name_is_gone_is_forgotten_without_reading() {
+fn a_deleted_file_leaves_the_index_without_a_read() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let ids: Vec<ChunkId> = (0..40_u8)

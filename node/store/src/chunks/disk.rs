@@ -22,39 +22,38 @@ pub(super) enum Call {
     Free,
 }
 
-/// How a file is read: as it comes, or from the disk itself.
+/// Whether a read may use the page cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Source {
-    /// From memory where the system still has it.
     Cached,
-    /// What is in memory is dropped before and after, so that the disk is asked and nothing hotter is pushed out.
+    /// Drops the file's cached pages before and after the read, so that the read reaches the disk and evicts no hotter data.
     Disk,
 }
 
-/// Why a file gave no bytes.
+/// Why a chunk file could not be read.
 #[derive(Debug)]
 pub(super) enum ReadFailure {
     Absent,
     /// Not a regular file: a directory, a link, a device, a pipe.
     NotAFile,
-    /// Empty, or longer than the bound.
+    /// The file is empty or exceeds the size limit.
     Length,
-    /// The disk or the permissions do not let it be read.
+    /// A disk error or the file's permissions prevent the read.
     Unreadable,
-    /// The system had no room to try; says nothing about the file.
+    /// A transient error, such as running out of descriptors or memory. The file may still be good.
     Unsure(io::Error),
 }
 
 /// Observes the changes to chunk files and their names, in order. The simulation uses it to undo unsynced changes at a
 /// power cut.
 pub trait FileObserver: Send + Sync + 'static {
-    /// A new file; neither its bytes nor its name are durable.
+    /// A file was created. Neither its bytes nor its name are durable yet.
     fn created(&self, path: &Path);
 
     /// The bytes of a file are durable.
     fn file_synced(&self, path: &Path);
 
-    /// A file has another name, which is not durable, in place of whatever had it.
+    /// A file was renamed, replacing any file at `to`. The new name is not durable yet.
     fn renamed(&self, from: &Path, to: &Path);
 
     /// The names in a directory are durable.
@@ -93,7 +92,7 @@ impl Disk {
         }
     }
 
-    /// A new file that nobody else may read.
+    /// Creates a file that only this user may read.
     pub(super) fn create(&self, path: &Path) -> io::Result<File> {
         self.ask(Call::Create)?;
         let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
@@ -127,20 +126,20 @@ impl Disk {
         Ok(())
     }
 
-    /// What this process may still write.
+    /// Returns the disk space that is available to this process.
     pub(super) fn free_bytes(&self, path: &Path) -> io::Result<u64> {
         self.ask(Call::Free)?;
         let figures = rustix::fs::statvfs(path)?;
         Ok(figures.f_bavail.saturating_mul(figures.f_frsize))
     }
 
-    /// The whole of a regular file of 1 to `bytes_max` bytes. A link is not followed, a pipe is not waited for.
+    /// Reads a regular file of 1 to `bytes_max` bytes. Never follows a symbolic link or blocks on a pipe.
     pub(super) fn read(&self, path: &Path, bytes_max: usize, source: Source) -> Result<Vec<u8>, ReadFailure> {
         self.ask(Call::Open).map_err(failure)?;
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file: File = match rustix::fs::open(path, flags, Mode::empty()) {
             Ok(file) => file.into(),
-            // A link where a file should be; a socket cannot be opened at all.
+            // `LOOP` means a symbolic link, and `NXIO` a socket.
             Err(rustix::io::Errno::LOOP | rustix::io::Errno::NXIO) => return Err(ReadFailure::NotAFile),
             Err(error) => return Err(failure(error.into())),
         };
@@ -157,18 +156,18 @@ impl Disk {
         }
         let mut bytes = Vec::with_capacity(length + 1);
         self.ask(Call::Read).map_err(failure)?;
-        // The length can change after it was asked for, so the reader is bounded too.
+        // The file can grow after its length was checked, so limit the read too.
         (&file).take(bytes_max as u64 + 1).read_to_end(&mut bytes).map_err(failure)?;
         if source == Source::Disk {
-            // A check of all images must not push the rows out of memory.
+            // A scrub of all images must not evict the database from the page cache.
             medium::forget_cached(&file);
         }
         if bytes.is_empty() || bytes.len() > bytes_max { Err(ReadFailure::Length) } else { Ok(bytes) }
     }
 }
 
-/// Running out of descriptors or memory says nothing about the file; anything else that the system says about *this*
-/// file makes it a bad copy, so that it is fetched again instead of being asked for ever.
+/// Classifies a read error. Running out of descriptors or memory says nothing about the file. Any other error on an existing file
+/// marks the copy as bad, so that repair replaces it and reads do not fail forever.
 fn failure(error: io::Error) -> ReadFailure {
     use rustix::io::Errno;
     let transient = [Errno::MFILE, Errno::NFILE, Errno::NOMEM, Errno::INTR, Errno::AGAIN];
@@ -179,7 +178,7 @@ fn failure(error: io::Error) -> ReadFailure {
     }
 }
 
-/// Whether there is no room, or no more of it for this user.
+/// Whether the disk is full or the user's quota is exhausted.
 pub(super) fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
@@ -187,7 +186,7 @@ pub(super) fn is_full(error: &io::Error) -> bool {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 pub(super) mod faults {
-    //! Failures that a test orders.
+    //! Fault injection for tests.
     use super::Call;
     use rustix::io::Errno;
     use std::io;
@@ -197,12 +196,12 @@ pub(super) mod faults {
     pub(in crate::chunks) struct Faults(Mutex<Vec<(Call, u32, Errno)>>);
 
     impl Faults {
-        /// Lets the call fail that comes after `skip` others of its sort, once.
+        /// Makes one call of this kind fail with `errno`, after `skip` such calls have passed.
         pub(in crate::chunks) fn order(&self, call: Call, skip: u32, errno: Errno) {
             self.0.lock().unwrap().push((call, skip, errno));
         }
 
-        /// Whether every ordered failure has happened.
+        /// Whether every injected failure has fired.
         pub(in crate::chunks) fn all_happened(&self) -> bool {
             self.0.lock().unwrap().is_empty()
         }

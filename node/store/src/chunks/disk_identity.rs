@@ -6,7 +6,7 @@
 //! identity = BLAKE3("plantao disk 1" | each part: length u16 BE, bytes), parts sorted
 //! ```
 //! Two partitions or logical volumes of one disk are the same disk. Where the system hides its disks (a container, a
-//! network file system), the machine and its file system stand for them.
+//! network file system), the server's machine id and the file system identify the disk.
 
 use plantao_domain::DiskId;
 use std::collections::BTreeSet;
@@ -15,13 +15,13 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// Devices that are looked at: deeper stacks are cut off, which can only make fewer disks look equal.
+/// Limits the walk through stacked block devices. Giving up can only make fewer disks look equal.
 const DEVICES_MAX: usize = 64;
 
 /// The identity of the disk, or disks, that `path` lies on.
 ///
 /// # Errors
-/// The path cannot be looked at.
+/// Fails if the path's metadata cannot be read.
 pub fn disk_of(path: &Path) -> io::Result<DiskId> {
     disk_seen_from(path, Path::new("/sys"), Path::new("/etc/machine-id"))
 }
@@ -47,13 +47,13 @@ fn disk_seen_from(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<Disk
     Ok(DiskId::from_bytes(*hasher.finalize().as_bytes()))
 }
 
-/// Puts the names of the whole disks below a block device into `names`; `false` if one of them does not say who it is.
+/// Adds the WWIDs or serial numbers of the disks below a block device to `names`. Returns `false` if a disk has neither.
 fn collect(device: &Path, names: &mut BTreeSet<Vec<u8>>, looked_at: &mut usize) -> bool {
     *looked_at += 1;
     if *looked_at > DEVICES_MAX {
         return false;
     }
-    // Mapped and mirrored devices stand on others.
+    // Mapped and mirrored devices list their underlying devices in `slaves`.
     let below: Vec<PathBuf> = fs::read_dir(device.join("slaves"))
         .map(|entries| entries.filter_map(|entry| fs::canonicalize(entry.ok()?.path()).ok()).collect())
         .unwrap_or_default();
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
     use std::os::unix::fs::symlink;
 
-    /// A `/sys` in which the device of `home` is a partition of a disk, or a volume over two.
+    /// A fake `/sys` in which the device of `home` is a partition of one disk, or a volume over two disks.
     struct Sys {
         home: tempfile::TempDir,
         block: PathBuf,
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn where_no_disk_says_who_it_is_the_machine_does() {
+    fn a_disk_without_a_serial_number_falls_back_to_the_machine_id() {
         let sys = Sys::new();
         let hidden = sys.identity();
         sys.point_to(&sys.disk("vda", " \n"));

@@ -1,5 +1,5 @@
-//! What can go wrong with a chunk on this disk, one variant per decision of the caller. Nothing here names a patient or
-//! an image; a chunk's id is a digest of sealed bytes.
+//! Errors of the chunk directory, with one variant per decision of the caller. No error names a patient or an image: a chunk's id
+//! is a digest of encrypted bytes.
 
 use crate::storage::fs::FsError;
 use crate::storage::lock::LockError;
@@ -10,65 +10,55 @@ use std::io;
 /// Why the chunk directory could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenStoreError {
-    /// A file or directory of it cannot be made, read or listed.
+    /// Part of the directory cannot be created, read or listed.
     #[error("cannot use the chunk directory")]
     Directory(#[source] FsError),
-    /// Another node has it: two nodes on one directory would count one copy twice.
+    /// Another node has locked the directory. Two nodes on one directory would count one copy twice.
     #[error("the chunk directory cannot be locked")]
     Lock(#[source] LockError),
 }
 
-/// Why a chunk was not taken. No variant leaves anything under the chunk's name that was not there before, except that
-/// a bad copy may have been set aside.
+/// Why a put failed. A failed put never leaves a partial file under the chunk's name, but may have quarantined a bad copy.
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
-    /// No bytes, or more than a chunk has.
+    /// The chunk is empty or too large.
     #[error("a chunk has 1 to {bytes_max} bytes, not {bytes}")]
-    Size {
-        /// How many came.
-        bytes: usize,
-        bytes_max: usize,
-    },
-    /// They are not the chunk they are said to be.
+    Size { bytes: usize, bytes_max: usize },
+    /// The bytes do not hash to the given chunk id.
     #[error("the bytes are not chunk {id}")]
-    OtherBytes {
-        /// The chunk that was announced.
-        id: ChunkId,
-    },
-    /// The disk has no room, or what is left is reserved for the log and the state. Nothing was kept; the node serves
-    /// on.
+    OtherBytes { id: ChunkId },
+    /// The disk is full, or its free space is reserved for the Raft log and the database. Nothing was stored, and the node keeps
+    /// serving.
     #[error("the disk of the chunk directory is full: {free_bytes} bytes are free and {reserve_bytes} are reserved")]
     Full {
-        /// Free for this process.
         free_bytes: u64,
-        /// Kept for others.
+        /// The free space that chunks must not use.
         reserve_bytes: u64,
     },
     /// The system cannot write the file.
     #[error("cannot {operation} a chunk file")]
     Write {
-        /// What was tried, as a verb.
+        /// The failed step, as a verb for the error message.
         operation: &'static str,
         #[source]
         source: io::Error,
     },
-    /// A sync failed just now: no chunk is taken until the node has been restarted.
+    /// This put's sync failed. The directory refuses all puts until the node restarts.
     #[error("a sync of the chunk directory failed")]
     Sync(#[source] io::Error),
-    /// A sync failed earlier: what the system holds in memory cannot be trusted to reach the disk.
+    /// An earlier sync failed, so cached pages may never reach the disk.
     #[error("the node accepts no chunks since a disk sync failed; restart it")]
     Poisoned,
     /// The chunk directory was removed while the node runs.
     #[error("the chunk directory is gone")]
     Lost,
-    /// The worker that wrote ended without an answer: nobody knows whether the chunk is there, and trying again is
-    /// harmless.
+    /// The worker thread ended without a result. The chunk may or may not be stored, and a retry is safe.
     #[error("the worker that wrote the chunk was stopped")]
     Stopped,
 }
 
 impl PutError {
-    /// What a person can do about it.
+    /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
             Self::Size { .. } | Self::OtherBytes { .. } => "send the chunk again, whole",
@@ -82,21 +72,20 @@ impl PutError {
     }
 }
 
-/// What is wrong with a copy.
+/// The kind of damage in a bad copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Fault {
-    /// It has no bytes, or more than a chunk has.
+    /// The file is empty or larger than a chunk.
     Length,
-    /// Its bytes are not those that its name promises: rotten, cut short, or swapped.
+    /// The file does not hash to its name: it is corrupted, truncated or swapped.
     Digest,
-    /// A directory, a link or a device stands in its place.
+    /// A directory, a link or a device has the chunk's name.
     NotAFile,
-    /// The disk does not give it back.
+    /// Reading the file fails with a disk or permission error.
     Unreadable,
 }
 
 impl Fault {
-    /// All of them, in order.
     pub const ALL: [Self; 4] = [Self::Length, Self::Digest, Self::NotAFile, Self::Unreadable];
 
     /// One lowercase word, for metrics and reports.
@@ -110,33 +99,29 @@ impl Fault {
     }
 }
 
-/// Why a chunk was not given.
+/// Why a chunk could not be read.
 #[derive(Debug, thiserror::Error)]
 pub enum GetError {
-    /// It is not here.
+    /// This node has no copy.
     #[error("chunk {id} is not here")]
     Missing { id: ChunkId },
-    /// It was here and bad; now it is set aside, so that repair fetches it again.
+    /// The copy was bad and is quarantined, so repair will fetch the chunk again.
     #[error("the copy of chunk {id} was bad and is set aside")]
-    SetAside {
-        id: ChunkId,
-        /// What was wrong with it.
-        fault: Fault,
-    },
-    /// Nothing is known about the copy: the system could not be asked (too many open files, no memory). Try again.
+    SetAside { id: ChunkId, fault: Fault },
+    /// A transient error, such as too many open files or no memory. The copy may be good, so the caller can retry.
     #[error("{}", text!("store-get-read", id))]
     Read {
         id: ChunkId,
         #[source]
         source: io::Error,
     },
-    /// The worker that read ended without an answer.
+    /// The worker thread ended without a result.
     #[error("the worker that read the chunk was stopped")]
     Stopped,
 }
 
 impl GetError {
-    /// Whether this node has no good copy, so that another must be asked and repair has work to do.
+    /// Whether this node has no good copy, so that the caller must ask another node and repair has work to do.
     pub fn is_missing_here(&self) -> bool {
         matches!(self, Self::Missing { .. } | Self::SetAside { .. })
     }
@@ -152,13 +137,13 @@ pub enum RemoveError {
         #[source]
         source: io::Error,
     },
-    /// The name is gone, but it is not known whether for good.
+    /// The file was deleted, but the deletion may not be durable.
     #[error("a sync of the chunk directory failed")]
     Sync(#[source] io::Error),
     /// A sync failed earlier.
     #[error("nothing is removed since a sync failed; restart the node")]
     Poisoned,
-    /// The worker ended without an answer: trying again is harmless.
+    /// The worker thread ended without a result. A retry is safe.
     #[error("the worker that removed the chunk was stopped")]
     Stopped,
 }

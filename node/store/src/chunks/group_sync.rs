@@ -29,7 +29,7 @@ struct State {
 pub(super) enum SyncFailure {
     /// The sync of this caller failed.
     Here(io::Error),
-    /// Somebody else's did, now or earlier.
+    /// Another caller's sync failed, during this call or earlier.
     Elsewhere,
 }
 
@@ -75,9 +75,9 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
     use std::sync::mpsc;
 
-    /// The first sync is held until seven more have asked: these share one or two, not seven.
+    /// The first sync blocks until seven more callers wait. Those seven then share one or two syncs.
     #[test]
-    fn whoever_asks_during_a_sync_shares_the_next_one() {
+    fn callers_that_arrive_during_a_sync_share_the_next_sync() {
         let group = GroupSync::default();
         let runs = AtomicU32::new(0);
         let (begun, first_runs) = mpsc::channel();
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_failed_sync_nobody_is_told_that_it_worked() {
+    fn after_a_failed_sync_every_caller_gets_an_error() {
         let group = GroupSync::default();
         let failing = group.run(|| Err(io::Error::other("no disk")));
         assert!(matches!(failing, Err(SyncFailure::Here(_))));

@@ -32,21 +32,20 @@ impl Seconds {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HeldChunk {
     pub id: ChunkId,
-    /// Bytes of its file.
+    /// Size of the chunk's file.
     pub bytes: u32,
-    /// When its bytes were last compared with its id: by a scrub, or before they were written.
+    /// When the copy was last verified against its id, by a scrub or by a put.
     pub checked_at: ClusterTime,
 }
 
-/// The copies of one partition, or of all.
+/// Totals over the copies of one partition, or of the whole directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct HeldSummary {
     pub count: u64,
-    /// Bytes of their files.
     pub bytes: u64,
-    /// Digest of their ids.
+    /// Digest of the set of chunk ids.
     pub digest: SetDigest,
-    /// The oldest of their checks; `None` where there are no copies.
+    /// Time of the oldest check, or `None` if there are no copies.
     pub oldest_check: Option<ClusterTime>,
 }
 
@@ -55,7 +54,7 @@ pub(super) struct Entry {
     pub(super) id: ChunkId,
     pub(super) bytes: u32,
     pub(super) checked: Seconds,
-    /// Since the store was opened; 0 for what was there before.
+    /// Time of the last put, in seconds since the store was opened. It is 0 for a copy that existed before.
     put: u32,
 }
 
@@ -70,7 +69,7 @@ struct Partition {
     entries: Vec<Entry>,
     bytes: u64,
     digest: SetDigest,
-    /// Whether a check happened that the check file does not have.
+    /// Whether the partition's check file is out of date.
     unsaved: bool,
 }
 
@@ -91,7 +90,7 @@ impl Partition {
 
 pub(super) struct Held {
     partitions: Box<[Mutex<Partition>]>,
-    /// Grows whenever a copy leaves.
+    /// Grows whenever a copy leaves the index.
     departures: AtomicU64,
 }
 
@@ -108,7 +107,7 @@ impl Held {
         self.partition(partition_of(id))
     }
 
-    /// Fills a partition at the start; `entries` are of that partition.
+    /// Replaces a partition's entries when the directory is opened. All `entries` must belong to that partition.
     pub(super) fn fill(&self, number: u8, mut entries: Vec<(ChunkId, u32, Seconds)>) {
         entries.sort_unstable_by(|a, b| a.0.as_bytes().cmp(b.0.as_bytes()));
         entries.dedup_by(|a, b| a.0 == b.0);
@@ -120,7 +119,7 @@ impl Held {
         partition.unsaved = false;
     }
 
-    /// A copy was put, or was found good by a put; `put` seconds after the start.
+    /// Records that a put wrote or verified a copy, `put` seconds after the store was opened.
     pub(super) fn note_put(&self, id: ChunkId, bytes: u32, checked: Seconds, put: u32) {
         let mut partition = self.of(&id);
         match partition.find(&id) {
@@ -137,7 +136,7 @@ impl Held {
         }
     }
 
-    /// A copy was found good on the disk. One that nobody knew (put there by hand) is taken in.
+    /// Records that a check found a copy good. Adds the copy if the index lacks it, as after an operator copied it in.
     pub(super) fn note_checked(&self, id: ChunkId, bytes: u32, checked: Seconds) {
         let mut partition = self.of(&id);
         partition.unsaved = true;
@@ -177,14 +176,14 @@ impl Held {
         partition.find(id).ok().map(|at| partition.entries[at].to_held_chunk())
     }
 
-    /// How long before `now` (seconds since the start) a copy was put; all of `now` for what was there before.
+    /// Returns the time since the copy's last put, or else since the store was opened. `now` is in seconds since the opening.
     pub(super) fn quiet_for(&self, id: &ChunkId, now: u32) -> Option<Duration> {
         let partition = self.of(id);
         let at = partition.find(id).ok()?;
         Some(Duration::from_secs(u64::from(now.saturating_sub(partition.entries[at].put))))
     }
 
-    /// At most `limit` copies in the order of their ids, those after `after`.
+    /// Returns at most `limit` copies in the order of their ids, starting after `after`.
     pub(super) fn page(&self, after: Option<&ChunkId>, limit: usize) -> Vec<HeldChunk> {
         let mut page = Vec::with_capacity(limit.min(1024));
         let first = after.map_or(0, partition_of);
@@ -206,7 +205,6 @@ impl Held {
         page
     }
 
-    /// All copies of a partition.
     pub(super) fn ids_of(&self, number: u8) -> Vec<ChunkId> {
         self.partition(number).entries.iter().map(|entry| entry.id).collect()
     }
@@ -238,7 +236,7 @@ impl Held {
         total
     }
 
-    /// The partition whose oldest check is the oldest of all, if that is not after `due`.
+    /// Returns the partition with the oldest check, unless that check is later than `due`.
     pub(super) fn most_overdue(&self, due: Seconds) -> Option<u8> {
         (0..=u8::MAX)
             .filter_map(|number| {
@@ -255,7 +253,7 @@ impl Held {
         partition.entries.iter().filter(|entry| entry.checked <= due).map(|entry| entry.id).collect()
     }
 
-    /// What the check file of a partition should say, if it does not say so already.
+    /// Returns a partition's check times if its check file is out of date, and marks them as saved.
     pub(super) fn take_unsaved(&self, number: u8) -> Option<Vec<(ChunkId, Seconds)>> {
         let mut partition = self.partition(number);
         if !std::mem::take(&mut partition.unsaved) {
@@ -264,7 +262,7 @@ impl Held {
         Some(partition.entries.iter().map(|entry| (entry.id, entry.checked)).collect())
     }
 
-    /// The check file could not be written: try again later.
+    /// Marks the check file as out of date again, so that a failed write is retried.
     pub(super) fn mark_unsaved(&self, number: u8) {
         self.partition(number).unsaved = true;
     }
@@ -301,9 +299,9 @@ mod tests {
     }
 
     proptest! {
-        /// Against a plain map: membership, order, pages of any size, sums and digests.
+        /// Compares membership, order, pages of any size, sums and digests with a plain map.
         #[test]
-        fn the_lists_say_what_a_plain_map_says(steps in steps(), limit in 1..5_usize) {
+        fn the_index_agrees_with_a_plain_map(steps in steps(), limit in 1..5_usize) {
             let held = Held::new();
             let mut model: BTreeMap<[u8; 32], (u32, u32)> = BTreeMap::new();
             for step in steps {
@@ -351,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_there_before_counts_as_put_at_the_start() {
+    fn an_existing_copy_counts_as_put_when_the_store_opened() {
         let held = Held::new();
         held.fill(7, vec![(id(7, 2), 10, Seconds(5)), (id(7, 1), 11, Seconds(4))]);
         assert_eq!(held.quiet_for(&id(7, 1), 90), Some(Duration::from_secs(90)));
@@ -360,16 +358,15 @@ mod tests {
         assert_eq!(held.quiet_for(&id(7, 3), 90), None);
     }
 
-    /// Status in under a second, proof in under five, with a hundred thousand chunks: the bound here is far below
-    /// either.
+    /// With 100,000 chunks, a status must take under a second and a proof under five. This test's limit is far lower.
     #[test]
-    fn a_hundred_thousand_chunks_are_summed_up_at_once() {
+    fn summarising_a_hundred_thousand_chunks_is_fast() {
         let held = Held::new();
         for number in 0..100_000_u32 {
             let id = ChunkId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes());
             held.note_put(id, 1 << 20, Seconds(number), 0);
         }
-        // The best of many tries: other work on the machine only adds.
+        // Take the fastest of many runs, because other load on the machine only adds time.
         let once = || {
             let started = std::time::Instant::now();
             let total = held.total();

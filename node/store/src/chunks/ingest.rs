@@ -1,5 +1,5 @@
 //! The pure part of an upload: it cuts the stream into chunks and checks the whole against the client's declaration.
-//! The caller seals, stores and acknowledges.
+//! The caller encrypts, stores and acknowledges the chunks.
 //!
 //! ```text
 //! bytes in any pieces ─► [up to 1 MiB held] ─► chunk 0, chunk 1, … ─► finish: SHA-256, length
@@ -22,10 +22,10 @@ pub const CHUNK_PLAINTEXT_BYTES: u64 = CHUNK_PLAINTEXT_BYTES_MAX as u64;
 /// What the client declares before it uploads an image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Declared {
-    /// Length of the whole.
+    /// Length of the whole image.
     pub bytes: u64,
     pub content_type: ContentType,
-    /// SHA-256 of the whole, where it is known beforehand; it may also come with the end.
+    /// SHA-256 of the whole image, if known in advance. The client may also send it at the end.
     pub sha256: Option<[u8; 32]>,
 }
 
@@ -34,48 +34,43 @@ pub struct Declared {
 pub struct Whole {
     pub bytes: u64,
     pub chunks: u32,
-    /// SHA-256 of exactly the bytes that came.
+    /// SHA-256 of the bytes as received.
     pub sha256: [u8; 32],
-    /// SHA-256 of the same with the preamble zeroed, where it is DICOM with a preamble that is not: what an export
-    /// gives.
+    /// SHA-256 of the image as exported, with its DICOM preamble zeroed. `None` unless the image has a non-zero preamble.
     pub export_sha256: Option<[u8; 32]>,
 }
 
-/// Why an image is not taken.
+/// Why an upload is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum IngestError {
-    /// No image has no bytes.
+    /// The declared length is 0.
     #[error("an image has at least one byte")]
     Empty,
-    /// Over the bound.
+    /// The declared length exceeds the limit for an image.
     #[error("an image has at most {IMAGE_BYTES_MAX} bytes, not {bytes}")]
     TooLarge { bytes: u64 },
-    /// More came than was declared.
+    /// More bytes arrived than were declared.
     #[error("more than the declared {declared} bytes came")]
     TooLong { declared: u64 },
-    /// The end came early.
+    /// Fewer bytes arrived than were declared.
     #[error("{bytes} of the declared {declared} bytes came")]
-    TooShort {
-        /// What came.
-        bytes: u64,
-        declared: u64,
-    },
-    /// It begins like something else.
+    TooShort { bytes: u64, declared: u64 },
+    /// The first bytes do not match the declared type.
     #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
     OtherType {
         declared: ContentType,
-        /// What it is; `None` for nothing that is taken.
+        /// The detected type, or `None` for an unsupported format.
         found: Option<ContentType>,
     },
-    /// The bytes are not those that were meant.
+    /// The image does not match the client's SHA-256.
     #[error("{}", Phrase("store-ingest-other-digest"))]
     OtherDigest,
-    /// It was refused before; nothing more is taken.
+    /// An earlier error has ended this upload.
     #[error("this upload was refused already")]
     Refused,
 }
 
-/// Cuts one image. Holds at most one chunk of it, which is wiped.
+/// Splits one image into chunks. Buffers at most one chunk, and zeroes the buffer on drop.
 pub struct Cutter {
     declared: Declared,
     held: Zeroizing<Vec<u8>>,
@@ -87,10 +82,10 @@ pub struct Cutter {
 }
 
 impl Cutter {
-    /// For an image as declared.
+    /// Starts an upload.
     ///
     /// # Errors
-    /// No bytes, or too many.
+    /// Fails if the declared length is 0 or too large.
     pub fn new(declared: Declared) -> Result<Self, IngestError> {
         match declared.bytes {
             0 => Err(IngestError::Empty),
@@ -110,15 +105,15 @@ impl Cutter {
         }
     }
 
-    /// Bytes taken so far: what the next piece must begin with.
+    /// Returns the number of bytes received so far, which is the offset of the next piece.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Takes the next bytes and gives each chunk that is full, and the last one, to `chunk`. After an error nothing is taken any more.
+    /// Takes the next bytes, and passes each full chunk and the final chunk to `chunk`. After an error, every call fails.
     ///
     /// # Errors
-    /// Too long, another type, or what `chunk` says.
+    /// Fails if the image is too long or of another type than declared, or if `chunk` fails.
     pub fn push<E: From<IngestError>>(
         &mut self,
         mut piece: &[u8],
@@ -127,7 +122,7 @@ impl Cutter {
         if self.refused {
             return Err(IngestError::Refused.into());
         }
-        // Until the end of this call, an error of any sort leaves the cutter refused.
+        // Set the flag first and clear it on success, so that every early return ends the upload.
         self.refused = true;
         if self.bytes + piece.len() as u64 > self.declared.bytes {
             return Err(IngestError::TooLong { declared: self.declared.bytes }.into());
@@ -142,7 +137,7 @@ impl Cutter {
                 self.cut(&mut chunk)?;
             }
         }
-        // The last one need not wait for somebody to say that it was the last.
+        // The declared length identifies the final chunk, so that chunk need not wait for `finish`.
         if self.bytes == self.declared.bytes && !self.held.is_empty() {
             self.cut(&mut chunk)?;
         }
@@ -150,10 +145,10 @@ impl Cutter {
         Ok(())
     }
 
-    /// The end: checks the whole. `sha256` is what the sender says at the end, if it does.
+    /// Checks the length and digest of the whole image. `sha256` is the digest that the client sent at the end, if any.
     ///
     /// # Errors
-    /// Too short, or another digest. Chunks given before are garbage then.
+    /// Fails if the image is too short or its digest differs. The chunks produced so far are then garbage.
     pub fn finish(self, sha256: Option<[u8; 32]>) -> Result<Whole, IngestError> {
         if self.refused {
             return Err(IngestError::Refused);
@@ -195,14 +190,13 @@ impl Cutter {
 /// The part of one chunk that a range of an image needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Slice {
-    /// Which chunk, from 0.
+    /// Index of the chunk, from 0.
     pub chunk: u32,
-    /// Which bytes of its plaintext.
+    /// The range within the chunk's plaintext.
     pub bytes: Range<usize>,
 }
 
-/// The chunks that hold `range` of an image of `image_bytes`, in order, without gap. What lies beyond the end is left
-/// out.
+/// Maps `range` of an image of `image_bytes` to consecutive slices of chunks. The range is clipped to the image's end.
 pub fn slices(image_bytes: u64, range: Range<u64>) -> impl Iterator<Item = Slice> {
     let end = range.end.min(image_bytes).min(IMAGE_BYTES_MAX);
     let start = range.start.min(end);

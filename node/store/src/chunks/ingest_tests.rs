@@ -15,7 +15,7 @@ fn declared(image: &[u8]) -> Declared {
     Declared { bytes: image.len() as u64, content_type: ContentType::Jpeg, sha256: Some(Sha256::digest(image).into()) }
 }
 
-/// Cuts `image` in pieces of the given sizes, over and over.
+/// Feeds `image` to a cutter, cycling through the sizes in `pieces`.
 fn cut(declared: Declared, image: &[u8], pieces: &[usize]) -> Result<(Vec<Vec<u8>>, Whole), IngestError> {
     let mut cutter = Cutter::new(declared)?;
     let chunks = std::cell::RefCell::new(Vec::new());
@@ -36,7 +36,7 @@ fn cut(declared: Declared, image: &[u8], pieces: &[usize]) -> Result<(Vec<Vec<u8
 proptest! {
     #![proptest_config(ProptestConfig { cases: 40, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// However the bytes come, the chunks are the same, and they are the bytes.
+    /// However the stream is split into pieces, the chunks are the same, and together they equal the image.
     #[test]
     fn chunks_do_not_depend_on_pieces(
         bytes in prop_oneof![3..2_000_usize, MIB - 2..MIB + 3, 2 * MIB - 1..2 * MIB + 2],
@@ -53,9 +53,8 @@ proptest! {
         prop_assert_eq!(whole.export_sha256, None);
     }
 
-    /// A range is made of its slices.
     #[test]
-    fn slices_are_the_range(image in 0..5 * MIB as u64, start in 0..6 * MIB as u64, length in 0..3 * MIB as u64) {
+    fn the_slices_cover_exactly_the_requested_range(image in 0..5 * MIB as u64, start in 0..6 * MIB as u64, length in 0..3 * MIB as u64) {
         let range = start..start + length;
         let mut at = range.start.min(image);
         for slice in slices(image, range.clone()) {
@@ -83,7 +82,7 @@ fn wrong_lengths_are_refused() {
 }
 
 #[test]
-fn a_wrong_digest_is_refused_whenever_it_was_told() {
+fn a_wrong_digest_is_refused_whether_sent_first_or_last() {
     let image = jpeg(5_000);
     let wrong = Declared { sha256: Some([1; 32]), ..declared(&image) };
     assert_eq!(cut(wrong, &image, &[100]).unwrap_err(), IngestError::OtherDigest);
@@ -94,9 +93,9 @@ fn a_wrong_digest_is_refused_whenever_it_was_told() {
     }
 }
 
-/// Nothing of it is given on before its type is known.
+/// No chunk is passed on before the image's type is verified.
 #[test]
-fn what_is_not_what_it_was_declared_to_be_is_refused_before_it_is_stored() {
+fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     let mut image = jpeg(3 * MIB);
     image[..8].copy_from_slice(b"\x89PNG\r\n\x1a\n");
     let mut cutter = Cutter::new(declared(&image)).unwrap();
@@ -111,7 +110,7 @@ fn what_is_not_what_it_was_declared_to_be_is_refused_before_it_is_stored() {
     assert!(nothing.to_string().contains("an unsupported format"));
 }
 
-/// The sink's own error comes through, and ends the upload.
+/// The cutter returns the chunk callback's error unchanged, and ends the upload.
 #[test]
 fn a_store_that_refuses_ends_the_upload() {
     #[derive(Debug, PartialEq)]

@@ -14,18 +14,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The priority of a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Lane {
-    /// Goes ahead of everything and of the cap.
+    /// An upload's acknowledgement waits for this copy. It goes first, and ignores the bandwidth cap.
     Awaited,
-    /// Today's patients.
+    /// Recent images, such as those of today's patients.
     Fresh,
     /// The other images.
     Backlog,
-    /// A snapshot is protected only after every earlier file, so these go in the order of their arrival.
+    /// Files of a restic repository. A snapshot is protected only after every earlier file, so the oldest goes first.
     Backup,
 }
 
 impl Lane {
-    /// All of them, in order.
+    /// All lanes, highest priority first.
     pub const ALL: [Self; 4] = [Self::Awaited, Self::Fresh, Self::Backlog, Self::Backup];
 
     /// One lowercase word, for metrics and reports.
@@ -48,37 +48,36 @@ impl Lane {
     }
 }
 
-/// A chunk that waits.
+/// A chunk that is queued for a link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Waiting {
     pub id: ChunkId,
-    /// Bytes of its file.
+    /// Size of the chunk's file.
     pub bytes: u32,
     pub lane: Lane,
-    /// When its image was taken; decides the order in the lane.
+    /// The time of the chunk's image, which decides the order within the lane.
     pub taken_at: ClusterTime,
 }
 
-/// What waits.
+/// The size of the queue, per lane.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Backlog {
     /// Chunks, in the order of [`Lane::ALL`].
     pub chunks: [u64; Lane::ALL.len()],
-    /// Bytes, likewise.
+    /// Bytes, in the same order.
     pub bytes: [u64; Lane::ALL.len()],
 }
 
 impl Backlog {
-    /// Bytes of all lanes.
     pub fn bytes_total(&self) -> u64 {
         self.bytes.iter().sum()
     }
 }
 
-/// The place in the order: lane, then [`Lane::rank`], then arrival.
+/// The sort key of the queue: lane, then [`Lane::rank`], then arrival.
 type Rank = (Lane, i64, u64);
 
-/// The chunks that wait for one link, each once, bounded.
+/// The bounded queue of one link. It holds each chunk at most once.
 pub struct Lanes {
     chunks_max: usize,
     arrivals: u64,
@@ -88,13 +87,13 @@ pub struct Lanes {
 }
 
 impl Lanes {
-    /// At most `chunks_max` wait here; repair finds again what had no room, from what should be there and is not.
+    /// Creates a queue of at most `chunks_max` chunks. Overflow is harmless, because repair finds missing copies again.
     pub fn new(chunks_max: usize) -> Self {
         Self { chunks_max, arrivals: 0, order: BTreeSet::new(), waiting: BTreeMap::new(), backlog: Backlog::default() }
     }
 
-    /// A chunk comes to wait. One that waits already keeps the better of its two places. When there is no room, the
-    /// last in the order goes, and is given back; that may be this one.
+    /// Queues a chunk. A chunk that is already queued keeps the higher of its two priorities. If the queue overflows, the last
+    /// chunk in order is dropped and returned, and that may be the new chunk.
     pub fn push(&mut self, chunk: Waiting) -> Option<Waiting> {
         let rank = (chunk.lane, chunk.lane.rank(chunk.taken_at), self.arrivals);
         self.arrivals += 1;
@@ -115,18 +114,18 @@ impl Lanes {
         self.remove(&last)
     }
 
-    /// The next to go. It waits no more: push it again if it did not get there.
+    /// Dequeues the next chunk. The caller must push it again if the transfer fails.
     pub fn pop(&mut self) -> Option<Waiting> {
         let (_, id) = *self.order.first()?;
         self.remove(&id)
     }
 
-    /// The lane of the next to go: an awaited one does not ask the cap.
+    /// Returns the lane of the next chunk, so that the caller can skip the bandwidth cap for an awaited chunk.
     pub fn next_lane(&self) -> Option<Lane> {
         self.order.first().map(|((lane, _, _), _)| *lane)
     }
 
-    /// A chunk waits no more: it is there, or tombstoned.
+    /// Dequeues a chunk that the peer already has, or that is tombstoned.
     pub fn remove(&mut self, id: &ChunkId) -> Option<Waiting> {
         let (chunk, rank) = self.waiting.remove(id)?;
         self.order.remove(&(rank, *id));
@@ -135,7 +134,6 @@ impl Lanes {
         Some(chunk)
     }
 
-    /// What waits.
     pub fn backlog(&self) -> Backlog {
         self.backlog
     }
@@ -157,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_waited_for_goes_first_then_the_newest_image_then_the_oldest_backup() {
+    fn awaited_chunks_go_first_then_newest_images_then_oldest_backups() {
         let mut lanes = Lanes::new(100);
         for waiting in [
             chunk(1, Lane::Backlog, 500),
@@ -191,7 +189,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_bound_holds_and_the_last_in_order_goes(
+        fn a_full_queue_drops_its_lowest_priority_chunk(
             pushes in proptest::collection::vec((0..20_u8, 0..3_usize, 0..9_i64), 0..60),
         ) {
             let mut lanes = Lanes::new(5);

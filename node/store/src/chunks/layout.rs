@@ -34,20 +34,20 @@ pub(super) struct Layout {
     root: PathBuf,
 }
 
-/// What a start found.
+/// The findings of the scan that opens a chunk directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Found {
-    /// Whether the directory was made now, or its incarnation was lost: receipts given before count no more.
+    /// Whether the directory got a new incarnation, because it is new or was damaged. Earlier receipts no longer count.
     pub is_new: bool,
     /// Files of an interrupted write that were removed.
     pub leftovers: u64,
-    /// Names that are no chunk's. They stay, and nothing reads them.
+    /// Number of files whose names are not chunk ids. The node neither reads nor deletes them.
     pub foreign: u64,
     /// Check files that could not be used.
     pub lost_checks: u64,
 }
 
-/// A directory that is ready.
+/// A chunk directory that is locked and ready for use.
 pub(super) struct Prepared {
     pub(super) lock: DirectoryLock,
     pub(super) incarnation: StoreIncarnation,
@@ -81,7 +81,7 @@ impl Layout {
         self.root.join("quarantine")
     }
 
-    /// How many bad copies are kept, and a number that none of their names ends with, nor any later one.
+    /// Returns the number of quarantined copies, and a suffix number higher than any that their names use.
     pub(super) fn quarantined(&self) -> (u64, u64) {
         let Ok(entries) = fs::read_dir(self.quarantine()) else { return (0, 0) };
         entries.filter_map(Result::ok).fold((0, 0), |(count, next), entry| {
@@ -103,7 +103,7 @@ impl Layout {
         self.root.join("start-empty")
     }
 
-    /// Whether a node has used the directory, or an operator has asked for that.
+    /// Whether a node has used the directory, or an operator has marked it for use with `start-empty`.
     pub(super) fn is_meant(&self) -> bool {
         [self.incarnation(), self.partition(0), self.start_empty()].iter().any(|path| path.exists())
     }
@@ -117,13 +117,13 @@ impl Layout {
         })
     }
 
-    /// Takes the directory for this node, makes it ready and says which one it is.
+    /// Locks the directory, creates any missing parts, and reads or creates its incarnation.
     pub(super) fn prepare(&self, entropy: &dyn Entropy) -> Result<Prepared, OpenStoreError> {
         let mut found = Found::default();
         create_dir_durably(&self.root).map_err(OpenStoreError::Directory)?;
         let lock = DirectoryLock::acquire(&self.root.join("lock")).map_err(OpenStoreError::Lock)?;
         let incarnation = match self.read_incarnation()? {
-            // With a partition gone, receipts of this incarnation would promise what is not here.
+            // If a partition is missing, the old receipts promise lost chunks, so the directory needs a new incarnation.
             Some(incarnation) if self.is_whole() => incarnation,
             _ => {
                 found.is_new = true;
@@ -139,7 +139,7 @@ impl Layout {
         Ok(Prepared { lock, incarnation, found })
     }
 
-    /// Whether the directory of that incarnation is still where it was, with all its partitions.
+    /// Whether the directory still has this incarnation and all its partitions.
     pub(super) fn is_still(&self, incarnation: StoreIncarnation) -> bool {
         matches!(self.read_incarnation(), Ok(Some(here)) if here == incarnation) && self.is_whole()
     }
@@ -148,7 +148,7 @@ impl Layout {
         (0..=u8::MAX).all(|number| self.partition(number).is_dir())
     }
 
-    /// `None` where there is none or it is damaged: receipts that nobody can attribute must not count.
+    /// Returns `None` if the incarnation file is missing or damaged. Receipts that cannot be attributed must not count.
     fn read_incarnation(&self) -> Result<Option<StoreIncarnation>, OpenStoreError> {
         match read_bounded(&self.incarnation(), INCARNATION_BYTES as u64) {
             Ok(bytes) => Ok(decode_incarnation(&bytes)),
@@ -169,7 +169,7 @@ impl Layout {
                 Err(source) => return Err(FsError::Io { operation: "create", path, source }),
             }
         }
-        // One sync for all of them; a partition must never vanish with the chunks in it.
+        // One sync covers all new subdirectories. Without it, a power cut could lose a partition with its chunks.
         if made { sync_dir(&self.root) } else { Ok(()) }
     }
 
@@ -187,7 +187,7 @@ impl Layout {
         Ok(removed)
     }
 
-    /// Reads which copies are there, by name and size alone; their bytes are verified whenever they are read.
+    /// Fills the index from file names and sizes alone. A chunk's bytes are verified whenever they are read.
     pub(super) fn list_into(&self, held: &Held, now: Seconds, found: &mut Found) -> Result<(), OpenStoreError> {
         for number in 0..=u8::MAX {
             let ages = self.read_checks(number, found);
@@ -234,8 +234,8 @@ impl Layout {
             // Entries that are not files are listed too. The first reader sets such an entry aside, and the chunk then
             // counts as missing.
             let bytes = u32::try_from(metadata.len()).unwrap_or(u32::MAX);
-            // A chunk is compared with its id before it is written, so its file's time is that of a check. A clock that
-            // went back must not make a check that was never done.
+            // A put verifies a chunk before writing it, so the file's time counts as a check. Cap the time at `now`, so that a
+            // clock that went back cannot fake a later check.
             let written = Seconds(u32::try_from(metadata.mtime().max(0)).unwrap_or(u32::MAX));
             let checked = ages.get(&id).copied().unwrap_or(written).min(now);
             entries.push((id, bytes, checked));
@@ -244,7 +244,7 @@ impl Layout {
     }
 }
 
-/// Only the name that a chunk is given here: 64 lowercase digits.
+/// Parses a chunk's file name. Only the form that the node writes is accepted: 64 lowercase hex digits.
 fn id_of_name(name: &str) -> Option<ChunkId> {
     let is_ours = name.len() == 64 && name.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
     if is_ours { name.parse().ok() } else { None }
@@ -256,7 +256,7 @@ fn encode_incarnation(incarnation: StoreIncarnation) -> Vec<u8> {
     bytes
 }
 
-/// For `plantao_node::fuzzing`.
+/// Decodes an incarnation file and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
     Some(encode_incarnation(decode_incarnation(bytes)?))
 }
@@ -292,9 +292,9 @@ mod tests {
         }
     }
 
-    /// Receipts name the incarnation, so the same directory keeps it and any other has another.
+    /// Receipts name the incarnation, so an intact directory must keep it, and any other directory must get a new one.
     #[test]
-    fn a_wiped_or_damaged_directory_is_another_one() {
+    fn a_wiped_or_damaged_directory_gets_a_new_incarnation() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path().join("chunks"));
         let prepare = || {
@@ -324,7 +324,7 @@ mod tests {
 
     /// Two nodes that are given one directory by mistake would count one copy twice.
     #[test]
-    fn a_directory_has_one_node() {
+    fn a_second_node_cannot_open_the_same_directory() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path().join("chunks"));
         let first = layout.prepare(&SystemEntropy).unwrap();
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn only_names_that_are_given_here_are_chunks() {
+    fn only_64_lowercase_hex_digits_name_a_chunk() {
         let name = "0f".repeat(32);
         assert!(id_of_name(&name).is_some());
         for bad in [name.to_uppercase(), name[2..].to_owned(), format!("{name}0"), format!("{}-", &name[1..])] {

@@ -1,5 +1,5 @@
-//! Where the copies of an image go: rendezvous hashing under constraints. Pure: the same candidates, rules and key give
-//! the same places on every node, in any order.
+//! Chooses the nodes that hold an image's copies, by rendezvous hashing under constraints. The same candidates, rules and key
+//! give the same result on every node, in any order of candidates.
 //!
 //! ```text
 //! score(node) = first 8 bytes of BLAKE3("plantao place 1" | key | node id u64 BE), big-endian;  best first, then id
@@ -13,33 +13,31 @@
 use plantao_domain::NodeId;
 use std::collections::BTreeSet;
 
-/// Most copies of one chunk; keeps the search small: 64 nodes have 635,376 sets of four.
+/// Maximum number of copies of a chunk. It keeps the search small: 64 nodes have 635,376 sets of four.
 pub const COPIES_MAX: usize = 4;
-/// Most candidates.
 pub const CANDIDATES_MAX: usize = 64;
-/// Two sites must hold a chunk before anybody is told that it is safe.
+/// Two sites must hold a chunk before the cluster reports it as safe.
 pub const SITES_MIN: usize = plantao_domain::images::SITES_MIN as usize;
 
 /// A node that may hold copies.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Candidate {
     pub node: NodeId,
-    /// Where it stands.
     pub site: String,
     /// ISO 3166-1 alpha-2.
     pub country: String,
-    /// What its copies rest on.
+    /// The storage medium that holds the node's copies.
     pub medium: String,
     /// Whether it is an off-site node: one that never holds the root key.
     pub is_off_site: bool,
 }
 
-/// What a placement must keep.
+/// The constraints that a placement must satisfy.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Rules {
-    /// Copies, 2 to [`COPIES_MAX`]; all nodes when there are no more.
+    /// Number of copies, 2 to [`COPIES_MAX`]. If there are fewer nodes, every node holds a copy.
     pub copies: usize,
-    /// How many of them are off-site at least.
+    /// Minimum number of copies on off-site nodes.
     pub off_site_min: usize,
     /// Countries that may hold copies; empty: any.
     pub countries: BTreeSet<String>,
@@ -54,32 +52,30 @@ impl Default for Rules {
     }
 }
 
-/// The rule that cannot be kept.
+/// The rule that makes a placement impossible.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The rules contradict themselves or the bounds.
+    /// The rules contradict each other, or a limit is exceeded.
     #[error("a placement has 2 to {COPIES_MAX} copies on at most {CANDIDATES_MAX} nodes, off-site ones among them")]
     Rules,
-    /// Every node stands in a country that may hold no copies.
+    /// No node is in a country that may hold copies.
     #[error("no node stands in a country that may hold copies")]
     NoCountry,
-    /// Fewer sites than anything may be acknowledged on.
+    /// There are too few sites to acknowledge an upload.
     #[error("copies need {SITES_MIN} sites and there are {sites}")]
     TooFewSites { sites: usize },
-    /// Not enough off-site nodes.
     #[error("{needed} off-site copies are needed and there are {nodes} off-site nodes")]
     TooFewOffSite {
-        /// The rule.
         needed: usize,
-        /// What there is.
+        /// Number of eligible off-site nodes.
         nodes: usize,
     },
 }
 
-/// The nodes that hold the copies of what `key` names, best first. Each candidate is there once.
+/// Chooses the nodes that hold the copies for `key`, highest score first. `candidates` must list each node once.
 ///
 /// # Errors
-/// The rule that cannot be kept.
+/// Returns the rule that cannot be satisfied.
 pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<NodeId>, Refusal> {
     let bounded = (SITES_MIN..=COPIES_MAX).contains(&rules.copies) && rules.off_site_min <= rules.copies;
     if !bounded || candidates.len() > CANDIDATES_MAX {
@@ -101,7 +97,7 @@ pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<
     }
     let copies = rules.copies.min(ranked.len());
     let media = ranked.iter().map(|candidate| &candidate.medium).collect::<BTreeSet<_>>().len();
-    // Sites before media: two copies at one site burn together, two disks of one sort seldom fail together.
+    // Prefer more sites to more media: one fire destroys both copies at a site, but two similar disks seldom fail together.
     for sites in (SITES_MIN..=sites.min(copies)).rev() {
         for media in (1..=media.min(rules.media).min(copies).max(1)).rev() {
             let wanted = Wanted { copies, sites, media, off_site: rules.off_site_min };
@@ -110,7 +106,7 @@ pub fn place(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Result<Vec<
             }
         }
     }
-    // What is left: off-site nodes all stand at one site, and only they may be taken.
+    // Only one case remains: every copy must be off-site, and all off-site nodes are at one site.
     Err(Refusal::TooFewSites { sites: 1 })
 }
 
@@ -133,8 +129,7 @@ fn distinct<'a>(set: &[&'a Candidate], of: impl Fn(&'a Candidate) -> &'a String)
     count
 }
 
-/// The first set in the order of the ranking that has what is wanted. Whatever cannot get there any more is not
-/// followed.
+/// Returns the first set, in ranking order, that satisfies `wanted`. The search prunes partial sets that cannot satisfy it.
 fn first_set<'a>(ranked: &[&'a Candidate], wanted: &Wanted) -> Option<Vec<&'a Candidate>> {
     fn extend<'a>(set: &mut Vec<&'a Candidate>, rest: &[&'a Candidate], wanted: &Wanted) -> bool {
         let missing = wanted.copies - set.len();

@@ -38,7 +38,7 @@ fn set_of(places: &[NodeId]) -> BTreeSet<NodeId> {
     places.iter().copied().collect()
 }
 
-/// Every set of the right size, tried one by one: what [`place`] must agree with.
+/// A brute-force model that tries every set of the right size. [`place`] must agree with it.
 fn best_by_trying_all(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Option<BTreeSet<NodeId>> {
     let allowed: Vec<&Candidate> = {
         let mut allowed: Vec<_> =
@@ -73,7 +73,7 @@ fn best_by_trying_all(key: &[u8], candidates: &[Candidate], rules: &Rules) -> Op
 proptest! {
     #![proptest_config(ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Rules hold or one is named, and no better set exists.
+    /// A placement satisfies every rule and no better set exists, or the error names a rule.
     #[test]
     fn places_are_the_best_that_keep_every_rule(nodes in networks(), rules in rules(), key: [u8; 16]) {
         let placed = place(&key, &nodes, &rules);
@@ -97,21 +97,18 @@ proptest! {
         prop_assert_eq!(place(&key, &nodes, &rules), place(&key, &turned, &rules));
     }
 
-    /// A node that holds nothing of it takes nothing along when it leaves.
     #[test]
-    fn whoever_was_not_chosen_changes_nothing_by_leaving(nodes in networks(), rules in rules(), key: [u8; 16]) {
+    fn removing_an_unchosen_node_does_not_change_the_placement(nodes in networks(), rules in rules(), key: [u8; 16]) {
         let Ok(places) = place(&key, &nodes, &rules) else { return Ok(()) };
         for gone in nodes.iter().filter(|c| !places.contains(&c.node)) {
             let rest: Vec<Candidate> = nodes.iter().filter(|c| c.node != gone.node).cloned().collect();
-            // It may have been what made a third site or a second medium possible only by being chosen, so nothing
-            // changes.
+            // An unchosen node added no site or medium to the chosen set, so that set is still the best.
             prop_assert_eq!(place(&key, &rest, &rules), Ok(places.clone()));
         }
     }
 
-    /// A node that comes either takes a copy or changes nothing.
     #[test]
-    fn whoever_comes_takes_a_copy_or_changes_nothing(
+    fn a_new_node_takes_a_copy_or_changes_nothing(
         nodes in networks(), rules in rules(), key: [u8; 16], site in 0..8_u8, medium in 0..3_u8, off_site: bool,
     ) {
         let Ok(before) = place(&key, &nodes, &rules) else { return Ok(()) };
@@ -122,8 +119,8 @@ proptest! {
     }
 }
 
-/// Ten equal units and two off-site nodes, 3,000 images: each unit holds its share, and one that leaves moves only
-/// that.
+/// With ten equal units, two off-site nodes and 3,000 images, each unit holds an equal share. When a unit leaves, only its share
+/// moves.
 #[test]
 fn copies_are_balanced_and_few_move() {
     let mut nodes: Vec<Candidate> = (1..=10).map(|n| candidate(n, u8::try_from(n).unwrap(), 0, 0, false)).collect();
@@ -140,8 +137,8 @@ fn copies_are_balanced_and_few_move() {
         let after = place(image, &rest, &rules).unwrap();
         moved += set_of(&after).difference(&set_of(&before)).count();
     }
-    // The off-site copies take one place of three, the others two: 600 each for ten units, a little less where chance
-    // gave both off-site nodes a copy.
+    // One copy in three is off-site, which leaves 600 for each of ten units. A unit holds slightly fewer, because some images get
+    // a copy on both off-site nodes.
     for node in 1..=10 {
         let count = counts[&NodeId(node)];
         assert!((480..=660).contains(&count), "node {node} holds {count}");
@@ -167,7 +164,7 @@ fn a_rule_that_cannot_be_kept_is_named() {
     assert_eq!(refusal(&off_site_together, &both_off_site), Refusal::TooFewSites { sites: 1 });
 }
 
-/// The common network: two units and an off-site node hold everything.
+/// In the typical cluster of two units and an off-site node, every node holds every chunk.
 #[test]
 fn three_nodes_hold_all_copies_and_two_when_one_is_down() {
     let all = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false), candidate(3, 3, 0, 1, true)];
@@ -176,12 +173,12 @@ fn three_nodes_hold_all_copies_and_two_when_one_is_down() {
     assert_eq!(set_of(&place(b"key", &one_down, &Rules::default()).unwrap()), BTreeSet::from([NodeId(1), NodeId(3)]));
 }
 
-/// The worst that the bounds allow: nothing can be spread, so every set is tried.
+/// The worst case within the limits: the copies cannot be spread, so the search tries every set.
 #[test]
-fn the_largest_network_is_placed_in_time() {
+fn placement_in_the_largest_cluster_is_fast() {
     let nodes: Vec<Candidate> = (0..64).map(|n| candidate(n, u8::from(n > 60), 0, 0, n == 63)).collect();
     let rules = Rules { copies: COPIES_MAX, ..Rules::default() };
-    // The best of many tries: other work on the machine only adds.
+    // Take the fastest of many runs, because other load on the machine only adds time.
     let once = || {
         let started = std::time::Instant::now();
         let places = place(b"key", &nodes, &rules).unwrap();
@@ -192,9 +189,9 @@ fn the_largest_network_is_placed_in_time() {
     assert!((0..20).any(|_| once() < in_time), "never within {in_time:?}");
 }
 
-/// `docs/formats.md` publishes these: every node must place alike.
+/// `docs/formats.md` publishes these scores, because every node must compute the same placement.
 #[test]
-fn the_published_score_is_this_one() {
+fn scores_match_the_published_vectors() {
     let score = score(&[0xb1; 16], NodeId(3));
     assert!(include_str!("../../../../docs/formats.md").contains(&format!("{score:016x}")), "{score:016x}");
 }

@@ -18,32 +18,30 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-/// Times of checks are written at least this often, so that a stop costs at most so much of a scrub's work.
+/// The scrub saves its check times at least this often, which limits the work that a restart repeats.
 const SAVE_INTERVAL: Duration = Duration::from_secs(60);
 /// How long an idle scrub waits before it looks again.
 const IDLE_WAIT: Duration = Duration::from_secs(60);
-/// How long it waits after the system could not be asked.
+/// How long the scrub waits after a transient read error.
 const UNSURE_WAIT: Duration = Duration::from_secs(5);
 
-/// How fast and how often.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ScrubOptions {
-    /// Budget; at least 1.
+    /// The scrub's read budget. 0 counts as 1.
     pub bytes_per_second: u64,
-    /// A copy is checked again when its last check is so long ago.
+    /// A copy is due when its last check is this old.
     pub interval: Duration,
 }
 
-/// What one step did.
+/// The result of one step of the scrub.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
-    /// Looked at a copy.
     Checked {
         id: ChunkId,
-        /// What was wrong with it, if something was.
+        /// The damage found, if any.
         fault: Option<Fault>,
     },
-    /// Nothing may be read for this long: the budget is spent, or nothing is due.
+    /// The scrub must wait this long: the budget is spent, no copy is due, or a read failed transiently.
     Wait(Duration),
 }
 
@@ -58,15 +56,15 @@ pub struct Scrub {
 }
 
 impl Scrub {
-    /// Begins at `now` with nothing saved up.
+    /// Creates a scrub whose read budget starts full.
     pub fn new(directory: Arc<ChunkDirectory>, options: ScrubOptions, now: Instant) -> Self {
-        // One second of budget may come at once, but a whole chunk always may.
+        // The burst is one second of budget, but at least one whole chunk.
         let burst = options.bytes_per_second.max(1 << 20);
         let bucket = TokenBucket::new(Some(options.bytes_per_second.max(1)), burst, now);
         Self { directory, interval: options.interval, bucket, partition: None, due: VecDeque::new(), saved: now }
     }
 
-    /// Looks at the next copy if the budget allows. Blocks while it reads one chunk.
+    /// Checks the next due copy if the budget allows. Blocks while it reads one chunk.
     pub fn step(&mut self, now: Instant) -> Step {
         if let Some(wait) = self.bucket.wait(now) {
             return Step::Wait(wait);
@@ -90,7 +88,7 @@ impl Scrub {
                     self.bucket.spend(bytes.len() as u64);
                     None
                 }
-                // Removed since the list was made.
+                // The chunk was removed after the list of due copies was made.
                 Err(GetError::Missing { .. }) => continue,
                 Err(GetError::SetAside { fault, .. }) => {
                     self.bucket.spend(1 << 20);
@@ -107,13 +105,13 @@ impl Scrub {
 
     fn save(&self) {
         if let Some(partition) = self.partition {
-            // Tried again with the next one; what is lost at a stop is only the knowledge that these were checked.
+            // The next save retries. If the node stops first, it only forgets that these copies were checked.
             let _ = self.directory.save_checks(partition);
         }
     }
 
-    /// Scrubs until it is told to stop. Each bad copy is told to `found`, which is for the log and for repair to hurry;
-    /// when nobody takes it, it is not told, and repair finds it by itself.
+    /// Scrubs until `stopping` is cancelled. Sends each bad copy to `found`, so that the node logs it and repairs it early. If
+    /// the channel is full or closed, the report is dropped, and repair finds the missing chunk by itself.
     pub async fn run(mut self, found: mpsc::Sender<(ChunkId, Fault)>, stopping: CancellationToken) {
         while !stopping.is_cancelled() {
             let stepped = plantao_node_base::work::blocking(move || {

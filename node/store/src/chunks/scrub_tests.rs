@@ -17,7 +17,7 @@ fn fill(directory: &ChunkDirectory, chunks: u32) -> Vec<ChunkId> {
     (0..chunks).map(put).collect()
 }
 
-/// Everything that is due, in the order in which it was looked at.
+/// Checks every due copy, and returns the results in the order of the checks.
 fn round(scrub: &mut Scrub) -> Vec<(ChunkId, Option<Fault>)> {
     let mut looked_at = Vec::new();
     while let Step::Checked { id, fault } = scrub.step(Instant::now()) {
@@ -31,7 +31,7 @@ fn directory(home: &Path, clock: &Arc<ScriptedClock>) -> Arc<ChunkDirectory> {
 }
 
 #[test]
-fn every_copy_is_looked_at_once_an_interval_and_rot_is_found() {
+fn every_copy_is_checked_once_per_interval_and_bit_rot_is_found() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let directory = directory(home.path(), &clock);
@@ -50,9 +50,9 @@ fn every_copy_is_looked_at_once_an_interval_and_rot_is_found() {
     assert_eq!(round(&mut scrub), [], "once an interval");
 }
 
-/// The times of the checks are the cursor: a scrub that was stopped does not begin again.
+/// The saved check times are the scrub's cursor, so a restart does not repeat finished work.
 #[test]
-fn a_scrub_goes_on_where_it_was_after_a_restart() {
+fn a_scrub_resumes_after_a_restart() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let ids = {
@@ -71,7 +71,7 @@ fn a_scrub_goes_on_where_it_was_after_a_restart() {
     let rest = round(&mut Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     assert_eq!(rest.len(), ids.len() - 40);
 
-    // A check file that rots costs ages: the files' own times are used, so those copies are due again.
+    // If a check file is damaged, the scrub falls back to the chunk files' times, so those copies are due again.
     clock.set(testing::NOW + 4 * 86_400_000);
     let mut scrub = Scrub::new(Arc::clone(&directory), OPTIONS, Instant::now());
     assert_eq!(round(&mut scrub).len(), 100);
@@ -86,7 +86,7 @@ fn a_scrub_goes_on_where_it_was_after_a_restart() {
 }
 
 #[test]
-fn the_budget_holds() {
+fn the_scrub_reads_no_faster_than_its_budget() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let directory = directory(home.path(), &clock);
@@ -106,13 +106,13 @@ fn the_budget_holds() {
             Step::Wait(wait) => now += wait,
         }
     }
-    // Two at once, what was saved up and one on credit; the others a second each.
+    // Two chunks pass at once: one from the burst and one as an overdraft. Each other chunk takes a second.
     let took = now - start;
     assert!(took >= Duration::from_millis(3_900) && took < Duration::from_secs(5), "{took:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_task_tells_what_is_bad_and_ends_when_it_is_told_to() {
+async fn the_scrub_task_reports_bad_copies_and_stops_when_cancelled() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let directory = directory(home.path(), &clock);

@@ -4,7 +4,7 @@
 //! ```text
 //! digest = sum over the set of BLAKE3(chunk id), as four u64 little-endian lanes, each wrapping
 //! ```
-//! A sum is no defence against a forger: a node that lies about what it holds is caught by challenges, not by this.
+//! A sum can be forged. Challenges, not this digest, catch a node that lies about its chunks.
 
 use plantao_domain::ChunkId;
 use std::fmt;
@@ -17,7 +17,7 @@ pub const PARTITIONS: usize = 256;
 pub struct SetDigest([u64; 4]);
 
 impl SetDigest {
-    /// The digest of these chunks, each of which must be there once.
+    /// Computes the digest of `ids`, which must not contain duplicates.
     pub fn of<'a>(ids: impl IntoIterator<Item = &'a ChunkId>) -> Self {
         ids.into_iter().fold(Self::default(), |mut digest, id| {
             digest.add(id);
@@ -25,21 +25,21 @@ impl SetDigest {
         })
     }
 
-    /// A chunk joins the set.
+    /// Adds a chunk, which must not be in the set yet.
     pub fn add(&mut self, id: &ChunkId) {
         for (lane, term) in self.0.iter_mut().zip(lanes(id)) {
             *lane = lane.wrapping_add(term);
         }
     }
 
-    /// A chunk that is in the set leaves it.
+    /// Removes a chunk, which must be in the set.
     pub fn remove(&mut self, id: &ChunkId) {
         for (lane, term) in self.0.iter_mut().zip(lanes(id)) {
             *lane = lane.wrapping_sub(term);
         }
     }
 
-    /// Lanes in order, little-endian.
+    /// Encodes the four `u64` words in order, little-endian.
     pub fn to_bytes(self) -> [u8; 32] {
         let mut bytes = [0; 32];
         for (place, lane) in bytes.chunks_exact_mut(8).zip(self.0) {
@@ -60,7 +60,6 @@ impl fmt::Debug for SetDigest {
     }
 }
 
-/// The partition that a chunk belongs to.
 pub fn partition_of(id: &ChunkId) -> u8 {
     id.as_bytes()[0]
 }
@@ -103,9 +102,9 @@ mod tests {
         }
     }
 
-    /// `docs/formats.md` publishes this one.
+    /// `docs/formats.md` publishes this digest.
     #[test]
-    fn the_published_digest_is_this_one() {
+    fn the_digest_matches_the_published_vector() {
         let ids = [ChunkId::from_bytes([0x11; 32]), ChunkId::from_bytes([0x12; 32])];
         let digest = format!("{:?}", SetDigest::of(&ids));
         assert!(include_str!("../../../../docs/formats.md").contains(&digest), "{digest}");

@@ -1,4 +1,4 @@
-//! Settings of the directory of chunks, and of what they may take of each link.
+//! Settings of the chunk directory, and bandwidth limits for sending chunks to other nodes.
 
 use super::calendar::LinkCaps;
 use super::zone::Zone;

@@ -24,19 +24,20 @@ pub struct ChunkStore {
 }
 
 impl ChunkStore {
-    /// At most `workers` chunks are written and as many read at once, at least one each.
+    /// Allows `workers` concurrent writes and `workers` concurrent reads, at least one of each.
     pub fn new(directory: Arc<ChunkDirectory>, workers: usize) -> Self {
         let workers = workers.max(1);
         let (writers, readers) = (Arc::new(Semaphore::new(workers)), Arc::new(Semaphore::new(workers)));
         Self { directory, writers, readers }
     }
 
-    /// For what does not block: figures, lists, incarnation.
+    /// Returns the directory, for calls that do not block: counters, listings and the incarnation.
     pub fn directory(&self) -> &Arc<ChunkDirectory> {
         &self.directory
     }
 
-    /// [`ChunkDirectory::put`]. Cancel safe in that the chunk is then durable or absent; the receipt is lost.
+    /// Runs [`ChunkDirectory::put`] on a worker. If the call is cancelled, the chunk is durable or absent, and the receipt is
+    /// lost.
     ///
     /// # Errors
     /// See [`PutError`].
@@ -46,8 +47,7 @@ impl ChunkStore {
             .unwrap_or(Err(PutError::Stopped))
     }
 
-    /// [`ChunkDirectory::get`]. Cancel safe. A range is a slice of what it gives: the whole chunk is read and verified
-    /// anyway.
+    /// Runs [`ChunkDirectory::get`] on a worker. Cancel safe. There is no range read, because verifying needs the whole chunk.
     ///
     /// # Errors
     /// See [`GetError`].
@@ -55,7 +55,7 @@ impl ChunkStore {
         self.get_with(id, Bytes::from).await
     }
 
-    /// As [`Self::get`], and what `with` makes of the bytes, on the same thread while they are in its cache.
+    /// As [`Self::get`], but also runs `with` on the worker thread, while the bytes are still in its CPU cache.
     ///
     /// # Errors
     /// See [`GetError`].
@@ -68,7 +68,7 @@ impl ChunkStore {
         read.unwrap_or(Err(GetError::Stopped))
     }
 
-    /// [`ChunkDirectory::remove`].
+    /// Runs [`ChunkDirectory::remove`] on a worker.
     ///
     /// # Errors
     /// See [`RemoveError`].
@@ -81,8 +81,8 @@ impl ChunkStore {
         removed.unwrap_or(Err(RemoveError::Stopped))
     }
 
-    /// Runs `work` on a thread for blocking work, under a permit that it keeps until it ends. `None`: the thread
-    /// panicked or the runtime is going down.
+    /// Runs `work` on a blocking thread, which holds a permit until `work` ends. Returns `None` if the thread panicked or the
+    /// runtime is shutting down.
     pub(super) async fn on_worker<T: Send + 'static>(
         &self,
         permits: &Arc<Semaphore>,
@@ -98,7 +98,7 @@ impl ChunkStore {
         plantao_node_base::work::blocking(run).await.ok()
     }
 
-    /// The permits of readers, for what else reads whole chunks.
+    /// Returns the readers' semaphore, for other code that reads whole chunks.
     pub(super) fn readers(&self) -> &Arc<Semaphore> {
         &self.readers
     }
@@ -134,9 +134,9 @@ mod tests {
         assert_eq!(store.directory().figures().held.count, 39);
     }
 
-    /// A client that hangs up must not leave a chunk half-way: the worker goes on without it.
+    /// A client that disconnects must not leave a partial chunk, so the worker finishes the put.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_put_whose_caller_is_gone_ends_whole() {
+    async fn a_cancelled_put_leaves_the_chunk_whole_or_absent() {
         let home = tempfile::tempdir().unwrap();
         let store = ChunkStore::new(Arc::new(testing::open(home.path())), 1);
         let chunk = Bytes::from(vec![5; 100_000]);
@@ -148,7 +148,7 @@ mod tests {
         tokio::task::yield_now().await;
         task.abort();
         let _ = task.await;
-        // Whatever had begun has ended once the only writer is free again.
+        // Once the only writer permit is free again, any put that started has finished.
         drop(Arc::clone(&store.writers).acquire_owned().await.unwrap());
         match store.get(id).await {
             Ok(bytes) => assert_eq!(bytes, chunk),

@@ -8,7 +8,7 @@ use plantao_node_base::entropy::SystemEntropy;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// 2033-05-18: later than the time of any file that a test writes, so that an age is never cut off.
+/// 2033-05-18 is later than any file time in a test, so no check time is capped at the clock's time.
 pub(super) const NOW: i64 = 2_000_000_000_000;
 
 pub(super) fn open_at(home: &Path, clock: SharedClock) -> ChunkDirectory {
@@ -20,7 +20,7 @@ pub(super) fn open(home: &Path) -> ChunkDirectory {
     open_at(home, Arc::new(ScriptedClock::new(NOW)))
 }
 
-/// Where a chunk lies, written down a second time.
+/// Computes a chunk's path independently of the code under test.
 pub(super) fn path_of(home: &Path, id: &ChunkId) -> PathBuf {
     let name = id.to_string();
     home.join("chunks").join(&name[..2]).join(name)

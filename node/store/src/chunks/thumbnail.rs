@@ -1,6 +1,6 @@
-//! Makes thumbnails, so that a screen need not fetch twelve megapixels. The node derives one when it receives an image,
-//! and seals and stores it like any chunk. A client shows the image itself if there is no thumbnail, so every refusal
-//! here is harmless.
+//! Makes thumbnails, so that a screen need not fetch twelve megapixels. The node derives a thumbnail when it receives an image,
+//! and encrypts and stores it like any chunk. A client shows the image itself if there is no thumbnail, so every refusal here is
+//! harmless.
 //!
 //! ```text
 //! JPEG, PNG ─► size by the header, cost estimated ─► rows ─► area average ─► turned upright ─► JPEG
@@ -21,13 +21,13 @@ use zune_jpeg::zune_core::options::DecoderOptions;
 
 /// The longer side of a thumbnail; a smaller image keeps its size.
 pub const EDGE_PIXELS_MAX: u32 = 320;
-/// Largest file that gets one: far above a photograph.
+/// Largest file that gets a thumbnail. A photograph is far smaller.
 pub const SOURCE_BYTES_MAX: usize = 32 << 20;
-/// Memory for decoding one: a baseline JPEG of 50 megapixels, as phones take them, or a progressive one of 26.
+/// Memory limit for decoding: enough for a baseline JPEG of 50 megapixels, as phones take them, or a progressive JPEG of 26.
 const DECODED_BYTES_MAX: u64 = 150 << 20;
 /// A PNG is decoded row by row, so only time limits its size.
 const PIXELS_MAX: u64 = 100_000_000;
-/// Scans of a progressive JPEG: usual ones have about ten, and each costs a pass over the whole.
+/// Maximum number of scans in a progressive JPEG. Typical files have about ten, and each costs a pass over the image.
 const SCANS_MAX: usize = 40;
 const QUALITY: u8 = 80;
 
@@ -37,13 +37,13 @@ pub enum ThumbnailError {
     /// Only JPEG and PNG are decoded here.
     #[error("no thumbnails are made of {0}")]
     ContentType(ContentType),
-    /// The file, or what it would become in memory.
+    /// The file or its decoded pixels exceed a limit.
     #[error("the image is too large for a thumbnail")]
     TooLarge,
-    /// It does not decode, or in a way that is not supported.
+    /// The image is damaged or uses an unsupported encoding.
     #[error("the image cannot be decoded")]
     Decode,
-    /// The small picture could not be written.
+    /// The thumbnail could not be encoded.
     #[error("the thumbnail does not encode")]
     Encode,
     /// The child process did not start, reached a limit, or ended without a picture.
@@ -51,7 +51,7 @@ pub enum ThumbnailError {
     Stopped,
 }
 
-/// A JPEG of at most [`EDGE_PIXELS_MAX`] a side. Takes up to a second and as much memory as the bounds above say.
+/// Makes a JPEG of at most [`EDGE_PIXELS_MAX`] pixels per side. Takes up to a second, and about `DECODED_BYTES_MAX` of memory.
 ///
 /// # Errors
 /// See [`ThumbnailError`].
@@ -67,7 +67,7 @@ pub fn thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, ThumbnailEr
     encode(&small)
 }
 
-/// For the output of a HEIC decoder, which turns the pixels and still copies the photograph's EXIF orientation.
+/// Ignores the EXIF orientation, because the HEIC decoder rotates the pixels but still copies that tag into its PNG.
 fn thumbnail_of_upright_png(image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
     encode(&from_png(image)?.0)
 }
@@ -81,7 +81,7 @@ fn encode(small: &Small) -> Result<Vec<u8>, ThumbnailError> {
     Ok(out)
 }
 
-/// What was decoded and made small: three bytes a pixel, rows from the top.
+/// A downscaled image: three bytes per pixel, rows from the top.
 struct Small {
     width: u32,
     height: u32,
@@ -97,7 +97,7 @@ fn from_jpeg(image: &[u8]) -> Result<Small, ThumbnailError> {
     let mut decoder = JpegDecoder::new_with_options(ZCursor::new(image), options);
     decoder.decode_headers().map_err(|_| ThumbnailError::Decode)?;
     let told = decoder.info().map(|info| (u32::from(info.width), u32::from(info.height)));
-    // The bound was reckoned from our reading of the header; a decoder that reads another one is not let loose.
+    // The memory limit was checked against this module's reading of the header. Stop if the decoder reads another size.
     if told != Some((frame.width, frame.height)) {
         return Err(ThumbnailError::Decode);
     }
@@ -110,7 +110,7 @@ fn from_jpeg(image: &[u8]) -> Result<Small, ThumbnailError> {
     shrink.finish().map(|small| small.upright(orientation)).ok_or(ThumbnailError::Decode)
 }
 
-/// What the frame header of a JPEG says.
+/// The fields of a JPEG's frame header that determine the cost of decoding.
 #[derive(PartialEq, Eq, Debug)]
 struct JpegFrame {
     width: u32,
@@ -124,7 +124,7 @@ impl JpegFrame {
     fn find(image: &[u8]) -> Option<Self> {
         let mut rest = image.strip_prefix(b"\xff\xd8")?;
         loop {
-            // Fill bytes may stand before a marker.
+            // Fill bytes may precede a marker.
             let (&[marker_prefix, marker], tail) = rest.split_first_chunk::<2>()?;
             if marker_prefix != 0xff {
                 return None;
@@ -163,7 +163,7 @@ impl JpegFrame {
         Some(Self { width, height, is_progressive, samples_percent })
     }
 
-    /// Pixels as RGB, and for a progressive one all coefficients, two bytes each.
+    /// Estimates the decoder's memory: the RGB pixels, plus two bytes per coefficient for a progressive JPEG.
     fn decoded_bytes(&self) -> u64 {
         let pixels = u64::from(self.width) * u64::from(self.height);
         let coefficients = if self.is_progressive { pixels * 2 * self.samples_percent / 100 } else { 0 };
@@ -171,7 +171,7 @@ impl JpegFrame {
     }
 }
 
-/// The pixels as they are stored, and their EXIF orientation.
+/// Returns the downscaled pixels without rotating them, and their EXIF orientation.
 fn from_png(image: &[u8]) -> Result<(Small, u8), ThumbnailError> {
     let limits = png::Limits { bytes: usize::try_from(DECODED_BYTES_MAX).unwrap_or(usize::MAX) };
     let mut decoder = png::Decoder::new_with_limits(std::io::Cursor::new(image), limits);
@@ -192,7 +192,7 @@ fn from_png(image: &[u8]) -> Result<(Small, u8), ThumbnailError> {
         shrink.row(&rgb);
     };
     if is_interlaced {
-        // Its rows come in seven passes, so that the whole must be held.
+        // An interlaced PNG arrives in seven passes, so the whole image must be in memory.
         let bytes = reader.output_buffer_size().ok_or(ThumbnailError::TooLarge)?;
         if bytes as u64 > DECODED_BYTES_MAX {
             return Err(ThumbnailError::TooLarge);
@@ -206,13 +206,13 @@ fn from_png(image: &[u8]) -> Result<(Small, u8), ThumbnailError> {
             take(row.data());
         }
     }
-    // How it is turned may stand behind the pixels. What is damaged there costs no more than that.
+    // The EXIF block may follow the pixels. Damage in that part loses only the orientation.
     let _ = reader.finish();
     let orientation = reader.info().exif_metadata.as_deref().and_then(exif_orientation).unwrap_or(1);
     shrink.finish().map(|small| (small, orientation)).ok_or(ThumbnailError::Decode)
 }
 
-/// Grey, grey with alpha, colour or colour with alpha, on white.
+/// Converts a grey or colour pixel to RGB, and blends any alpha over white.
 fn over_white(pixel: &[u8]) -> [u8; 3] {
     let blend = |value: u8, alpha: u8| {
         let (value, alpha) = (u16::from(value), u16::from(alpha));
@@ -227,14 +227,13 @@ fn over_white(pixel: &[u8]) -> [u8; 3] {
     }
 }
 
-/// Averages areas as rows come: each target pixel is the mean of the source pixels that fall into it. Holds one row of
-/// sums.
+/// Downscales an image row by row, with one row of sums. Each target pixel is the mean of the source pixels that it covers.
 struct Shrink {
     width: u32,
     height: u32,
     target_width: u32,
     target_height: u32,
-    /// Rows taken.
+    /// Number of source rows received.
     taken: u32,
     sums: Vec<[u64; 3]>,
     counts: Vec<u64>,
@@ -305,7 +304,7 @@ impl Small {
         let mut rgb = Vec::with_capacity(self.rgb.len());
         for y in 0..height {
             for x in 0..width {
-                // Where the pixel of the upright picture stands in the stored one.
+                // Map each pixel of the upright image to its position in the stored image.
                 let (from_x, from_y) = match orientation {
                     2 => (w - 1 - x, y),
                     3 => (w - 1 - x, h - 1 - y),
@@ -328,10 +327,10 @@ impl Small {
     }
 }
 
-/// The orientation in an EXIF block, with or without its `Exif` head.
+/// Reads the orientation from an EXIF block, with or without the `Exif` prefix.
 fn exif_orientation(block: &[u8]) -> Option<u8> {
     let tiff = block.strip_prefix(b"Exif\0\0").unwrap_or(block);
-    // Many cameras write some other field wrongly.
+    // Tolerate errors, because many cameras write some unrelated field wrongly.
     let read = exif::Reader::new().continue_on_error(true).read_raw(tiff.to_vec());
     let fields = read.or_else(|failure| failure.distill_partial_result(|_| ())).ok()?;
     let value = fields.get_field(exif::Tag::Orientation, exif::In::PRIMARY)?.value.get_uint(0)?;

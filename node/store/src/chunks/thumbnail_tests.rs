@@ -46,7 +46,7 @@ fn png(width: u32, height: u32, colour: png::ColorType, pixels: &[u8]) -> Vec<u8
     out
 }
 
-/// Width, height, and the pixel at a place told in tenths.
+/// A decoded thumbnail: width, height and pixels. Tests address a pixel in tenths of the width and height.
 struct Seen(u32, u32, Vec<u8>);
 
 impl Seen {
@@ -83,7 +83,7 @@ fn a_photograph_becomes_small_and_keeps_its_look() {
     assert_eq!((thin.0, thin.1), (320, 1));
 }
 
-/// Telephones store what the sensor saw and say how it was held.
+/// Phones store the sensor's pixels unrotated, and record the orientation in EXIF.
 #[test]
 fn a_photograph_is_turned_upright() {
     // Where the white corner goes, for each orientation: (x, y) in tenths.
@@ -103,7 +103,7 @@ fn a_photograph_is_turned_upright() {
 }
 
 #[test]
-fn a_png_is_turned_upright_wherever_it_says_how() {
+fn a_png_is_rotated_whether_exif_precedes_or_follows_the_pixels() {
     let exif = |orientation: u8| {
         [b"MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0".as_slice(), &[orientation; 1], &[0; 6]].concat()
     };
@@ -127,7 +127,7 @@ fn a_png_is_turned_upright_wherever_it_says_how() {
 }
 
 #[test]
-fn png_of_every_colour_type_is_read_and_its_text_is_left_behind() {
+fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
     let rgb = picture(640, 400);
     let rgba: Vec<u8> = rgb.chunks_exact(3).flat_map(|p| [p[0], p[1], p[2], 255]).collect();
     let grey: Vec<u8> = rgb.chunks_exact(3).map(|p| p[1]).collect();
@@ -148,9 +148,9 @@ fn png_of_every_colour_type_is_read_and_its_text_is_left_behind() {
     assert_eq!(Seen::of(&thumbnail(ContentType::Png, &invisible).unwrap()).at(5, 5), "white");
 }
 
-/// The header alone decides: nothing of that size is ever allocated.
+/// The header alone decides, so the large buffer is never allocated.
 #[test]
-fn what_would_be_large_in_memory_is_refused_before_it_is_decoded() {
+fn an_image_too_large_for_memory_is_refused_before_decoding() {
     let mut bomb = jpeg(64, 64, None, false);
     let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc0]).unwrap();
     bomb[frame + 5..frame + 9].copy_from_slice(&[0xff, 0xff, 0xff, 0xff]);
@@ -175,7 +175,7 @@ fn what_would_be_large_in_memory_is_refused_before_it_is_decoded() {
 }
 
 #[test]
-fn the_frame_header_is_found_or_not_for_every_prefix() {
+fn the_frame_header_search_handles_every_truncation() {
     let image = jpeg(1_600, 900, Some(6), true);
     let frame = JpegFrame::find(&image).unwrap();
     assert_eq!((frame.width, frame.height, frame.is_progressive), (1_600, 900, true));
@@ -186,7 +186,7 @@ fn the_frame_header_is_found_or_not_for_every_prefix() {
         }
         assert!(exif_orientation(&image[..length]).is_none());
     }
-    // A segment that says that it is shorter than its own length.
+    // This segment's length is smaller than the length field itself.
     assert_eq!(JpegFrame::find(b"\xff\xd8\xff\xe0\0\x01\0\0\0"), None);
 }
 
@@ -212,16 +212,16 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_exif_or_not(bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
+    fn exif_parsing_never_panics(bytes in proptest::collection::vec(any::<u8>(), 0..80)) {
         let _ = exif_orientation(&bytes);
         let _ = exif_orientation(&[b"II*\0".as_slice(), &bytes].concat());
         let _ = JpegFrame::find(&[b"\xff\xd8".as_slice(), &bytes].concat());
     }
 }
 
-/// One at a time: that is what bounds the memory.
+/// Making one thumbnail at a time limits the node's memory use.
 #[tokio::test]
-async fn turns_come_one_after_the_other() {
+async fn only_one_thumbnail_is_made_at_a_time() {
     use futures_util::FutureExt as _;
     let worker = Thumbnailer::default();
     let first = worker.turn().await.unwrap();

@@ -1,4 +1,4 @@
-//! Which minute of the local day it is, for calendars. The time itself comes from outside.
+//! Converts a time to the minute of the local day, for bandwidth calendars. This module reads no clock.
 
 use super::calendar::DayMinute;
 use jiff::Timestamp;
@@ -11,16 +11,16 @@ use std::fmt;
 #[derive(Clone, PartialEq, Eq)]
 pub struct Zone(TimeZone);
 
-/// The name is in no database.
+/// No time zone has the given name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("no such time zone")]
 pub struct UnknownZone;
 
 impl Zone {
-    /// Finds a zone by its name, as `America/Sao_Paulo`.
+    /// Finds a zone by its name, such as `America/Sao_Paulo`.
     ///
     /// # Errors
-    /// There is none of that name.
+    /// Fails if no zone has that name.
     pub fn parse(name: &str) -> Result<Self, UnknownZone> {
         find_zone(name).map(Self).map_err(|_| UnknownZone)
     }
@@ -31,7 +31,7 @@ impl Zone {
         Timestamp::from_millisecond(time.millis()).unwrap_or(Timestamp::UNIX_EPOCH).to_zoned_datetime(self.0.clone())
     }
 
-    /// The minute of the day that it is there.
+    /// Returns the minute of the day in this zone.
     pub fn minute(&self, time: ClusterTime) -> DayMinute {
         let local = self.local(time);
         let minutes = u16::try_from(i32::from(local.hour()) * 60 + i32::from(local.minute())).unwrap_or_default();
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hour_is_that_of_the_place() {
+    fn the_minute_of_day_follows_the_time_zone() {
         let time = ClusterTime::from_millis(1_700_000_000_000).unwrap();
         let at = |zone: &str| Zone::parse(zone).unwrap().minute(time).to_string();
         // 2023-11-14T22:13:20Z.

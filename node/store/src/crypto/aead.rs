@@ -19,7 +19,7 @@ type Aes256Gcm = AesGcm<Aes256Enc, U12>;
 pub(super) const KEY_BYTES: usize = 32;
 pub(super) const TAG_BYTES: usize = 16;
 
-/// Below it both take about the same time, most of it for the key.
+/// Messages of this size or more use `ring`. Below it both libraries take about the same time, mostly for key setup.
 const LONG_BYTES: usize = 16 << 10;
 
 const FITS: &str = "a plaintext is far below the 64 GiB that GCM takes";
@@ -28,15 +28,15 @@ const FITS: &str = "a plaintext is far below the 64 GiB that GCM takes";
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Damaged;
 
-/// Encrypts `body` and gives its tag.
+/// Encrypts `body` in place and returns its tag.
 pub(super) fn encrypt(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
     if body.len() < LONG_BYTES { encrypt_short(key, bound_to, body) } else { encrypt_long(key, bound_to, body) }
 }
 
-/// Decrypts `body`, whose bytes are worth nothing after an error.
+/// Decrypts `body` in place. After an error, `body` is garbage.
 ///
 /// # Errors
-/// It is not what was encrypted.
+/// Fails if authentication fails.
 pub(super) fn decrypt(
     key: &[u8; KEY_BYTES],
     bound_to: &[u8],
@@ -89,9 +89,9 @@ fn decrypt_long(key: &[u8; KEY_BYTES], bound_to: &[u8], body: &mut [u8], tag: &[
 mod tests {
     use super::*;
 
-    /// Whatever one of them sealed before a chunk grew or the bound moved, the other one opens.
+    /// Each library must decrypt the other's output, so that the size threshold between them can change.
     #[test]
-    fn both_libraries_give_the_same_and_refuse_the_same() {
+    fn both_libraries_produce_the_same_ciphertext_and_reject_the_same_damage() {
         let (key, bound_to) = ([7; KEY_BYTES], b"header, commitment, context");
         for length in [0, 1, 15, 16, 17, 256, LONG_BYTES - 1, LONG_BYTES, LONG_BYTES + 1, 1 << 20] {
             let plaintext: Vec<u8> = (0..length).map(|at| (at * 31) as u8).collect();

@@ -1,12 +1,12 @@
-//! Keys of the archive. Every node can seal a file; only the root key opens one.
+//! Keys of the archive. Every node can encrypt a file, but only the root key decrypts it.
 //!
 //! ```text
 //! root key ─┬► X25519 key: its public half is the recipient       storage key ─► the node's Ed25519 key
 //!           └► the network's Ed25519 key
 //! file = "PLTARCH1" | ephemeral X25519 key[32] | frame under HKDF-Extract(salt = ephemeral | recipient, shared secret)
 //! ```
-//! All keys are derived, so a network of any format level has them without a log entry. Sealing proves nothing about the
-//! author: signed heads do.
+//! All keys are derived, so a cluster of any format level has them without a log entry. Encryption proves nothing about a file's
+//! author; the archive's signed heads do.
 
 use super::keys::{RootKey, StorageKey};
 use super::seal::{Context, DataKey, Kind, Owner, open, seal};
@@ -20,30 +20,30 @@ use zeroize::Zeroizing;
 
 const MAGIC: &[u8; 8] = b"PLTARCH1";
 
-/// The private keys of a network's archives.
+/// The private keys of a cluster's archives.
 pub struct ArchiveKeys {
     cluster: ClusterId,
     secret: Zeroizing<[u8; 32]>,
     recipient: [u8; 32],
     signer: Signer,
-    /// Secret and recipient of each epoch before a rotation.
+    /// The private and public X25519 key of each past epoch.
     former: Vec<(Zeroizing<[u8; 32]>, [u8; 32])>,
 }
 
 impl ArchiveKeys {
-    /// The same on every unit, and wherever the paper passphrase is.
+    /// Derives the archive keys from the root key, so every unit and any holder of the recovery key gets the same keys.
     pub fn of(root: &RootKey, cluster: ClusterId) -> Self {
         let secret = root.data_key().derive(b"plt1 archive recipient");
         let signer = Signer::from_seed(&root.data_key().derive(b"plt1 archive network key"));
         Self { cluster, recipient: x25519(*secret, X25519_BASEPOINT_BYTES), secret, signer, former: Vec::new() }
     }
 
-    /// The secret that opens files, as a key that the next epoch can wrap.
+    /// Returns the private decryption key as a data key, so that the next epoch can wrap it.
     pub(super) fn secret_as_key(&self) -> DataKey {
         DataKey::from_material(self.secret.clone(), DataKey::FIRST_VERSION)
     }
 
-    /// Takes such a key of a past epoch.
+    /// Adds the private decryption key of a past epoch.
     pub(super) fn add_former(&mut self, key: &DataKey) {
         self.former.push((Zeroizing::new(*key.material()), x25519(*key.material(), X25519_BASEPOINT_BYTES)));
     }
@@ -53,12 +53,12 @@ impl ArchiveKeys {
         self.recipient
     }
 
-    /// Signs grants and reports.
+    /// Returns the cluster's key for signing grants and reports.
     pub fn signer(&self) -> &Signer {
         &self.signer
     }
 
-    /// `None` if the file is damaged or another network's.
+    /// Decrypts an archive file. Returns `None` if the file is damaged or belongs to another cluster.
     pub fn open_file(&self, file: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let (ephemeral, frame) = file.strip_prefix(MAGIC)?.split_first_chunk::<32>()?;
         let former = self.former.iter().rev().map(|(secret, recipient)| (secret, recipient));
@@ -69,16 +69,16 @@ impl ArchiveKeys {
     }
 }
 
-/// Encrypts one file to the network's public key.
+/// Encrypts one file to the cluster's public key.
 pub fn seal_file(cluster: ClusterId, recipient: &[u8; 32], plaintext: &[u8], entropy: &dyn Entropy) -> Vec<u8> {
-    // The content enters the key: a virtual machine that is rolled back repeats its random numbers.
+    // Mix the plaintext into the key, because a virtual machine that is rolled back repeats its random numbers.
     let secret = Zeroizing::new(*blake3::keyed_hash(&random(entropy), plaintext).as_bytes());
     let ephemeral = x25519(*secret, X25519_BASEPOINT_BYTES);
     let key = file_key(&Zeroizing::new(x25519(*secret, *recipient)), &ephemeral, recipient);
     [MAGIC.as_slice(), &ephemeral, &seal(&key, &context(cluster), plaintext, &ephemeral)].concat()
 }
 
-/// The key with which a node signs its heads.
+/// Derives the key with which a node signs its archive heads.
 pub(super) fn node_signer(storage: &StorageKey) -> Signer {
     Signer::from_seed(&storage.data_key().derive(b"plt1 archive node key"))
 }
@@ -98,7 +98,7 @@ mod tests {
     use plantao_node_base::entropy::SystemEntropy;
 
     #[test]
-    fn a_file_opens_with_its_root_key_and_unchanged_only() {
+    fn a_file_decrypts_only_unchanged_and_with_its_root_key() {
         let cluster = ClusterId::from_bytes([1; 16]);
         let [ours, other] = [2, 3].map(|byte| ArchiveKeys::of(&RootKey::from_bytes(&[byte; 36]), cluster));
         let file = seal_file(cluster, &ours.recipient(), b"agenda", &SystemEntropy);

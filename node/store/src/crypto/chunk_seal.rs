@@ -1,4 +1,4 @@
-//! Seals chunks under the data key of their owner, a patient or a unit. A chunk's id is the digest of its sealed bytes.
+//! Encrypts chunks with the data key of their owner, a patient or a unit. A chunk's id is the digest of its encrypted bytes.
 //!
 //! ```text
 //! uniq     = BLAKE3 keyed by key.id over the plaintext
@@ -16,35 +16,35 @@ use plantao_domain::{ChunkId, ClusterId};
 
 /// Longest plaintext of a chunk: images are cut into pieces of this size, the last one shorter.
 pub const CHUNK_PLAINTEXT_BYTES_MAX: usize = 1 << 20;
-/// Longest sealed chunk.
+/// Longest encrypted chunk.
 pub const CHUNK_BYTES_MAX: usize = CHUNK_PLAINTEXT_BYTES_MAX + OVERHEAD_BYTES;
 
 const SCHEMA: u16 = 1;
 
-/// A sealed chunk, as nodes send and store it.
+/// An encrypted chunk, as nodes send and store it.
 pub struct SealedChunk {
     /// BLAKE3 of `frame`.
     pub id: ChunkId,
     pub frame: Vec<u8>,
 }
 
-/// The name of a sealed chunk.
+/// Computes the id of an encrypted chunk.
 pub fn chunk_id(frame: &[u8]) -> ChunkId {
     ChunkId::from_bytes(*blake3::hash(frame).as_bytes())
 }
 
-/// Seals one piece of at most [`CHUNK_PLAINTEXT_BYTES_MAX`] bytes, which the caller sees to. The same piece of the same
-/// owner always gives the same chunk.
+/// Encrypts one piece, which the caller limits to [`CHUNK_PLAINTEXT_BYTES_MAX`] bytes. The same piece, owner and key always give
+/// the same chunk.
 pub fn seal_chunk(cluster: ClusterId, owner: impl Into<Owner>, key: &DataKey, plaintext: &[u8]) -> SealedChunk {
     let frame = seal(key, &context(cluster, owner.into()), plaintext, &uniq(key, plaintext));
     SealedChunk { id: chunk_id(&frame), frame }
 }
 
-/// Opens a chunk of `owner` in place. The code that read it from a disk or from another node has already compared it
-/// with its id. A chunk that opens was sealed with the owner's key.
+/// Decrypts a chunk of `owner` in place. The code that read the chunk from a disk or a peer has already verified its id. Success
+/// proves that the owner's key encrypted the chunk.
 ///
 /// # Errors
-/// It is not one of that owner under that key, or damaged.
+/// Fails if the chunk is damaged, or belongs to another owner or key.
 pub fn open_chunk(
     cluster: ClusterId,
     owner: impl Into<Owner>,

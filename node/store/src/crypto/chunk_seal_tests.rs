@@ -25,7 +25,7 @@ fn seal_here(plaintext: &[u8]) -> SealedChunk {
     seal_chunk(CLUSTER, PATIENT, &key(1), plaintext)
 }
 
-/// What an upload that is tried again relies on, and what keeps two patients apart.
+/// A retried upload relies on getting the same chunk, and two patients must never share a chunk.
 #[test]
 fn equal_bytes_of_one_patient_are_one_chunk_and_of_two_are_not() {
     let first = seal_here(b"a piece of a photograph");
@@ -40,7 +40,7 @@ fn equal_bytes_of_one_patient_are_one_chunk_and_of_two_are_not() {
 }
 
 #[test]
-fn a_chunk_opens_for_its_patient_and_key_only() {
+fn a_chunk_decrypts_only_for_its_patient_and_key() {
     let chunk = seal_here(b"piece");
     assert_eq!(open_chunk(CLUSTER, PATIENT, &key(1), chunk.frame.clone()).unwrap(), b"piece".as_slice());
     let refused = |cluster, patient, key: &DataKey| open_chunk(cluster, patient, key, chunk.frame.clone()).err();
@@ -65,7 +65,7 @@ fn every_prefix_and_every_flipped_bit_of_a_chunk_is_refused() {
 }
 
 #[test]
-fn the_longest_chunk_is_as_long_as_its_bound() {
+fn the_longest_chunk_matches_the_size_limit() {
     let chunk = seal_here(&vec![7; CHUNK_PLAINTEXT_BYTES_MAX]);
     assert_eq!(chunk.frame.len(), CHUNK_BYTES_MAX);
     assert_eq!(open_chunk(CLUSTER, PATIENT, &key(1), chunk.frame.clone()).unwrap().len(), CHUNK_PLAINTEXT_BYTES_MAX);
@@ -73,9 +73,9 @@ fn the_longest_chunk_is_as_long_as_its_bound() {
     assert!(open_chunk(CLUSTER, PATIENT, &key(1), empty.frame).unwrap().is_empty());
 }
 
-/// The published vectors of kind 48 are checked as frames beside the others; here, that this module makes them.
+/// `seal_tests.rs` checks the published vectors of kind 48 as frames. This test checks that this module produces them.
 #[test]
-fn the_published_chunks_are_what_sealing_gives() {
+fn encrypted_chunks_match_the_published_vectors() {
     let page = include_str!("../../../../docs/formats.md");
     let blocks = page.split("```plt1-vector\n").skip(1).map(|block| block.split("```").next().unwrap());
     let vectors: Vec<BTreeMap<&str, &str>> = blocks

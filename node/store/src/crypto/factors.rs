@@ -10,48 +10,48 @@ use ring::hmac;
 use subtle::ConstantTimeEq as _;
 use zeroize::{ZeroizeOnDrop, Zeroizing};
 
-/// OWASP's minimum. Two checks at once fit a small computer, and the hashes are sealed besides.
+/// OWASP's minimum for Argon2id. Two concurrent checks fit on a small server, and the hashes are also stored encrypted.
 const MEMORY_KIB: u32 = 19 << 10;
 const PASSES: u32 = 2;
 const STEP_MS: i64 = 30_000;
-/// What Brazilians put before a year or `123`. The library's list is English.
+/// Words that Brazilians put before a year or `123` in a password. The library's list covers only English.
 const COMMON_WORDS: &str = "senha minhasenha novasenha mudar trocar alterar acesso admin teste brasil clinica recepcao plantao saude \
     medico doutor doutora flamengo corinthians palmeiras saopaulo gremio cruzeiro vasco santos jesus jesuscristo deus deusefiel \
     amor teamo familia felicidade sucesso password qwerty abc abcd";
 
-/// Sealed in a person's row. The default fits no password, and takes as long to check.
+/// A person's credentials, stored encrypted in their row. The default value matches no password, but takes as long to check.
 #[derive(Default, Encode, Decode, ZeroizeOnDrop)]
 pub struct Secrets {
     #[cbor(n(0), with = "minicbor::bytes")]
     salt: [u8; 16],
     #[cbor(n(1), with = "minicbor::bytes")]
     hash: [u8; 32],
-    /// Empty without a second factor.
+    /// The authenticator's key. Empty if the person has no second factor.
     #[cbor(n(2), with = "minicbor::bytes")]
     authenticator: Vec<u8>,
 }
 
 impl Secrets {
-    /// Blocks for tens of milliseconds, like [`Self::fits`].
+    /// Hashes the password. Blocks for tens of milliseconds, like [`Self::fits`].
     pub fn new(password: &str, salt: [u8; 16], authenticator: Vec<u8>) -> Self {
         Self { salt, hash: hash(&Zeroizing::new(compose(password)), &salt), authenticator }
     }
 
-    /// Another password with the same authenticator. Blocks like [`Self::new`].
+    /// Replaces the password and keeps the authenticator. Blocks like [`Self::new`].
     #[must_use]
     pub fn with_password(&self, password: &str, salt: [u8; 16]) -> Self {
         Self::new(password, salt, self.authenticator.clone())
     }
 
-    /// Some stored hashes are of the password as it was typed, so that form fits too.
-    /// The number of hashes depends only on what was typed, and the time reveals nothing about the login.
+    /// Checks a password. Some stored hashes were made without joining accents, so the password is also tried as typed.
+    /// The number of hashes depends only on the input, so the timing reveals nothing about the account.
     pub fn fits(&self, password: &str) -> bool {
         let fits = |form: &str| bool::from(hash(form, &self.salt).ct_eq(&self.hash));
         let composed = Zeroizing::new(compose(password));
         fits(&composed) | (*composed != password && fits(password))
     }
 
-    /// The time step of this code. The phone's clock may be one step off.
+    /// Returns the time step for which the typed code is valid, if any. The phone's clock may be one step off.
     pub fn step_of(&self, typed: &str, now_ms: i64) -> Option<u64> {
         let times = [STEP_MS, 0, -STEP_MS].map(|offset| now_ms + offset);
         let time = times
@@ -77,7 +77,7 @@ pub fn code(key: &[u8], now_ms: i64) -> String {
     format!("{:06}", (chosen.fold(0, |number, byte| number << 8 | u32::from(*byte)) & 0x7fff_ffff) % 1_000_000)
 }
 
-/// Whether a password is among the first that somebody would try for this login and name.
+/// Whether a password is among the first that an attacker would try, given the owner's login and name.
 pub fn is_guessable(password: &str, about_owner: &str) -> bool {
     let (folded, owner) = (fold(password), fold(about_owner));
     let letters: String = folded.chars().filter(|c| c.is_alphabetic()).collect();
@@ -94,14 +94,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_those_of_the_rfc() {
+    fn totp_codes_match_the_rfc_vectors() {
         let at = |seconds: i64| code(b"12345678901234567890", seconds * 1_000);
         assert_eq!([59, 1_111_111_109, 20_000_000_000].map(at), ["287082", "081804", "353130"]);
         assert_eq!(Secrets::default().step_of(&code(b"", 60_000), 60_000), None);
     }
 
     #[test]
-    fn a_password_fits_however_its_accents_arrive_and_an_older_hash_still_does() {
+    fn a_password_matches_with_composed_or_separate_accents_and_with_an_older_hash() {
         let forms = ["maçã verde na janela", "mac\u{327}a\u{303} verde na janela"];
         for chosen in forms {
             let secrets = Secrets::new(chosen, [1; 16], Vec::new());

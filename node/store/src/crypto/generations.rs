@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 pub(super) struct Generations(pub(super) BTreeMap<u32, DataKey>);
 
 impl Generations {
-    /// The newest version of a stored key. It also opens the frames of every earlier version.
+    /// Derives the newest version of a stored key. The result also decrypts the frames of every earlier version.
     pub(super) fn newest(self: &Arc<Self>, stored: DataKey) -> DataKey {
         let Some(version) = self.0.keys().next_back().copied() else { return stored };
         let family = Arc::new(Family { stored, generations: Arc::clone(self) });

@@ -1,5 +1,5 @@
-//! The keys of one running node. A sealed node knows only wrapped keys. An unsealed node holds the root key and unwraps
-//! data keys on demand. The keyring never writes to disk. A rotation to a root key that it lacks seals it again.
+//! The keys of one running node. Without the root key the keyring is *sealed*, and knows only wrapped keys. With the root key it
+//! unwraps data keys on demand. It never writes to disk. A rotation to a root key that it lacks seals it again.
 //!
 //! ```text
 //! data_key(owner, wrapped): recent keys (16 shards, read lock) ─ miss ─> epoch key ─> unwrap ─> recent keys
@@ -34,28 +34,26 @@ const CONTENT_TAG_LABEL: &[u8] = b"plt1 content tag\x01";
 const SEARCH_LABEL: &[u8] = b"plt1 search\x01";
 const PATIENT_ID_LABEL: &[u8] = b"plt1 patient id\x01";
 
-/// Why there is no key to work with.
+/// Why a key, or a value derived from it, is unavailable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
-    /// No root key: the node serves no content.
+    /// The node lacks the root key, so it serves no content.
     #[error("{}", Phrase("store-key-sealed"))]
     Sealed,
     /// The root key is not the one that wraps this cluster's epoch keys.
     #[error("the root key does not open the key of epoch {epoch}")]
     OtherRoot {
-        /// The epoch that was tried.
         epoch: u32,
-        /// Why it does not open.
         #[source]
         source: UnwrapError,
     },
-    /// The replicated state has not brought this epoch's key yet.
+    /// The replicated state on this node does not contain this epoch's key yet.
     #[error("the key of epoch {0} is not known here")]
     UnknownEpoch(u32),
-    /// The replicated state has not brought the search key or the tag key yet.
+    /// The replicated state on this node does not contain the search key or the tag key yet.
     #[error("the cluster's search and tag keys are not known here")]
     NoClusterKeys,
-    /// The wrapped key does not open as its owner's.
+    /// The key cannot be unwrapped for this owner.
     #[error("data key {key} does not open")]
     Unwrap {
         key: KeyId,
@@ -68,7 +66,7 @@ pub enum KeyError {
 }
 
 impl KeyError {
-    /// What a person can do about it.
+    /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
             Self::Sealed => "give the node its root slot's passphrase, key file or credential and restart it",
@@ -80,7 +78,7 @@ impl KeyError {
     }
 }
 
-/// What a token of the patient index is made from.
+/// The kind of value from which a search token of the patient index is made.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SearchTerm {
     /// The 11 digits of a CPF.
@@ -95,7 +93,7 @@ pub struct Keyring {
     entropy: SharedEntropy,
     uniq: UniqSource,
     levels: RwLock<Levels>,
-    /// The version of owners' keys that seals new content. A cached key of another version does not count.
+    /// The version of the data keys that encrypt new content. A cached key of another version is a cache miss.
     generation: AtomicU32,
     recent: [RwLock<Shard>; SHARDS],
     shard_keys_max: usize,
@@ -104,7 +102,7 @@ pub struct Keyring {
 /// The wrapped keys from the replicated state, and those of them that were unwrapped.
 #[derive(Default)]
 struct Levels {
-    /// During a rotation there are two. The newest epoch's frame names the one in use.
+    /// Holds two root keys during a rotation. The newest epoch's frame names the root key in use.
     roots: Vec<RootKey>,
     epoch_frames: BTreeMap<u32, Sealed>,
     epochs: BTreeMap<u32, Arc<EpochKey>>,
@@ -128,7 +126,7 @@ enum ClusterKeyName {
 }
 
 impl Keyring {
-    /// A node without root key.
+    /// Creates a keyring without the root key.
     pub fn sealed(cluster: ClusterId, entropy: SharedEntropy) -> Self {
         Self::with_recent_keys_max(cluster, entropy, RECENT_KEYS_MAX)
     }
@@ -145,17 +143,16 @@ impl Keyring {
         }
     }
 
-    /// The network whose keys these are.
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }
 
-    /// Whether there is no root key, hence no content.
+    /// Whether the keyring lacks the root key, and therefore cannot decrypt content.
     pub fn is_sealed(&self) -> bool {
         read(&self.levels).root().is_none()
     }
 
-    /// Takes the root key. Refused, and nothing changes, if an epoch's key is known and this root does not open it.
+    /// Installs the root key. Fails and changes nothing if an epoch key is known and `root` does not unwrap it.
     pub fn unseal(&self, root: RootKey) -> Result<(), KeyError> {
         let mut levels = write(&self.levels);
         if let Some((epoch, frame)) = levels.epoch_frames.last_key_value() {
@@ -169,8 +166,8 @@ impl Keyring {
         Ok(())
     }
 
-    /// Takes an epoch's key as the replicated state has it, on a sealed node too. It is opened when it is needed; new
-    /// data keys are wrapped under the highest epoch. At most as many as the state has epochs.
+    /// Installs a wrapped epoch key from the replicated state, even without the root key. The key is unwrapped on first use. New
+    /// data keys are wrapped under the highest epoch. The state's number of epochs limits how many keys are held.
     pub fn install_epoch(&self, epoch: u32, frame: Sealed) {
         let mut levels = write(&self.levels);
         if levels.epoch_frames.get(&epoch) != Some(&frame) {
@@ -179,25 +176,25 @@ impl Keyring {
         }
     }
 
-    /// Takes the cluster's search key and tag key as the replicated state has them, on a sealed node too.
+    /// Installs the cluster's wrapped search key and tag key from the replicated state, even without the root key.
     pub fn install_cluster_keys(&self, search: WrappedKey, tag: WrappedKey) {
         let mut levels = write(&self.levels);
         levels.search = ClusterKey { wrapped: Some(search), mac: None };
         levels.tag = ClusterKey { wrapped: Some(tag), mac: None };
     }
 
-    /// The root key's bytes for the one handover to a joining unit: after its token, certificate and committed
-    /// membership were checked, over its own TLS channel. And for the sandbox of a drill, through a pipe. For nothing else.
+    /// Exports the root key, for two uses only. A joining unit gets it once, over its own TLS channel, after its token,
+    /// certificate and committed membership were checked. The sandbox of a drill gets it through a pipe.
     pub fn root_for_handover(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
         read(&self.levels).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
     }
 
-    /// The keys that open archives, and sign grants and reports.
+    /// Derives the keys that decrypt archives, and sign grants and reports.
     pub fn archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
         read(&self.levels).root().map(|root| ArchiveKeys::of(root, self.cluster)).ok_or(KeyError::Sealed)
     }
 
-    /// Opens a data key, which must be `owner`'s. One that was used lately costs a read lock and a look-up.
+    /// Unwraps a data key, which must belong to `owner`. A cached key costs only a read lock and a lookup.
     pub fn data_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>, KeyError> {
         let shard = self.shard(wrapped.key_id);
         if let Some(key) = read(shard).get(owner, wrapped.key_id).filter(|key| key.version() == self.generation()) {
@@ -208,12 +205,12 @@ impl Keyring {
         Ok(key)
     }
 
-    /// As [`Self::data_key`], for a pass over all patients, which would only push the keys in use out of the cache.
+    /// As [`Self::data_key`], but bypasses the cache, so that a pass over all patients does not evict the keys in use.
     pub fn uncached_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
         self.newest_version(self.unwrap(owner, wrapped)?)
     }
 
-    /// The stored key itself, past the cache.
+    /// Unwraps the key in its stored version, bypassing the cache.
     fn unwrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
         let opened = self.epoch(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
         opened.map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })
@@ -236,8 +233,8 @@ impl Keyring {
         Ok((key, wrapped))
     }
 
-    /// Makes the next epoch, wrapped by the root key, for the replicated state; [`Self::install_epoch`] takes it once
-    /// it is committed.
+    /// Generates the next epoch's key, wrapped by the root key, for the replicated state. The caller passes it to
+    /// [`Self::install_epoch`] once it is committed.
     pub fn new_epoch(&self) -> Result<(u32, Sealed), KeyError> {
         let levels = read(&self.levels);
         let root = levels.root().ok_or(KeyError::Sealed)?;
@@ -247,12 +244,12 @@ impl Keyring {
         Ok((number, root.wrap_epoch(self.cluster, &key, &*self.entropy)))
     }
 
-    /// [`seal()`] with a `uniq` of this keyring's own source.
+    /// Calls [`seal()`] with a `uniq` from this keyring's own source.
     pub fn seal(&self, key: &DataKey, context: &Context<'_>, plaintext: &[u8]) -> Sealed {
         Sealed(seal(key, context, plaintext, &self.uniq.next(plaintext)))
     }
 
-    /// [`open()`], for symmetry.
+    /// Calls [`open()`]. It exists only for symmetry with `seal`.
     pub fn open(&self, key: &DataKey, context: &Context<'_>, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, OpenError> {
         open(key, context, &frame.0)
     }
@@ -277,9 +274,9 @@ impl Keyring {
         Ok(tag(&mac, &[SEARCH_LABEL, term, digits.as_bytes()]))
     }
 
-    /// The id of the patient whom a source calls `label`: the first 16 bytes of an HMAC-SHA-256 under the cluster's search
-    /// key. That key is the one that can never change: the search tokens of all patients are made with it too. Epochs only
-    /// wrap it anew. Without it nobody finds the label, not even by trying all CPFs.
+    /// Derives the id of the patient whom a source calls `label`: the first 16 bytes of an HMAC-SHA-256 under the cluster's
+    /// search key. That key never changes, because all search tokens depend on it; a new epoch only rewraps it. Without the key,
+    /// not even trying all CPFs reveals the label.
     pub fn patient_id(&self, label: &str) -> Result<[u8; 16], KeyError> {
         let mac = self.cluster_mac(ClusterKeyName::Search)?;
         let Tag(tag) = tag(&mac, &[PATIENT_ID_LABEL, label.as_bytes()]);
@@ -288,7 +285,8 @@ impl Keyring {
         Ok(id)
     }
 
-    /// A keyed digest for people: their ids, their recovery codes, and the key of their rows. `purpose` holds no zero byte.
+    /// Computes a keyed digest for people's ids, their recovery codes, or the key of their rows. `purpose` must contain no zero
+    /// byte.
     pub fn people_digest(&self, purpose: &str, text: &[u8]) -> Result<Tag, KeyError> {
         Ok(tag(&*self.cluster_mac(ClusterKeyName::Search)?, &[b"plantao people ", purpose.as_bytes(), &[0], text]))
     }
@@ -334,7 +332,7 @@ impl Keyring {
         let mac = Arc::new(Hmac::new_from_slice(key.identity()).expect("HMAC takes a key of any length"));
         let mut levels = write(&self.levels);
         let place = levels.cluster_key_mut(name);
-        // Another wrapped key may have been installed meanwhile; its own opening follows.
+        // Cache the result only if no other wrapped key was installed meanwhile. A later call unwraps that key.
         if place.wrapped.as_ref() == Some(&wrapped) {
             place.mac = Some(Arc::clone(&mac));
         }
@@ -392,8 +390,8 @@ struct Recent {
 }
 
 impl Shard {
-    /// Only for the owner for whom it was unwrapped: a wrapped key that stands at another owner must not open here
-    /// just because its rightful owner was read before.
+    /// Returns a cached key only to the owner for whom it was unwrapped. Otherwise a wrapped key copied into another owner's row
+    /// would work whenever it is cached.
     fn get(&self, owner: KeyOwner, id: KeyId) -> Option<Arc<DataKey>> {
         let recent = self.keys.get(&id).filter(|recent| recent.owner == owner)?;
         recent.used.store(true, Ordering::Relaxed);
@@ -401,7 +399,7 @@ impl Shard {
     }
 
     fn insert(&mut self, owner: KeyOwner, id: KeyId, key: Arc<DataKey>, keys_max: usize) {
-        // Room is made first: were the newcomer in the ring already, it would be the only unused key among busy ones.
+        // Evict before inserting. Otherwise the new key could be the only one not marked as used, and be evicted at once.
         while !self.keys.contains_key(&id) && self.keys.len() >= keys_max {
             let Some(oldest) = self.ring.pop_front() else { break };
             match self.keys.get(&oldest) {
@@ -417,7 +415,7 @@ impl Shard {
     }
 }
 
-/// A thread that panicked held no half-made change: every change here is one insertion.
+/// Ignores lock poisoning. Every change is a single insertion, so a panic leaves no partial change.
 fn read<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
     lock.read().unwrap_or_else(PoisonError::into_inner)
 }

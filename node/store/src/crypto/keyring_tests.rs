@@ -24,7 +24,7 @@ fn copy(root: &RootKey) -> RootKey {
 }
 
 #[test]
-fn a_sealed_node_has_no_key_until_it_is_unsealed() {
+fn no_key_is_available_until_the_root_key_is_installed() {
     let new = NewCluster::generate(CLUSTER, &SystemEntropy);
     let unit = keyring(&new, 100);
     unit.unseal(copy(&new.root)).unwrap();
@@ -56,9 +56,9 @@ fn another_clusters_root_key_is_refused_and_leaves_the_node_sealed() {
     node.unseal(new.root).unwrap();
 }
 
-/// The first read of a key opens it for its owner; that must not let it stand at another owner.
+/// Caching a key for its owner must not make the key available to another owner.
 #[test]
-fn a_recent_key_is_given_to_its_own_owner_only() {
+fn a_cached_key_is_returned_only_to_its_owner() {
     let new = NewCluster::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
     node.unseal(copy(&new.root)).unwrap();
@@ -72,7 +72,7 @@ fn a_recent_key_is_given_to_its_own_owner_only() {
 }
 
 #[test]
-fn only_so_many_keys_stay_open_and_the_others_open_again() {
+fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
     let new = NewCluster::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 2 * SHARDS);
     node.unseal(copy(&new.root)).unwrap();
@@ -111,7 +111,7 @@ fn keys_of_old_epochs_open_and_new_ones_are_wrapped_under_the_newest() {
 }
 
 #[test]
-fn a_node_that_knows_no_cluster_keys_yet_says_so() {
+fn missing_cluster_keys_are_reported() {
     let node = Keyring::sealed(CLUSTER, Arc::new(SystemEntropy));
     node.unseal(RootKey::generate(&SystemEntropy)).unwrap();
     assert_eq!(node.content_tag(b"request"), Err(KeyError::NoClusterKeys));
@@ -138,7 +138,7 @@ fn tags_and_tokens_differ_by_content_term_and_cluster() {
     for (i, tag) in all.iter().enumerate() {
         assert!(!all[i + 1..].contains(tag), "{i}");
     }
-    // The id of a patient: of the same key, and neither a part of a token nor the same in another network.
+    // A patient id uses the search key too, but is not part of any token, and differs between clusters.
     let id = node.patient_id("12345678909").unwrap();
     assert_eq!(id, node.patient_id("12345678909").unwrap());
     assert_ne!(id, foreign.patient_id("12345678909").unwrap());
@@ -150,7 +150,7 @@ fn tags_and_tokens_differ_by_content_term_and_cluster() {
 }
 
 #[test]
-fn threads_that_read_while_epochs_arrive_see_whole_keys() {
+fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
     let new = NewCluster::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
     node.unseal(copy(&new.root)).unwrap();

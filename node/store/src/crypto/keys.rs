@@ -1,5 +1,5 @@
-//! The levels of keys, and how each is wrapped by the one above. No key is written anywhere from here, and none has
-//! `Debug`, `Clone` or an order.
+//! The key hierarchy, and how each level wraps the level below. This module stores no key, and no key type implements `Debug`,
+//! `Clone` or `Ord`.
 //!
 //! ```text
 //! wrapped plaintext = key version u32 BE | key[32]            sealed by the one primitive (`seal.rs`)
@@ -7,7 +7,7 @@
 //! data key:  under the epoch key,  owner of the key, object = key id, object version = epoch, kind wrapped data key
 //! ```
 //!
-//! Each key's id is expanded from it, so unwrapping also checks that the key inside is the one that was announced.
+//! Each key's id is derived from the key, so unwrapping also checks that the frame holds the key that its id announces.
 
 use super::seal::{Context, DataKey, Kind, OpenError, Owner, open, seal};
 use plantao_domain::rows::{KeyOwner, WrappedKey};
@@ -26,26 +26,26 @@ const SCHEMA: u16 = 1;
 /// Why a wrapped key could not be used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnwrapError {
-    /// Another key wraps it, or it was moved, or it is damaged.
+    /// The frame was wrapped by another key, moved to another place, or damaged.
     #[error("a wrapped key does not open")]
     Open(#[source] OpenError),
-    /// The frame is sound, but what it holds is not a key of this version's format.
+    /// The frame decrypts, but its plaintext does not have the length of a key.
     #[error("a wrapped key holds {bytes} bytes instead of 36")]
     Length { bytes: usize },
-    /// The key inside is not the one that was announced.
+    /// The unwrapped key does not have the announced id.
     #[error("key {announced} was announced, key {found} is inside")]
     OtherKey {
-        /// Of the wrapped key.
+        /// The id that is stored beside the frame.
         announced: KeyId,
-        /// Of the key inside.
+        /// The id of the unwrapped key.
         found: KeyId,
     },
-    /// It is wrapped under another epoch.
+    /// The key is wrapped under another epoch.
     #[error("the key is wrapped under epoch {found}, not {epoch}")]
     OtherEpoch {
-        /// Of the epoch key.
+        /// The epoch whose key was tried.
         epoch: u32,
-        /// Of the wrapped key.
+        /// The epoch that the wrapped key names.
         found: u32,
     },
 }
@@ -54,12 +54,11 @@ pub enum UnwrapError {
 pub struct RootKey(DataKey);
 
 impl RootKey {
-    /// A new one, for a new cluster.
     pub fn generate(entropy: &dyn Entropy) -> Self {
         Self(DataKey::generate(entropy))
     }
 
-    /// Names it; not secret.
+    /// Returns the key's id, which is not secret.
     pub fn id(&self) -> KeyId {
         self.0.id()
     }
@@ -80,25 +79,24 @@ impl RootKey {
         Ok(EpochKey { number, key })
     }
 
-    /// The key as bytes: for a slot, a joining unit, or the sandbox of a drill.
+    /// Exports the key for a slot, a joining unit, or the sandbox of a drill.
     pub fn to_bytes(&self) -> Zeroizing<[u8; KEY_BYTES]> {
         key_bytes(&self.0)
     }
 
-    /// The inverse of [`Self::to_bytes`]; any 36 bytes are some key, so its id must be checked against the expected one.
+    /// The inverse of [`Self::to_bytes`]. Any 36 bytes form a key, so the caller must check the resulting id.
     pub fn from_bytes(bytes: &[u8; KEY_BYTES]) -> Self {
         Self(key_from_bytes(bytes))
     }
 }
 
-/// The key of one epoch: it wraps data keys. Rotation makes a new epoch and wraps them anew; data stays.
+/// Wraps the data keys of one epoch. A rotation starts a new epoch and rewraps the data keys, without re-encrypting data.
 pub struct EpochKey {
     number: u32,
     key: DataKey,
 }
 
 impl EpochKey {
-    /// A new one.
     pub fn generate(number: u32, entropy: &dyn Entropy) -> Self {
         Self { number, key: DataKey::generate(entropy) }
     }
@@ -111,12 +109,12 @@ impl EpochKey {
         &self.key
     }
 
-    /// Its epoch, from 1.
+    /// Returns the epoch number, which starts at 1.
     pub fn number(&self) -> u32 {
         self.number
     }
 
-    /// Names it; not secret.
+    /// Returns the key's id, which is not secret.
     pub fn id(&self) -> KeyId {
         self.key.id()
     }
@@ -143,21 +141,20 @@ impl EpochKey {
     }
 }
 
-/// A node's storage key: it seals what rests on that node's disk, and never leaves it.
+/// A node's storage key, which encrypts the data on that node's disk. The key never leaves the node.
 pub struct StorageKey(DataKey);
 
 impl StorageKey {
-    /// A new one, for a new data directory.
     pub fn generate(entropy: &dyn Entropy) -> Self {
         Self(DataKey::generate(entropy))
     }
 
-    /// Names it; not secret.
+    /// Returns the key's id, which is not secret.
     pub fn id(&self) -> KeyId {
         self.0.id()
     }
 
-    /// The key as bytes: for its slot only.
+    /// Exports the key, only for its slot.
     pub(super) fn to_bytes(&self) -> Zeroizing<[u8; KEY_BYTES]> {
         key_bytes(&self.0)
     }
@@ -171,9 +168,9 @@ impl StorageKey {
     }
 }
 
-/// The keys of a new cluster, made by `plantaod init`: what `CreateCluster` replicates, and the root key.
+/// The keys that `plantaod init` makes for a new cluster: the root key, and the wrapped keys that `CreateCluster` replicates.
 pub struct NewCluster {
-    /// To be put in a root slot and a recovery slot, and nowhere else.
+    /// Must be stored only in a root slot and a recovery slot.
     pub root: RootKey,
     /// The first epoch's key, number [`FIRST_EPOCH`], wrapped by the root key.
     pub epoch_key: Sealed,
@@ -184,7 +181,6 @@ pub struct NewCluster {
 }
 
 impl NewCluster {
-    /// Makes all of them.
     pub fn generate(cluster: ClusterId, entropy: &dyn Entropy) -> Self {
         let root = RootKey::generate(entropy);
         let epoch = EpochKey::generate(FIRST_EPOCH, entropy);

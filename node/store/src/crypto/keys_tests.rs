@@ -41,9 +41,9 @@ fn keys_unwrap_under_their_own_level_number_and_owner_only() {
     assert!(is_refused(epoch.unwrap(CLUSTER, patient(1), &renamed).err()));
 }
 
-/// The frame is sound in both cases: only what it holds is wrong.
+/// Both frames decrypt; only their plaintext is wrong.
 #[test]
-fn a_sound_frame_with_another_key_or_no_key_inside_is_refused() {
+fn a_valid_frame_with_another_key_or_no_key_inside_is_refused() {
     let epoch = EpochKey::generate(1, ENTROPY);
     let (announced, inside) = (DataKey::generate(ENTROPY), DataKey::generate(ENTROPY));
     let (key_id, found) = (announced.id(), inside.id());
@@ -57,9 +57,9 @@ fn a_sound_frame_with_another_key_or_no_key_inside_is_refused() {
     assert_eq!(epoch.unwrap(CLUSTER, patient(1), &wrapped).err(), Some(UnwrapError::Length { bytes: 5 }));
 }
 
-/// A fire took both units. Left are the paper and what the off-site node replicated: every record must read back.
+/// After a fire destroys both units, the recovery key and the off-site node's data must suffice to read every record.
 #[test]
-fn from_the_paper_and_the_replicated_bytes_alone_a_record_reads_back() {
+fn the_recovery_key_and_replicated_bytes_suffice_to_read_a_record() {
     let record = RecordId::from_bytes([0x0e; 16]);
     let context = Context {
         cluster: CLUSTER,

@@ -1,4 +1,4 @@
-//! The light seal of rows, from format level 6 on. A row under the node's own key needs no key id and no commitment.
+//! Compact encryption of rows, from format level 6 on. A row under the node's own key needs no key id and no commitment.
 //!
 //! ```text
 //! secret = HKDF-SHA-256-Expand(storage key, "plt1 light rows" | cluster id | node id u64 BE, 32)
@@ -13,9 +13,9 @@ use crate::storage::row_seal::OpenError;
 use plantao_domain::{ClusterId, NodeId};
 use zeroize::Zeroizing;
 
-/// The first byte. A full frame begins with `P`.
+/// The first byte of a compact row. A full frame begins with `P` instead.
 pub const VERSION: u8 = 2;
-/// What the seal adds to a row.
+/// Bytes that encryption adds to a row.
 pub const OVERHEAD_BYTES: usize = 1 + UNIQ_BYTES + TAG_BYTES;
 const UNIQ_BYTES: usize = 16;
 
@@ -33,7 +33,7 @@ impl LightSeal {
     /// `uniq` must depend on the row key and on the plaintext.
     pub(super) fn seal(&self, row_key: &[u8], plaintext: &[u8], uniq: &[u8; 32]) -> Vec<u8> {
         let uniq = &uniq[..UNIQ_BYTES];
-        // The off-site node's layer adds one byte.
+        // Reserve one more byte, which the off-site node's storage layer adds.
         let mut sealed = Vec::with_capacity(plaintext.len() + OVERHEAD_BYTES + 1);
         sealed.push(VERSION);
         sealed.extend_from_slice(uniq);

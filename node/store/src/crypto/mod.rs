@@ -1,7 +1,7 @@
-//! Keys and sealing: the key levels, the one sealing primitive, the slots that guard the keys at the top.
+//! Keys and encryption: the key hierarchy, the one sealing primitive, and the slots that protect the top-level keys.
 //!
-//! This folder alone names the AEAD. It must never log, name a file after, or put into an error anything that is secret
-//! or that describes a person; it decides nothing about who may read what (`domain::access` does).
+//! Only this folder calls the AEAD. It must never put a secret or personal data into a log, a file name or an error. It does not
+//! decide who may read what; `domain::access` does.
 //!
 //! ```text
 //! slot (passphrase | key file | credential | paper) ─ root key ─ epoch keys ─ data keys ─ messages

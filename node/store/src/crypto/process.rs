@@ -7,20 +7,20 @@
 use rustix::process::{DumpableBehavior, Resource, Rlimit, set_dumpable_behavior, setrlimit};
 use std::io;
 
-/// Why the process could not be closed to others.
+/// Why the process's memory could not be protected from other processes.
 #[derive(Debug, thiserror::Error)]
 pub enum CloseError {
-    /// The limit could not be set.
+    /// The size limit for core dumps could not be set.
     #[error("cannot set the size of core dumps to zero")]
     CoreLimit(#[source] io::Error),
-    /// The process stayed readable.
+    /// The process could not be marked as not dumpable.
     #[error("cannot mark the process as not dumpable")]
     Dumpable(#[source] io::Error),
 }
 
-/// Turns core dumps off and marks the process as not dumpable, before any key is read. The limit alone would not bind a
-/// crash handler that a pipe in `core_pattern` feeds; the mark does, and it refuses `ptrace` and `/proc/PID/mem` to other
-/// processes of the same user. `/proc/self/fd` then belongs to root, so descriptors must be counted otherwise.
+/// Turns core dumps off and marks the process as not dumpable. Call this before reading any key. The size limit alone does not
+/// stop a crash handler that `core_pattern` pipes to. The mark does, and also denies `ptrace` and `/proc/PID/mem` to other
+/// processes of the same user. `/proc/self/fd` then belongs to root, so descriptors must be counted another way.
 pub fn close_to_others() -> Result<(), CloseError> {
     setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) })
         .map_err(|errno| CloseError::CoreLimit(errno.into()))?;
@@ -34,7 +34,7 @@ mod tests {
     use rustix::process::{dumpable_behavior, getrlimit};
 
     #[test]
-    fn after_closing_there_are_no_core_dumps_and_no_readers() {
+    fn a_protected_process_has_no_core_dumps_and_is_not_dumpable() {
         close_to_others().unwrap();
         let limit = getrlimit(Resource::Core);
         assert_eq!((limit.current, limit.maximum), (Some(0), Some(0)));

@@ -1,11 +1,11 @@
-//! The paper passphrase: made here, never chosen, printed once by `plantaod init` and typed by a person years later.
+//! The recovery key. It is always generated, never chosen: `plantaod init` prints it once, and a person types it years later.
 //!
 //! ```text
 //! 17 random bytes | first 3 bytes of BLAKE3("plt1 recovery phrase" | the 17 bytes)  = 160 bits = 32 symbols
 //! printed as eight groups of four: 4K7Q-0ZD2-…       symbols: 0-9 A-Z without I L O U (Crockford's base 32)
 //! ```
 //!
-//! 136 bits are random. The last 24 tell a typing error from the wrong phrase: one in 17 million errors slips through.
+//! 136 bits are random. A 24-bit checksum distinguishes a typo from the wrong key, and misses one typo in 17 million.
 //!
 //! The recovery key has no words, because the program would have to ship a word list and choose its language.
 
@@ -19,31 +19,30 @@ const RANDOM_BYTES: usize = 17;
 const SYMBOL_COUNT: usize = 32;
 const GROUP_SYMBOLS: usize = 4;
 const CHECK_LABEL: &[u8] = b"plt1 recovery phrase";
-/// Longest text that is looked at: the symbols with generous spacing.
+/// Longest input that the parser reads: enough for all symbols with generous spacing.
 const TEXT_BYTES_MAX: usize = 1024;
 
-/// Why a text is not a recovery phrase. All of these are typing errors: a phrase that parses and does not open the slot
-/// is the wrong one.
+/// Why a text is not a recovery key. Every variant is a typo: a key that parses but does not decrypt the slot is the wrong key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PhraseError {
-    /// Groups are missing or doubled.
+    /// The text has too few or too many symbols.
     #[error("{}", text!("store-phrase-length", found))]
     Length {
-        /// How many there are, not counting spaces and hyphens.
+        /// Number of symbols, not counting spaces and hyphens.
         found: usize,
     },
-    /// A character that no phrase has.
+    /// The text has a character outside the alphabet.
     #[error("{}", text!("store-phrase-symbol", group))]
     Symbol {
-        /// Which group of four, from 1.
+        /// The group of four that contains the character, counted from 1.
         group: usize,
     },
-    /// All characters are possible, together they are not.
+    /// Every symbol is valid, but the checksum does not match.
     #[error("{}", Phrase("store-phrase-check"))]
     Check,
 }
 
-/// A recovery phrase. Wiped when dropped; no `Debug`.
+/// A recovery key. It is wiped on drop, and has no `Debug`.
 pub struct RecoveryPhrase([u8; RANDOM_BYTES]);
 
 impl Drop for RecoveryPhrase {
@@ -53,12 +52,12 @@ impl Drop for RecoveryPhrase {
 }
 
 impl RecoveryPhrase {
-    /// A new one, of 136 random bits.
+    /// Generates a recovery key of 136 random bits.
     pub fn generate(entropy: &dyn Entropy) -> Self {
         Self(random(entropy))
     }
 
-    /// Eight groups of four, with hyphens: for the paper.
+    /// Formats the key for printing, as eight groups of four symbols with hyphens.
     pub fn to_text(&self) -> Zeroizing<String> {
         let mut bits = Zeroizing::new([0_u8; SYMBOL_COUNT * 5 / 8]);
         bits[..RANDOM_BYTES].copy_from_slice(&self.0);
@@ -106,7 +105,7 @@ impl RecoveryPhrase {
         if check(&phrase.0) == bits[RANDOM_BYTES..] { Ok(phrase) } else { Err(PhraseError::Check) }
     }
 
-    /// What the slot's key is stretched from.
+    /// Returns the secret from which the recovery slot's key is derived.
     pub(super) fn bytes(&self) -> &[u8; RANDOM_BYTES] {
         &self.0
     }
@@ -152,7 +151,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_parsed_or_refused(text: String) {
+        fn parsing_any_text_never_panics(text: String) {
             let _ = RecoveryPhrase::parse(&text);
         }
     }
@@ -178,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_doubled_and_impossible_symbols_are_named() {
+    fn missing_extra_and_invalid_symbols_are_reported() {
         let text = RecoveryPhrase::generate(&SystemEntropy).to_text();
         assert_eq!(RecoveryPhrase::parse("").err(), Some(PhraseError::Length { found: 0 }));
         assert_eq!(RecoveryPhrase::parse(&text[5..]).err(), Some(PhraseError::Length { found: 28 }));

@@ -31,18 +31,18 @@ pub const ALGORITHM: u8 = 1;
 pub const HEADER_BYTES: usize = 58;
 /// What sealing adds to the (padded) plaintext: header, commitment, tag.
 pub const OVERHEAD_BYTES: usize = HEADER_BYTES + COMMITMENT_BYTES + TAG_BYTES;
-/// Kinds that describe a person are padded to steps of this size, so that a length tells little.
+/// Frames with personal data are padded to a multiple of this size, so that their length reveals little.
 pub const PADDING_STEP_BYTES: usize = 256;
 
 const COMMITMENT_BYTES: usize = 32;
-/// Header and commitment: the ciphertext follows them in a frame, the context in what it is bound to.
+/// Length of header and commitment. The ciphertext follows them in a frame, and the context in the associated data.
 const HEAD_BYTES: usize = HEADER_BYTES + COMMITMENT_BYTES;
 const LENGTH_BYTES: usize = 4;
 const SEAL_LABEL: &[u8] = b"plt1 seal";
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $name:ident = $code:literal, $padded:literal;)*) => {
-        /// What a frame holds. The numbers are a format: none is ever reused.
+        /// The kind of content in a frame. The numbers are part of the stored format, and are never reused.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[repr(u8)]
         pub enum Kind {
@@ -50,7 +50,7 @@ macro_rules! kinds {
         }
 
         impl Kind {
-            /// All of them, in the order of their numbers.
+            /// All kinds, in the order of their numbers.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
             /// `None` for a number that this version does not know.
@@ -74,7 +74,7 @@ macro_rules! kinds {
 kinds! {
     /// A document about a patient: the sender's bytes.
     Record = 1, true;
-    /// Who a patient is.
+    /// A patient's identifying data.
     Demographics = 2, true;
     /// Service and remarks of an appointment.
     Appointment = 3, true;
@@ -84,23 +84,23 @@ kinds! {
     Consent = 5, true;
     /// Names and addresses of units, professionals, rooms.
     Directory = 6, true;
-    /// Name, remarks and digest of an image, and what was found in its bytes.
+    /// An image's name, remarks and digest, and the facts detected in its bytes.
     Image = 7, true;
     /// A person's login and name, or their secrets.
     Person = 8, true;
     /// A provisional request, in an outbox or in a pending item.
     Request = 9, true;
-    /// The passwords of a computer, or a small file of its repository.
+    /// The passwords of a backed-up computer, or a small file of its repository.
     Computer = 10, true;
     /// A data key under an epoch key.
     WrappedDataKey = 16, false;
     /// An epoch key under the root key.
     WrappedEpochKey = 17, false;
-    /// The root key under what a unit unseals with.
+    /// The root key under a unit's startup secret.
     RootSlot = 18, false;
-    /// A node's storage key under what the node starts with.
+    /// A node's storage key under the node's startup secret.
     StorageSlot = 19, false;
-    /// The root key under the paper passphrase.
+    /// The root key under the recovery key.
     RecoverySlot = 20, false;
     /// A payload of the log on one node's disk.
     LogPayload = 32, false;
@@ -118,12 +118,10 @@ kinds! {
     OutboxPart = 50, false;
 }
 
-/// To whom a sealed thing belongs: part of what its frame is bound to.
+/// The owner of encrypted content. A frame is bound to its owner.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Owner {
-    /// One patient.
     Patient(PatientId),
-    /// One unit.
     Unit(UnitId),
     /// The search key of the cluster.
     Search,
@@ -131,7 +129,7 @@ pub enum Owner {
     ContentTag,
     /// The cluster as a whole: its root and epoch keys.
     Cluster,
-    /// One node: what rests on its disk only.
+    /// One node, for data that stays on its own disk.
     Node(NodeId),
     /// The secret that the rotation to an epoch added.
     Generation(u32),
@@ -161,58 +159,51 @@ impl From<KeyOwner> for Owner {
     }
 }
 
-/// What a frame is bound to, besides its key. The frame does not store it, so the caller of [`open`] must know it.
+/// The values that a frame is bound to, besides its key. The frame does not store them, so the caller of [`open`] must know them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Context<'a> {
     pub cluster: ClusterId,
-    /// To whom the content belongs.
     pub owner: Owner,
-    /// The identifier of the thing: 16 bytes of an id, a row key, a number in big-endian order.
+    /// Identifies the encrypted object: a 16-byte id, a row key, or a big-endian number.
     pub object: &'a [u8],
-    /// Its version, 0 where there are none.
+    /// The object's version, or 0 if the object has no versions.
     pub object_version: u64,
     pub kind: Kind,
     /// The version of the plaintext's own format, from 1.
     pub schema: u16,
 }
 
-/// Why a frame was not opened. No variant says anything about the plaintext.
+/// Why a frame could not be decrypted. No variant reveals anything about the plaintext.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
-    /// Cut short.
     #[error("the frame has {bytes} bytes, fewer than any frame")]
     Truncated { bytes: usize },
     /// The magic is missing.
     #[error("these bytes are not an encrypted frame")]
     NotAFrame,
-    /// Sealed by a later version.
+    /// A later version of the program wrote the frame.
     #[error("the frame uses algorithm {0}, which this version does not know")]
     UnknownAlgorithm(u8),
-    /// Sealed by a later version.
+    /// A later version of the program wrote the frame.
     #[error("the frame is of kind {0}, which this version does not know")]
     UnknownKind(u8),
-    /// A frame of another kind stands in this place.
+    /// The frame's kind differs from the context's.
     #[error("the frame is of kind {found:?}, not {expected:?}")]
-    OtherKind {
-        /// What was asked for.
-        expected: Kind,
-        /// What is there.
-        found: Kind,
-    },
-    /// Another key is needed.
+    OtherKind { expected: Kind, found: Kind },
+    /// Another key, or another version of the key, encrypted the frame.
     #[error("the frame was encrypted under key {found} version {version}")]
     OtherKey {
-        /// The key that is needed.
+        /// The key id that the frame names.
         found: KeyId,
         version: u32,
     },
-    /// The right key's number, but not its commitment: the frame was moved from another place, or its head is damaged.
+    /// The key id matches but the commitment does not: the frame was moved from another context, or its header is damaged.
     #[error("the frame does not belong in this place, or its head is damaged")]
     Commitment,
-    /// The commitment holds, the content does not.
+    /// The commitment matches, but the ciphertext fails authentication.
     #[error("the frame's content is damaged")]
     Damaged,
-    /// Sealed by a program that pads otherwise.
+    /// The plaintext is not padded the way this program pads it.
     #[error("the frame's padding is malformed")]
     Padding,
 }
@@ -222,10 +213,10 @@ pub struct DataKey {
     id: KeyId,
     version: u32,
     material: Zeroizing<[u8; 32]>,
-    /// Ready to expand: holds the key schedule of HMAC, so that a message costs no key set-up.
+    /// Holds the HMAC key schedule, so that a message needs no key setup.
     enc: Hkdf<Sha256>,
     identity: Zeroizing<[u8; 32]>,
-    /// Gives the owner's other versions, in a network that has rotated its keys.
+    /// Derives the other versions of the owner's key, in a cluster that has rotated its keys.
     family: Option<Arc<Family>>,
 }
 
@@ -233,13 +224,12 @@ impl DataKey {
     /// The version of a key that was never replaced.
     pub const FIRST_VERSION: u32 = 1;
 
-    /// A new key.
     pub fn generate(entropy: &dyn Entropy) -> Self {
         Self::from_material(Zeroizing::new(random(entropy)), Self::FIRST_VERSION)
     }
 
-    /// A key from its 32 uniformly random bytes. Its id is expanded from them, so equal keys have equal ids and a
-    /// wrong key is told apart from a damaged frame.
+    /// Builds a key from 32 uniformly random bytes. The id is derived from them, so equal keys have equal ids, and a wrong key
+    /// can be distinguished from a damaged frame.
     pub fn from_material(material: Zeroizing<[u8; 32]>, version: u32) -> Self {
         let schedule = schedule(&material);
         let mut enc = Zeroizing::new([0; 32]);
@@ -255,7 +245,7 @@ impl DataKey {
         Self { family: Some(family), ..self }
     }
 
-    /// The version of this key that sealed `frame`, if that is another one.
+    /// Derives the version of this key that encrypted `frame`, if that version differs from this one.
     pub fn version_of(&self, frame: &[u8]) -> Option<Self> {
         self.other_version(frame_key_id(frame).ok()?.1)
     }
@@ -264,22 +254,22 @@ impl DataKey {
         self.family.as_ref().filter(|_| version != self.version)?.version(version)
     }
 
-    /// Names the key; not secret.
+    /// Returns the key's id, which is not secret.
     pub fn id(&self) -> KeyId {
         self.id
     }
 
-    /// Which of its owner's keys it is, from 1; not secret.
+    /// Returns the version of the owner's key, which starts at 1 and is not secret.
     pub fn version(&self) -> u32 {
         self.version
     }
 
-    /// The key itself, to be wrapped under another.
+    /// Returns the raw key, so that another key can wrap it.
     pub(super) fn material(&self) -> &[u8; 32] {
         &self.material
     }
 
-    /// The secret of another kind of key. Each `label` gives an independent one.
+    /// Derives a secret for another kind of key. Each `label` gives an independent secret.
     pub(super) fn derive(&self, label: &[u8]) -> Zeroizing<[u8; 32]> {
         let mut secret = Zeroizing::new([0; 32]);
         expand(&schedule(&self.material), &[label], &mut *secret);
@@ -335,8 +325,7 @@ pub fn open(key: &DataKey, context: &Context<'_>, frame: &[u8]) -> Result<Zeroiz
     Ok(plaintext)
 }
 
-/// The same where the frame stands, of a kind that is not padded: gives where in it the plaintext is. After an error the
-/// frame is worth nothing.
+/// Decrypts an unpadded frame in place, and returns the plaintext's range in `frame`. After an error, `frame` is garbage.
 pub(super) fn open_in_place(key: &DataKey, context: &Context<'_>, frame: &mut [u8]) -> Result<Range<usize>, OpenError> {
     debug_assert!(!context.kind.is_padded());
     let parts = Parts::split(frame)?;
@@ -346,7 +335,7 @@ pub(super) fn open_in_place(key: &DataKey, context: &Context<'_>, frame: &mut [u
     Ok(body)
 }
 
-/// What opens the body of a frame, once its head is found to be what belongs here.
+/// Verifies a frame's kind, key and commitment, and returns the message key and associated data that decrypt its body.
 fn unlock(key: &DataKey, context: &Context<'_>, parts: &Parts<'_>) -> Result<(MessageSecrets, Bound), OpenError> {
     if parts.kind != context.kind {
         return Err(OpenError::OtherKind { expected: context.kind, found: parts.kind });
@@ -365,13 +354,13 @@ fn unlock(key: &DataKey, context: &Context<'_>, parts: &Parts<'_>) -> Result<(Me
     Ok((secrets, bound))
 }
 
-/// Which key, in which version, opens `frame`. Nothing is verified but the frame's shape.
+/// Returns the id and version of the key that encrypted `frame`. Verifies only the frame's shape.
 pub fn frame_key_id(frame: &[u8]) -> Result<(KeyId, u32), OpenError> {
     let parts = Parts::split(frame)?;
     Ok((parts.key_id, parts.key_version))
 }
 
-/// How many bytes a frame of `kind` around `plaintext_bytes` has.
+/// Returns the size of a frame of `kind` that holds `plaintext_bytes`.
 pub const fn frame_bytes(kind: Kind, plaintext_bytes: usize) -> usize {
     OVERHEAD_BYTES + if kind.is_padded() { padded_bytes(plaintext_bytes) } else { plaintext_bytes }
 }
@@ -380,7 +369,7 @@ const fn padded_bytes(plaintext_bytes: usize) -> usize {
     (plaintext_bytes + LENGTH_BYTES).next_multiple_of(PADDING_STEP_BYTES)
 }
 
-/// Only the one padding that [`seal`] makes is taken, so that a plaintext has exactly one padded form.
+/// Removes the padding. Accepts only the padding that [`seal`] writes, so that a plaintext has exactly one padded form.
 fn unpad(plaintext: &mut Vec<u8>) -> Result<(), OpenError> {
     let Some(prefix) = plaintext.first_chunk::<LENGTH_BYTES>() else {
         return Err(OpenError::Padding);
@@ -392,7 +381,7 @@ fn unpad(plaintext: &mut Vec<u8>) -> Result<(), OpenError> {
         return Err(OpenError::Padding);
     }
     plaintext.copy_within(LENGTH_BYTES..end, 0);
-    // The tail would otherwise stay behind the new length until the buffer is dropped; it is wiped with it.
+    // The cut-off tail stays in the buffer's spare capacity, and is wiped when the buffer is dropped.
     plaintext.truncate(length);
     Ok(())
 }
@@ -430,7 +419,7 @@ fn message_secrets(key: &DataKey, bound: &Bound) -> MessageSecrets {
     secrets
 }
 
-/// A frame cut into its fields, nothing verified.
+/// The fields of a frame, parsed but not verified.
 struct Parts<'a> {
     kind: Kind,
     key_id: KeyId,
@@ -468,8 +457,8 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// Header, room for the commitment, context: what a message is bound to, in the order of the associated data. On the
-/// stack unless the object's id is long, because this runs once per row.
+/// A message's associated data: header, room for the commitment, and context. It stays on the stack unless the object's id is
+/// long, because one is built for every row.
 struct Bound {
     inline: [u8; INLINE_BYTES],
     spilled: Vec<u8>,
@@ -493,8 +482,8 @@ impl Bound {
         bound
     }
 
-    /// An object's id of 65,535 bytes or more, which nobody makes, is preceded by that number and its whole length, so
-    /// that every context still has exactly one form.
+    /// Appends a length-prefixed field. A field of 65,535 bytes or more, which no caller makes, gets the prefix 65,535 and then
+    /// its full length, so that every context still has exactly one encoding.
     fn field(&mut self, bytes: &[u8]) {
         match u16::try_from(bytes.len()) {
             Ok(length) if length < u16::MAX => self.push(&length.to_be_bytes()),
@@ -535,7 +524,7 @@ impl Bound {
     }
 }
 
-/// One byte for the sort of owner, then its id.
+/// Encodes an owner as one byte for its kind, followed by its id.
 fn owner_bytes(owner: Owner, into: &mut [u8; 17]) -> &[u8] {
     let (code, id): (u8, &[u8]) = match &owner {
         Owner::Patient(id) => (1, id.as_bytes()),

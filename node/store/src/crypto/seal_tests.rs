@@ -64,9 +64,9 @@ fn owner_of(text: &str) -> Owner {
     }
 }
 
-/// Programs of others are written from the document, so the document must be what this program does.
+/// Other implementations are written from `docs/formats.md`, so the document must match this program.
 #[test]
-fn the_published_vectors_are_what_sealing_gives() {
+fn frames_match_the_published_vectors() {
     let vectors = published_vectors();
     assert!(vectors.len() >= 6, "each sort of owner is published: {}", vectors.len());
     for vector in vectors {
@@ -92,9 +92,9 @@ fn the_published_vectors_are_what_sealing_gives() {
     }
 }
 
-/// The same computed a second time, step by step from the drawing, with other interfaces of the same libraries.
+/// Recomputes a frame step by step from the module comment of `seal.rs`, through other interfaces of the same libraries.
 #[test]
-fn a_frame_is_what_the_drawing_says() {
+fn a_frame_follows_the_documented_construction() {
     use aes_gcm::aead::{Aead, Payload};
     use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
     use hmac::Mac;
@@ -155,7 +155,7 @@ fn every_flipped_bit_of_a_frame_is_refused() {
     }
 }
 
-/// A frame opens in its own place only: each field of the context is bound.
+/// Every field of the context is authenticated, so a frame decrypts only in its own context.
 #[test]
 fn a_moved_frame_is_refused() {
     let here = context(Kind::Record);
@@ -181,9 +181,9 @@ fn a_moved_frame_is_refused() {
     assert_eq!(open(&key(1), &other_kind, &relabelled).err(), Some(OpenError::Commitment));
 }
 
-/// Fields are length-prefixed, so bytes cannot move from one to its neighbour.
+/// Fields are length-prefixed, so bytes cannot move from one field to the next.
 #[test]
-fn no_two_contexts_have_one_form() {
+fn different_contexts_have_different_encodings() {
     let forms: Vec<Vec<u8>> = [b"".as_slice(), &[0], &[0, 0], &[7; 300], &[7; 65_534], &[7; 65_535], &[7; 65_536]]
         .into_iter()
         .map(|object| Bound::new(&[0; HEADER_BYTES], &Context { object, ..context(Kind::StateRow) }).aad().to_vec())
@@ -196,13 +196,13 @@ fn no_two_contexts_have_one_form() {
 }
 
 #[test]
-fn the_wrong_key_the_wrong_version_and_a_forged_commitment_are_told_apart() {
+fn a_wrong_key_a_wrong_version_and_a_forged_commitment_are_distinguished() {
     let frame = seal(&key(1), &context(Kind::Record), b"content", &[2; 32]);
     let needed = OpenError::OtherKey { found: key(1).id(), version: 1 };
     assert_eq!(open(&key(2), &context(Kind::Record), &frame).err(), Some(needed));
     let replaced = DataKey::from_material(Zeroizing::new([1; 32]), 2);
     assert_eq!(open(&replaced, &context(Kind::Record), &frame).err(), Some(needed));
-    // A frame that names the right key and was made with another: AES-GCM alone would not commit to its key.
+    // This frame names the right key but was made with another. AES-GCM alone does not commit to its key.
     let mut forged = seal(&key(2), &context(Kind::Record), b"content", &[2; 32]);
     forged[6..22].copy_from_slice(key(1).id().as_bytes());
     assert_eq!(open(&key(1), &context(Kind::Record), &forged).err(), Some(OpenError::Commitment));
@@ -213,7 +213,7 @@ fn the_wrong_key_the_wrong_version_and_a_forged_commitment_are_told_apart() {
 }
 
 #[test]
-fn later_formats_are_named_as_such() {
+fn unknown_algorithms_and_kinds_are_reported() {
     let frame = seal(&key(1), &context(Kind::Record), b"content", &[2; 32]);
     let altered = |at: usize, byte: u8| {
         let mut frame = frame.clone();
@@ -226,7 +226,7 @@ fn later_formats_are_named_as_such() {
 }
 
 #[test]
-fn what_describes_a_person_is_padded_and_machine_data_is_not() {
+fn personal_data_is_padded_and_machine_data_is_not() {
     for kind in Kind::ALL {
         let describes_a_person = (*kind as u8) < 16;
         assert_eq!(kind.is_padded(), describes_a_person, "{kind:?}");
@@ -246,7 +246,7 @@ fn what_describes_a_person_is_padded_and_machine_data_is_not() {
 }
 
 #[test]
-fn only_the_one_padding_is_taken() {
+fn only_canonical_padding_is_accepted() {
     let padded = |prefix: u32, total: usize, last: u8| {
         let mut bytes = vec![0; total];
         bytes[..4].copy_from_slice(&prefix.to_be_bytes());
@@ -280,7 +280,7 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_opened_or_refused(mut bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
+    fn opening_any_bytes_never_panics(mut bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
         let _ = frame_key_id(&bytes);
         prop_assert!(open(&key(1), &context(Kind::Record), &bytes).is_err());
         let magic = bytes.len().min(4);
@@ -289,7 +289,7 @@ proptest! {
     }
 }
 
-/// Printed, not asserted: a busy machine proves nothing. The best of many short batches, because neighbours only add.
+/// Prints timings without asserting them. Takes the fastest of many short batches, because other load only adds time.
 /// `cargo test --release -p plantao-node --lib seal_cost -- --nocapture`.
 #[test]
 #[allow(clippy::print_stdout)]
@@ -321,7 +321,7 @@ fn seal_cost_is_printed() {
     time("data key from its material", &mut || drop(DataKey::from_material(Zeroizing::new([1; 32]), 1)));
 }
 
-/// Prints the blocks of `docs/formats.md`, for when a kind is added; `the_published_vectors…` is what checks them.
+/// Prints the vectors for `docs/formats.md`, for use when a kind is added. Another test checks the published vectors.
 #[test]
 #[allow(clippy::print_stdout)]
 fn vectors_are_printed() {

@@ -18,7 +18,7 @@ settings! {
     }
 }
 
-/// Where a secret is; never the secret itself.
+/// Parses the location of a slot's secret. The configuration never contains the secret itself.
 pub fn slot_form() -> Form<SlotSource> {
     let wanted = "{ key_file = \"/path\" }, { passphrase_file = \"/path\" } or { credential = \"name\" }; \
                   a secret itself is never written here";

@@ -1,44 +1,44 @@
-//! Slots on disk: two copies of one slot, so that a crash while one is written, or one rotten sector, costs nothing.
+//! Stores each slot in two files, so that neither a crash during a write nor one bad sector loses the slot.
 //!
 //! ```text
 //! store: second copy ─ synced ─> first copy ─ synced          (a copy that is not sound, or older, goes first)
 //! load:  both are read; of the sound ones the higher serial counts
 //! ```
 //!
-//! A copy is overwritten in place, because a file that is replaced or removed leaves its blocks on the disk, and the key file
-//! that opens them stays the same. Nothing is decided here about what a slot means, and nothing is opened.
+//! A copy is overwritten in place. A replaced or deleted file would leave its blocks on the disk, and the unchanged key file
+//! would still decrypt them. This module neither interprets nor decrypts a slot.
 
 use super::slots::{SLOT_BYTES, Slot, SlotError};
 use crate::storage::fs::{FsError, create_dir_durably, read_bounded, remove_durably, write_durably, write_over};
 use plantao_message::text;
 use std::path::{Path, PathBuf};
 
-/// A slot's place on disk: `NAME.slot` and `NAME.slot2` in one directory.
+/// The two files of a slot: `NAME.slot` and `NAME.slot2` in one directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SlotFile {
     first: PathBuf,
     second: PathBuf,
 }
 
-/// A slot that was read, and whether both copies are as they should be.
+/// A slot that was read from disk, and the state of its other copy.
 #[derive(Clone, PartialEq, Eq)]
 pub struct LoadedSlot {
-    /// The newest sound copy.
+    /// The newest valid copy.
     pub slot: Slot,
-    /// What is wrong with the other copy, if anything: [`SlotFile::store`] of the same slot heals it.
+    /// If the other copy differs, calling [`SlotFile::store`] with the same slot repairs it.
     pub other: OtherCopy,
 }
 
-/// The state of the copy that was not taken.
+/// The state of the copy that was not used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OtherCopy {
-    /// The same slot.
+    /// Both copies are identical.
     Same,
-    /// An older slot: a crash came between the two writes. Its secret may be one that was meant to be replaced.
+    /// The copy is older, because a crash came between the two writes. A secret that was meant to be replaced may still decrypt
+    /// it.
     Older,
-    /// There is none.
     Missing,
-    /// It does not decode or cannot be read.
+    /// The copy cannot be read or decoded.
     Damaged,
 }
 
@@ -51,10 +51,10 @@ pub enum SlotFileError {
         /// Where the first copy would be.
         path: PathBuf,
     },
-    /// No copy is sound; this is what is wrong with the better one.
+    /// No copy is valid. `source` says why a readable copy does not decode.
     #[error("every copy of the key slot at {path} is damaged")]
     NoneSound {
-        /// The first copy.
+        /// The path of the first copy.
         path: PathBuf,
         #[source]
         source: SlotError,
@@ -62,12 +62,12 @@ pub enum SlotFileError {
     /// Neither copy can be read.
     #[error("{}", text!("store-slot-file-read", path))]
     Read {
-        /// The first copy.
+        /// The path of the first copy.
         path: PathBuf,
         #[source]
         source: FsError,
     },
-    /// It could not be written; the old slot still counts, or the new one, never none.
+    /// A copy could not be written. Either the old slot or the new slot remains valid.
     #[error("{}", text!("store-slot-file-write", path))]
     Write {
         /// The copy that was being written.
@@ -78,7 +78,7 @@ pub enum SlotFileError {
 }
 
 impl SlotFileError {
-    /// What a person can do about it.
+    /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
             Self::Missing { .. } => "a unit gets its slots from `plantaod init` or `join`; restore the slots directory",
@@ -102,24 +102,24 @@ impl SlotFile {
         Self { first: directory.join(format!("{name}.slot")), second: directory.join(format!("{name}.slot2")) }
     }
 
-    /// Where the first copy is.
+    /// Returns the path of the first copy.
     pub fn path(&self) -> &Path {
         &self.first
     }
 
-    /// Whether a copy exists, sound or not.
+    /// Whether either copy exists, valid or not.
     pub fn exists(&self) -> bool {
         self.first.exists() || self.second.exists()
     }
 
-    /// Writes both copies durably, making the directory if there is none. Blocking. A crash at any point leaves at least
-    /// one sound copy, the old or the new; after an error the caller cannot tell which.
+    /// Writes both copies durably, and creates the directory if needed. Blocking. A crash at any point leaves at least one valid
+    /// copy, old or new. After an error the caller cannot tell which.
     pub fn store(&self, slot: &Slot) -> Result<(), SlotFileError> {
         let bytes = slot.encode();
         if let Some(directory) = self.first.parent() {
             create_dir_durably(directory).map_err(|source| SlotFileError::Write { path: directory.into(), source })?;
         }
-        // A crash may tear the copy that is being written, so the one that counts stays until the other is durable.
+        // A crash may tear the copy being written, so overwrite the current copy only after the other copy is durable.
         let first_counts =
             matches!((read_copy(&self.first), self.load()), (Copy::Sound(first), Ok(newest)) if first == newest.slot);
         for path in if first_counts { [&self.second, &self.first] } else { [&self.first, &self.second] } {
@@ -136,7 +136,7 @@ impl SlotFile {
         })
     }
 
-    /// Reads both copies and takes the newest sound one. Blocking; changes nothing.
+    /// Reads both copies and returns the newest valid one. Blocking; writes nothing.
     pub fn load(&self) -> Result<LoadedSlot, SlotFileError> {
         let path = || self.first.clone();
         let loaded = |slot, other| Ok(LoadedSlot { slot, other });
@@ -165,7 +165,7 @@ fn replace(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
     write_durably(path, bytes)
 }
 
-/// A bad sector must not keep a slot from being replaced.
+/// Overwrites a file with zeros. Ignores errors, because a bad sector must not prevent replacing a slot.
 fn wipe(path: &Path) {
     if let Ok(file) = path.metadata() {
         let _ = write_over(path, 0, &vec![0; file.len().min(SLOT_BYTES_READ_MAX) as usize]);
@@ -180,7 +180,7 @@ fn read_copy(path: &Path) -> Copy {
     }
 }
 
-/// A later version's slot may be longer; it is still read, so that it is named as such.
+/// A later version's slot may be longer. Reading it whole lets the error name the version instead of damage.
 const SLOT_BYTES_READ_MAX: u64 = 16 * SLOT_BYTES as u64;
 
 #[cfg(test)]

@@ -37,9 +37,9 @@ fn a_stored_slot_is_read_back_and_is_private() {
     }
 }
 
-/// A crash between the two writes, in either order of arrival on the disk.
+/// Simulates a crash between the two writes, with either copy written first.
 #[test]
-fn of_two_sound_copies_the_newer_counts() {
+fn the_newer_of_two_valid_copies_is_loaded() {
     let directory = tempfile::tempdir().unwrap();
     let file = SlotFile::new(directory.path(), "root");
     file.store(&slot(1)).unwrap();
@@ -52,7 +52,7 @@ fn of_two_sound_copies_the_newer_counts() {
 }
 
 #[test]
-fn whatever_happens_to_one_copy_the_other_is_taken() {
+fn a_slot_survives_any_damage_to_one_copy() {
     let directory = tempfile::tempdir().unwrap();
     let file = SlotFile::new(directory.path(), "root");
     let slot = slot(7);
@@ -87,9 +87,9 @@ fn two_damaged_copies_are_not_a_missing_slot() {
     assert!(file.exists());
 }
 
-/// A second name shows what becomes of the blocks of a file.
+/// Hard links let the test read a file's blocks after the slot is replaced or removed.
 #[test]
-fn the_blocks_of_a_slot_that_was_replaced_or_removed_do_not_keep_it() {
+fn replacing_or_removing_a_slot_overwrites_its_disk_blocks() {
     let directory = tempfile::tempdir().unwrap();
     let (file, blocks) = (SlotFile::new(directory.path(), "root"), SlotFile::new(directory.path(), "blocks"));
     file.store(&slot(1)).unwrap();

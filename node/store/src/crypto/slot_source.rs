@@ -1,7 +1,7 @@
 //! Where a slot's secret comes from: a passphrase file, a key file, or a systemd credential. Never the command line,
 //! never the environment, never the data directory: a stolen disk must not bring its own key.
 //!
-//! Refusals name the path and the reason, never a byte of what the file holds.
+//! Errors name the path and the reason, but never quote the file's content.
 
 use plantao_message::{Phrase, text};
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -14,32 +14,31 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
-/// Fewest characters of a passphrase that a person chose; slots count on more than a word.
+/// Minimum length of a passphrase that a person chose. A single word is too weak to protect a slot.
 pub const PASSPHRASE_CHARACTERS_MIN: usize = 12;
-/// Longest secret's file.
+/// Maximum size of a file that holds a secret.
 pub const SECRET_FILE_BYTES_MAX: usize = 1024;
-/// Bytes of a key file's key.
 pub const SECRET_KEY_BYTES: usize = 32;
 
-/// Where a secret is, as the configuration says it: `{ key_file = "/media/chave/centro.key" }`.
+/// The configured location of a secret, such as `{ key_file = "/media/chave/centro.key" }`.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SlotSource {
     /// A file whose first line is a passphrase.
     PassphraseFile(PathBuf),
-    /// A file of 32 random bytes: as they are, in 64 hexadecimal digits, or in base64.
+    /// A file of 32 random bytes: raw, as 64 hexadecimal digits, or in base64.
     KeyFile(PathBuf),
-    /// A key, like that of a key file, that systemd hands over: its name below `$CREDENTIALS_DIRECTORY`.
+    /// The name of a systemd credential under `$CREDENTIALS_DIRECTORY`. Its content is like a key file's.
     Credential(String),
-    /// A random key that ends with this process: for the sandbox of a drill. No configuration can name it.
+    /// A random key that lives only as long as this process, for the sandbox of a drill. No configuration can select it.
     #[serde(skip)]
     Process,
 }
 
-/// What a source is judged against.
+/// The directories against which a secret's location is checked.
 #[derive(Clone, Copy, Debug)]
 pub struct SourceRules<'a> {
-    /// No secret may lie in here.
+    /// A secret inside this directory is refused.
     pub data_dir: &'a Path,
     /// `$CREDENTIALS_DIRECTORY`, where the process has one.
     pub credentials_dir: Option<&'a Path>,
@@ -47,62 +46,57 @@ pub struct SourceRules<'a> {
 
 /// A secret that was read. Wiped when dropped; no `Debug`.
 pub enum SlotSecret {
-    /// As the file has it, without the end of its line.
+    /// The file's only line, without its line ending.
     Passphrase(Zeroizing<String>),
-    /// Of a key file or a credential.
+    /// The key from a key file or a credential.
     Key(Zeroizing<[u8; SECRET_KEY_BYTES]>),
 }
 
 /// Why a source was refused.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// It is not there, or may not be read.
+    /// The file is missing or unreadable.
     #[error("{}", text!("system-cannot-read", path))]
     Read {
         path: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// It would be stolen with the disk that it protects.
+    /// The file is inside the data directory, so it would be stolen with the disk that it protects.
     #[error("{path} lies inside the data directory {data_dir}")]
     InsideDataDir {
-        /// The file, with links followed.
+        /// The file's path, with symbolic links resolved.
         path: PathBuf,
-        /// The directory, with links followed.
+        /// The directory's path, with symbolic links resolved.
         data_dir: PathBuf,
     },
-    /// A directory, a pipe, a device.
+    /// The path names a directory, a pipe or a device.
     #[error("{}", text!("store-source-not-afile", path))]
     NotAFile { path: PathBuf },
-    /// Others than the owner may read or write it.
+    /// Users other than the owner have access to the file.
     #[error("{}", text!("store-source-exposed", path, mode = format!("{mode:03o}")))]
-    Exposed {
-        path: PathBuf,
-        /// Its permission bits.
-        mode: u32,
-    },
-    /// Too much for a secret.
+    Exposed { path: PathBuf, mode: u32 },
     #[error("{}", text!("store-source-too-large", path))]
     TooLarge { path: PathBuf },
-    /// Not 32 bytes in any of the three forms.
+    /// The file does not hold 32 bytes, whether raw, in hexadecimal or in base64.
     #[error("{path} does not hold a key of 32 bytes, plain, in hexadecimal or in base64")]
     NotAKey { path: PathBuf },
-    /// 32 equal bytes are not random.
+    /// All 32 bytes of the key are equal.
     #[error("{path} holds the same byte 32 times, which is not a random key")]
     NotRandom { path: PathBuf },
-    /// Empty, a short word, or not one line of text.
+    /// The passphrase is too short, or is not a single line of text.
     #[error("{path} does not hold one line of at least 12 characters")]
     NotAPassphrase { path: PathBuf },
     /// The process was not started with credentials.
     #[error("credential {name} is configured, but systemd gave this process no credentials directory")]
     NoCredentials { name: String },
-    /// A name that could lead elsewhere.
+    /// The credential's name could point outside the credentials directory.
     #[error("a credential's name has letters, digits, dots, hyphens and underscores, and does not begin with a dot")]
     CredentialName,
 }
 
 impl SourceError {
-    /// What a person can do about it.
+    /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
             Self::Read { .. } => Phrase("store-check-medium-mounted-and-daemon").local(),
@@ -120,7 +114,7 @@ impl SourceError {
 }
 
 impl SlotSource {
-    /// `None` for a secret that systemd or this process provides.
+    /// Returns the secret's path, or `None` if systemd or this process provides the secret.
     pub const fn file(&self) -> Option<&PathBuf> {
         match self {
             Self::KeyFile(path) | Self::PassphraseFile(path) => Some(path),
@@ -169,7 +163,7 @@ fn read_passphrase(path: &Path, rules: SourceRules<'_>) -> Result<SlotSecret, So
     Ok(SlotSecret::Passphrase(Zeroizing::new(line.to_owned())))
 }
 
-/// The file is judged by its open handle, so that what was checked is what is read.
+/// Checks type and permissions on the open handle, so that the file cannot be swapped between the check and the read.
 fn read_secret(path: &Path, rules: SourceRules<'_>, mode_refused: u32) -> Result<Zeroizing<Vec<u8>>, SourceError> {
     let failed = |source| SourceError::Read { path: path.to_owned(), source };
     let real = path.canonicalize().map_err(failed)?;
@@ -198,7 +192,7 @@ fn read_secret(path: &Path, rules: SourceRules<'_>, mode_refused: u32) -> Result
     Ok(bytes)
 }
 
-/// At most one byte more than a secret may have. The buffer never grows: a moved buffer would leave its bytes behind.
+/// Reads at most one byte beyond the size limit. The buffer never grows, because reallocating would leave the secret in memory.
 fn read_bounded(file: File) -> io::Result<Zeroizing<Vec<u8>>> {
     let mut bytes = Zeroizing::new(Vec::with_capacity(2 * SECRET_FILE_BYTES_MAX));
     file.take(SECRET_FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
@@ -237,7 +231,7 @@ fn read_hex(text: &[u8], key: &mut [u8; SECRET_KEY_BYTES]) -> bool {
         })
 }
 
-/// Standard alphabet, with or without the one `=` that 32 bytes end with; the two spare bits must be zero.
+/// Decodes standard base64, with or without the final `=`. The two spare bits must be zero.
 fn read_base64(text: &[u8], key: &mut [u8; SECRET_KEY_BYTES]) -> bool {
     let text = text.strip_suffix(b"=").unwrap_or(text);
     if text.len() != 43 {

@@ -75,7 +75,7 @@ fn a_key_is_read_plain_in_hexadecimal_and_in_base64() {
 }
 
 #[test]
-fn what_is_not_a_key_is_refused() {
+fn a_malformed_key_file_is_refused() {
     let media = Media::new();
     let not_keys: [&[u8]; 9] = [
         b"",
@@ -130,7 +130,7 @@ fn a_secret_open_to_others_is_refused() {
 }
 
 #[test]
-fn what_is_not_a_regular_file_is_refused_and_never_waited_for() {
+fn a_non_regular_file_is_refused_without_blocking() {
     let media = Media::new();
     let pipe = media.medium().join("pipe");
     rustix::fs::mknodat(
@@ -171,7 +171,7 @@ fn a_passphrase_is_one_line_of_twelve_characters_or_more() {
 }
 
 #[test]
-fn a_credentials_name_leads_nowhere_else() {
+fn a_credential_name_cannot_escape_its_directory() {
     let media = Media::new();
     for name in ["", ".", "..", "../medium/key", "a/b", "/etc/passwd", ".hidden", "nul\0", "é", &"a".repeat(256)] {
         let error = media.refusal(&SlotSource::Credential(name.to_owned()));
@@ -183,7 +183,7 @@ fn a_credentials_name_leads_nowhere_else() {
 }
 
 #[test]
-fn a_source_is_configured_by_one_of_three_words() {
+fn a_source_is_configured_as_key_file_passphrase_file_or_credential() {
     #[derive(serde::Deserialize)]
     struct Configuration {
         root_slot: SlotSource,

@@ -11,7 +11,7 @@
 //! key from a passphrase or phrase: Argon2id(secret, salt, parameters); from a key: HKDF-Expand(key, "plt1 slot" | salt)
 //! ```
 //!
-//! The digest distinguishes a damaged slot from a wrong secret. Only the seal protects the key. `slot_file` reads and
+//! The digest distinguishes a damaged slot from a wrong secret, but only the encryption protects the key. `slot_file` reads and
 //! writes the files, and `slot_source` fetches the secret.
 
 use super::keys::{KEY_BYTES, RootKey, StorageKey};
@@ -35,7 +35,7 @@ const DIGEST_BYTES: usize = 32;
 /// Every slot of version 1 has this size.
 pub const SLOT_BYTES: usize = HEAD_BYTES + FRAME_BYTES + DIGEST_BYTES;
 
-/// What a slot holds.
+/// The key that a slot holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum SlotPurpose {
@@ -43,7 +43,7 @@ pub enum SlotPurpose {
     Root = 1,
     /// The node's storage key, on its disk.
     Storage = 2,
-    /// The root key under the paper passphrase, replicated to every node.
+    /// The root key under the recovery key, replicated to every node.
     Recovery = 3,
 }
 
@@ -61,7 +61,7 @@ impl SlotPurpose {
     }
 }
 
-/// With what a slot opens.
+/// The kind of secret that decrypts a slot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
 pub enum SecretKind {
@@ -69,7 +69,7 @@ pub enum SecretKind {
     Passphrase = 1,
     /// Thirty-two random bytes, from a key file or a credential.
     Key = 2,
-    /// The paper passphrase.
+    /// The recovery key.
     RecoveryPhrase = 3,
 }
 
@@ -79,7 +79,7 @@ impl SecretKind {
     }
 }
 
-/// How much work one guess at a passphrase costs.
+/// The Argon2id parameters, which set the cost of one guess at a passphrase.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PassphraseCost {
     memory_kib: u32,
@@ -88,26 +88,26 @@ pub struct PassphraseCost {
 }
 
 impl Default for PassphraseCost {
-    /// RFC 9106's second recommended option: 64 MiB, 3 passes, 4 lanes. Its first takes 2 GiB, more than a small
-    /// clinic's computer can spare at its start.
+    /// RFC 9106's second recommended option: 64 MiB, 3 passes, 4 lanes. The first option takes 2 GiB, more than a small clinic's
+    /// server can spare at startup.
     fn default() -> Self {
         Self { memory_kib: 64 * 1024, passes: 3, lanes: 4 }
     }
 }
 
 impl PassphraseCost {
-    /// One guess in well under a millisecond, for tests only: no slot of a real network may use it.
+    /// Makes one guess cost well under a millisecond. For tests only: a real cluster must never use it.
     pub fn cheap_for_tests() -> Self {
         Self { memory_kib: 8, passes: 1, lanes: 1 }
     }
 
-    /// More memory than the default: `None` below 64 MiB and above 1 GiB.
+    /// Returns the default cost with another memory size, or `None` if that size is below 64 MiB or above 1 GiB.
     pub fn with_memory_kib(memory_kib: u32) -> Option<Self> {
         let default = Self::default();
         (default.memory_kib..=MEMORY_KIB_MAX).contains(&memory_kib).then_some(Self { memory_kib, ..default })
     }
 
-    /// Whether a slot may ask for this much: a slot is input, and must not make a node spend its memory.
+    /// Whether the cost is within limits. A slot is untrusted input, and must not exhaust the node's memory.
     fn is_bearable(self) -> bool {
         self.memory_kib <= MEMORY_KIB_MAX && self.passes <= 64 && self.lanes <= 64
     }
@@ -115,77 +115,61 @@ impl PassphraseCost {
 
 const MEMORY_KIB_MAX: u32 = 1024 * 1024;
 
-/// Why a slot gave no key.
+/// Why a slot could not be decoded or decrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SlotError {
-    /// Cut short, altered, or no slot at all.
+    /// The bytes are truncated, altered, or not a slot.
     #[error("the slot is damaged: {0}")]
     Damaged(SlotDamage),
-    /// Made by a later version.
+    /// A later version of the program wrote the slot.
     #[error("the slot has format version {0}, which this version does not know")]
     UnknownVersion(u8),
-    /// The slot is sound, the secret is not the one it was made with.
+    /// The slot is intact, but was made with another secret.
     #[error("{}", Phrase("store-slot-wrong-secret"))]
     WrongSecret,
-    /// A passphrase was given for a slot that opens with a key, or the other way round.
+    /// A passphrase was given for a slot that needs a key, or the other way round.
     #[error("the slot opens with a {expected:?}, a {given:?} was given")]
     OtherSecretKind {
-        /// With what it was made.
+        /// The kind of secret that the slot was made with.
         expected: SecretKind,
-        /// What was given.
         given: SecretKind,
     },
-    /// A slot of another network.
+    /// The slot belongs to another cluster.
     #[error("the slot belongs to cluster {found}, not {expected}")]
-    OtherCluster {
-        /// Whose slot is needed.
-        expected: ClusterId,
-        /// Whose it is.
-        found: ClusterId,
-    },
-    /// A slot of another node, copied here.
+    OtherCluster { expected: ClusterId, found: ClusterId },
+    /// The slot was copied from another node.
     #[error("the slot belongs to node {found}, not {expected}")]
-    OtherNode {
-        /// Whose slot is needed.
-        expected: NodeId,
-        /// Whose it is.
-        found: NodeId,
-    },
-    /// A root slot where a storage slot is needed, for example.
+    OtherNode { expected: NodeId, found: NodeId },
+    /// The slot holds another kind of key, such as the root key where the storage key is needed.
     #[error("the slot holds a {found:?} key, not a {expected:?} key")]
-    OtherPurpose {
-        /// What is needed.
-        expected: SlotPurpose,
-        /// What it holds.
-        found: SlotPurpose,
-    },
-    /// Argon2id did not run.
+    OtherPurpose { expected: SlotPurpose, found: SlotPurpose },
+    /// Argon2id failed.
     #[error("cannot derive a key from the passphrase: {0}")]
     Stretch(argon2::Error),
 }
 
-/// What is wrong with a slot's bytes.
+/// The kind of damage in a slot's bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SlotDamage {
     /// Too few or too many bytes.
     #[error("it has {0} bytes, a slot has 246")]
     Length(usize),
-    /// Something else stands there.
+    /// The bytes do not start with a slot's magic.
     #[error("it does not begin like a slot")]
     Magic,
-    /// Bits changed.
+    /// The digest does not match.
     #[error("its digest does not match")]
     Digest,
-    /// The digest matches, but no program writes such a head.
+    /// The digest matches, but the head is invalid.
     #[error("its header is invalid")]
     Head,
-    /// The secret fits and the wrapped key does not open.
+    /// The secret is correct, but the wrapped key does not decrypt.
     #[error("the key inside does not open")]
     Key,
 }
 
 impl SlotError {
-    /// What a person can do about it.
+    /// Returns advice for the operator.
     pub fn help(&self) -> &'static str {
         match self {
             Self::Damaged(_) => Phrase("store-restore-slot-file-from-second").local(),
@@ -224,7 +208,7 @@ struct Head {
 pub struct SlotPlace {
     pub cluster: ClusterId,
     pub node: NodeId,
-    /// One more than the serial of the slot it replaces, from 1: of two sound copies the higher is the newer.
+    /// Starts at 1 and grows with each replacement. Of two valid copies, the one with the higher serial is newer.
     pub serial: u64,
 }
 
@@ -251,8 +235,7 @@ impl Slot {
         Self::seal(SlotPurpose::Storage, &key.to_bytes(), place, secret, cost, entropy)
     }
 
-    /// Wraps the root key under the paper passphrase: [`Self::encode`] gives the bytes to replicate. They belong to no
-    /// node.
+    /// Wraps the root key under the recovery key. The slot belongs to no node; [`Self::encode`] gives the bytes to replicate.
     pub fn seal_recovery(
         root: &RootKey,
         cluster: ClusterId,
@@ -277,29 +260,26 @@ impl Slot {
         Ok(StorageKey::from_bytes(&*self.open(Secret::of(secret))?))
     }
 
-    /// Unwraps the root key with the paper passphrase.
+    /// Unwraps the root key with the recovery key.
     pub fn open_recovery(&self, cluster: ClusterId, phrase: &RecoveryPhrase) -> Result<RootKey, SlotError> {
         self.expect(SlotPurpose::Recovery, cluster, NodeId(0))?;
         let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: phrase.bytes() };
         Ok(RootKey::from_bytes(&*self.open(secret)?))
     }
 
-    /// What it holds.
     pub fn purpose(&self) -> SlotPurpose {
         self.head.purpose
     }
 
-    /// With what it opens.
     pub fn secret_kind(&self) -> SecretKind {
         self.head.secret
     }
 
-    /// Whose it is.
     pub fn place(&self) -> SlotPlace {
         SlotPlace { cluster: self.head.cluster, node: self.head.node, serial: self.head.serial }
     }
 
-    /// The bytes of a file or of the replicated recovery slot: [`SLOT_BYTES`].
+    /// Encodes the slot as [`SLOT_BYTES`] bytes, for a file or for the replicated recovery slot.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(SLOT_BYTES);
         bytes.extend_from_slice(&self.head.encode());
@@ -309,7 +289,7 @@ impl Slot {
         bytes
     }
 
-    /// Total: any bytes give a slot or an error.
+    /// Decodes a slot. No input causes a panic.
     pub fn decode(bytes: &[u8]) -> Result<Self, SlotError> {
         let damaged = SlotError::Damaged;
         if !bytes.starts_with(&MAGIC) {
@@ -322,7 +302,7 @@ impl Slot {
         let Some((body, digest)) = bytes.split_last_chunk::<DIGEST_BYTES>() else {
             return Err(damaged(SlotDamage::Length(bytes.len())));
         };
-        // The digest covers a later version's slot as well, which may have another length.
+        // Check the digest first: it also covers a later version's slot, which may have another length.
         if *digest != *blake3::hash(body).as_bytes() {
             let right_length = bytes.len() == SLOT_BYTES;
             return Err(damaged(if right_length { SlotDamage::Digest } else { SlotDamage::Length(bytes.len()) }));
@@ -383,7 +363,7 @@ impl Slot {
 
     fn open(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
         match self.open_exactly(secret) {
-            // Programs up to format level 4 took the byte order mark of a file for a part of its passphrase.
+            // Programs up to format level 4 treated a file's byte order mark as part of the passphrase.
             Err(SlotError::WrongSecret) if secret.kind == SecretKind::Passphrase => {
                 let marked = Zeroizing::new(["\u{feff}".as_bytes(), secret.bytes].concat());
                 self.open_exactly(Secret { bytes: &marked, ..secret })
@@ -411,7 +391,6 @@ impl Slot {
     }
 }
 
-/// A secret's bytes with what they are.
 #[derive(Clone, Copy)]
 struct Secret<'a> {
     kind: SecretKind,

@@ -21,7 +21,7 @@ fn root_slot(root: &RootKey, secret: &SlotSecret) -> Slot {
     Slot::seal_root(root, PLACE, secret, PassphraseCost::cheap_for_tests(), ENTROPY).unwrap()
 }
 
-/// As a careful attacker would: altered bytes with a digest that matches.
+/// Recomputes the digest of altered bytes, as an attacker would.
 fn with_digest(mut bytes: Vec<u8>) -> Vec<u8> {
     let body = bytes.len() - DIGEST_BYTES;
     let digest = *blake3::hash(&bytes[..body]).as_bytes();
@@ -43,7 +43,6 @@ fn each_slot_opens_with_its_own_secret() {
     }
 }
 
-/// What a person must do differs: type again, or fetch the second copy.
 #[test]
 fn a_slot_that_was_sealed_with_a_byte_order_mark_opens_without_it() {
     let root = RootKey::generate(ENTROPY);
@@ -52,8 +51,9 @@ fn a_slot_that_was_sealed_with_a_byte_order_mark_opens_without_it() {
     assert!(matches!(slot.open(Secret::of(&passphrase("outra senha comprida"))), Err(SlotError::WrongSecret)));
 }
 
+/// The two errors call for different actions: type the secret again, or fetch the second copy.
 #[test]
-fn a_wrong_secret_and_a_damaged_slot_are_told_apart() {
+fn a_wrong_secret_and_a_damaged_slot_give_different_errors() {
     let root = RootKey::generate(ENTROPY);
     let right = passphrase("correct horse battery");
     let slot = root_slot(&root, &right);
@@ -82,7 +82,7 @@ fn a_wrong_secret_and_a_damaged_slot_are_told_apart() {
 }
 
 #[test]
-fn a_slot_of_another_place_is_refused_by_name() {
+fn a_misplaced_slot_is_refused_with_a_specific_error() {
     let root = RootKey::generate(ENTROPY);
     let secret = key(1);
     let slot = root_slot(&root, &secret);
@@ -98,9 +98,9 @@ fn a_slot_of_another_place_is_refused_by_name() {
     assert_eq!(Slot::decode(&with_digest(later)).err(), Some(SlotError::UnknownVersion(2)));
 }
 
-/// A slot is input: it must not make a node spend all its memory.
+/// A slot is untrusted input, and must not exhaust the node's memory.
 #[test]
-fn unbearable_parameters_are_refused_before_any_work() {
+fn excessive_argon2_parameters_are_refused_before_hashing() {
     let bytes = root_slot(&RootKey::generate(ENTROPY), &passphrase("correct horse battery")).encode();
     for (at, value) in [(8, MEMORY_KIB_MAX + 1), (8, u32::MAX), (12, 65), (16, 65)] {
         let mut altered = bytes.clone();
@@ -142,7 +142,7 @@ fn the_default_cost_is_at_least_64_mib_and_is_stored_in_the_slot() {
 
 proptest! {
     #[test]
-    fn any_bytes_are_a_slot_or_an_error(mut bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
+    fn decoding_any_bytes_never_panics(mut bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
         let _ = Slot::decode(&bytes);
         if bytes.len() > DIGEST_BYTES + MAGIC.len() {
             bytes[..MAGIC.len()].copy_from_slice(&MAGIC);

@@ -1,13 +1,13 @@
-//! Seals log payloads, state rows and journal entries on this node's disk under its storage key.
+//! Encrypts log payloads, state rows and journal entries on this node's disk with its storage key.
 //!
 //! ```text
 //! owner = node id; object: log payload = index u64 BE | row = row key | journal entry = journal id[16]
 //! object version: journal entry = sequence, else 0
 //! ```
 //!
-//! A frame is bound to its place. A row copied over another, a log entry moved to another index, and data from another
-//! node's disk do not open. An earlier version of the same row does open; the state's content digest detects that.
-//! Rows get the light seal once the directory is marked with its format level, and both forms open.
+//! A frame is bound to its place. A row copied over another, a log entry moved to another index, and data from another node's
+//! disk do not decrypt. An earlier version of the same row does; the state's content digest detects that.
+//! Rows use the compact form of `light_seal.rs` once the directory is marked with format level 6. Both forms stay readable.
 
 use super::keys::StorageKey;
 use super::light_seal::{self, LightSeal};
@@ -25,7 +25,7 @@ use std::sync::Arc;
 /// The format of payloads, rows and journal entries is versioned by their own codecs.
 const SCHEMA: u16 = 1;
 
-/// Seals what one node keeps on its disk. Shared freely between threads.
+/// Encrypts the data on one node's disk. Threads may share it.
 pub struct StorageSeal {
     key: StorageKey,
     cluster: ClusterId,
@@ -36,13 +36,12 @@ pub struct StorageSeal {
 }
 
 impl StorageSeal {
-    /// For the data directory of `node` in `cluster`.
     pub fn new(key: StorageKey, cluster: ClusterId, node: NodeId, entropy: &dyn Entropy) -> Self {
         let light = LightSeal::new(key.data_key(), cluster, node);
         Self { key, cluster, node, uniq: UniqSource::new(entropy), light, levels: None }
     }
 
-    /// Seals rows lightly as soon as `levels` has marked the directory with a level that has the light seal.
+    /// Switches rows to the compact form as soon as `levels` reports that the directory has reached format level 6.
     #[must_use]
     pub fn following(self, levels: Arc<Levels>) -> Self {
         Self { levels: Some(levels), ..self }
@@ -60,7 +59,7 @@ impl StorageSeal {
 
     fn open_at(&self, kind: Kind, object: &[u8], version: u64, sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
         let mut plaintext = open(self.key.data_key(), &self.context(kind, object, version), sealed)?;
-        // The storage layer holds these bytes in ordinary buffers, as it does before sealing them.
+        // The plaintext need not be wiped, because the storage layer also keeps it in ordinary buffers before encryption.
         Ok(std::mem::take(&mut *plaintext))
     }
 
@@ -83,7 +82,7 @@ impl PayloadSeal for StorageSeal {
 impl RowSeal for StorageSeal {
     fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
         let is_allowed = self.levels.as_ref().is_some_and(|levels| levels.reached() >= LEVEL_6);
-        // The parts of a snapshot are too long to gain anything.
+        // Snapshot parts are too long for the compact form to save anything.
         if is_allowed && row_key.first() != Some(&SNAPSHOT_PART) {
             return self.light.seal(row_key, plaintext, &self.uniq.next_at(row_key, plaintext));
         }
@@ -102,7 +101,7 @@ impl RowSeal for StorageSeal {
     }
 }
 
-/// Seals the entries of one audit journal, each bound to its place in it.
+/// Encrypts the entries of one audit journal, and binds each entry to its sequence number.
 #[derive(Clone)]
 pub struct JournalSeal {
     storage: Arc<StorageSeal>,
@@ -110,17 +109,16 @@ pub struct JournalSeal {
 }
 
 impl JournalSeal {
-    /// For the journal `journal` of the node whose storage key this is.
     pub fn new(storage: Arc<StorageSeal>, journal: JournalId) -> Self {
         Self { storage, journal }
     }
 
-    /// Seals the entry that is to be number `sequence`.
+    /// Encrypts the entry that will have number `sequence`.
     pub fn seal(&self, sequence: u64, plaintext: &[u8]) -> Vec<u8> {
         self.storage.seal_at(Kind::JournalEntry, self.journal.as_bytes(), sequence, plaintext)
     }
 
-    /// Opens entry number `sequence`.
+    /// Decrypts entry number `sequence`.
     pub fn open(&self, sequence: u64, sealed: &[u8]) -> Result<Vec<u8>, OpenError> {
         self.storage.open_at(Kind::JournalEntry, self.journal.as_bytes(), sequence, sealed)
     }
@@ -138,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn payloads_and_rows_open_in_their_own_place_only() {
+    fn payloads_and_rows_decrypt_only_at_their_own_index_or_key() {
         let storage = sealing(1, 1, 1);
         let payload = PayloadSeal::seal(&storage, 7, b"entry");
         let row = RowSeal::seal(&storage, b"patient/1", b"value");
@@ -154,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_become_light_with_their_level_and_stay_bound_to_their_place() {
+    fn rows_switch_to_the_compact_form_at_its_level_and_stay_bound_to_their_key() {
         let levels = Arc::new(Levels::unmarked(LEVEL_6));
         let storage = sealing(1, 1, 1).following(Arc::clone(&levels));
         let seal = || RowSeal::seal(&storage, b"patient/1", b"value");
@@ -188,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn journal_entries_open_in_their_journal_and_at_their_number_only() {
+    fn journal_entries_decrypt_only_in_their_journal_and_at_their_sequence() {
         let storage = Arc::new(sealing(1, 1, 1));
         let journal = JournalSeal::new(Arc::clone(&storage), JournalId::from_bytes([5; 16]));
         let sealed = journal.seal(3, b"read");

@@ -14,24 +14,24 @@ use plantao_node_base::entropy::{Entropy, random};
 use std::sync::atomic::{AtomicU64, Ordering};
 use zeroize::Zeroizing;
 
-/// Makes the `uniq` of frames. Shared freely between threads; it takes no lock.
+/// Generates the `uniq` of frames. Threads may share a source, which takes no lock.
 pub struct UniqSource {
     seed: Zeroizing<[u8; 32]>,
     counter: AtomicU64,
 }
 
 impl UniqSource {
-    /// A source with a seed of its own.
+    /// Creates a source with a fresh random seed.
     pub fn new(entropy: &dyn Entropy) -> Self {
         Self { seed: Zeroizing::new(random(entropy)), counter: AtomicU64::new(0) }
     }
 
-    /// Thirty-two bytes that no other frame has, for the frame around `plaintext`.
+    /// Returns a new `uniq` for the frame that will hold `plaintext`.
     pub fn next(&self, plaintext: &[u8]) -> [u8; 32] {
         self.next_at(&[], plaintext)
     }
 
-    /// The same for a seal whose key does not depend on its place.
+    /// As `next`, but also mixes in `place`. Compact rows need that, because their message key does not depend on the row key.
     pub(super) fn next_at(&self, place: &[u8], plaintext: &[u8]) -> [u8; 32] {
         let count = self.counter.fetch_add(1, Ordering::Relaxed);
         let mut hasher = blake3::Hasher::new_keyed(&self.seed);
@@ -49,7 +49,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn no_uniq_comes_twice_from_threads_that_share_a_source() {
+    fn threads_that_share_a_source_never_get_the_same_uniq() {
         let source = UniqSource::new(&SystemEntropy);
         let all: Vec<[u8; 32]> = std::thread::scope(|scope| {
             let threads: Vec<_> =
@@ -59,9 +59,9 @@ mod tests {
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), 20_000);
     }
 
-    /// A machine that is rolled back while it runs repeats its random state.
+    /// A virtual machine that is rolled back while it runs repeats its random state.
     #[test]
-    fn a_repeated_state_gives_other_bytes_for_another_plaintext() {
+    fn a_repeated_random_state_gives_another_uniq_for_another_plaintext() {
         struct Same;
         impl Entropy for Same {
             fn fill(&self, bytes: &mut [u8]) {

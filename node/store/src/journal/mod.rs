@@ -1,13 +1,12 @@
-//! The journal of reads. The node writes an entry to its disk before it answers the read.
+//! The audit journal of reads. The node writes an entry, called a note, to its disk before it answers the read.
 //!
 //! ```text
 //! note ──► queue ──► writer thread: many entries, one write, one fdatasync ──► answers go out
 //!                          │ segments journal/<first sequence>.seg
 //! submitter ◄──────────────┘ NoteReads of at most 256 entries ──► the replicated trail ──► old segments removed
 //! ```
-//! Entries are sealed with the node's storage key. The trail drops duplicates by (node, journal, sequence), so
-//! resending a batch is harmless. If the journal directory is lost, the new one gets a new id, so sequences never
-//! repeat.
+//! Entries are encrypted with the node's storage key. The replicated audit trail drops duplicates by (node, journal, sequence),
+//! so resending a batch is harmless. If the journal directory is lost, the new journal gets a new id, so sequences never repeat.
 
 pub mod segment;
 mod writer;
@@ -22,24 +21,24 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 pub use segment::{Cut, JournalError};
 
-/// Entries that may wait for the writer.
+/// Maximum number of entries that wait for the writer.
 const QUEUE_MAX: usize = 4096;
 
-/// A read that is to be noted; the journal adds the sequence.
+/// A read to record. The journal assigns its sequence number.
 #[derive(Clone, Debug)]
 pub struct Read {
     pub actor: Actor,
     pub at: ClusterTime,
     pub object: Object,
     pub patient: Option<PatientId>,
-    /// Which version the answer shows; `None`: the read is refused.
+    /// The version that the response shows, or `None` if the read is refused.
     pub shown: Option<u32>,
 }
 
-/// Why a read cannot be noted: it must not be answered then.
+/// Why a read cannot be recorded. The node must then refuse the read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoteError {
-    /// The reserve is used up: the log took nothing for too long.
+    /// The journal has reached its size limit, because the Raft log has accepted no entries for too long.
     #[error("{}", Phrase("store-note-full"))]
     Full,
     /// The disk failed; the node must stop.
@@ -52,32 +51,32 @@ pub enum NoteError {
 pub struct Backlog {
     /// Last sequence on disk.
     pub written: u64,
-    /// Last sequence that the trail has.
+    /// Last sequence that the audit trail has.
     pub submitted: u64,
     /// Whether a write or a sync failed.
     pub broken: bool,
 }
 
 impl Backlog {
-    /// Entries that the trail does not have yet.
+    /// Returns the number of entries that the audit trail does not have yet.
     pub const fn waiting(&self) -> u64 {
         self.written.saturating_sub(self.submitted)
     }
 }
 
-/// Where a journal is and how it seals.
+/// The location, size limit and encryption of a journal.
 pub struct Options {
-    /// `DataDir::journal`.
+    /// The path that `DataDir::journal` returns.
     pub directory: PathBuf,
-    /// Bytes of segments at which notes are refused.
+    /// The journal refuses new entries once its segments reach this size.
     pub bytes_max: u64,
     /// A new journal's id, used when the directory has none.
     pub fresh_id: JournalId,
-    /// Makes the sealing once the id is known.
+    /// Creates the journal's cipher once the journal's id is known.
     pub seal: Box<dyn FnOnce(JournalId) -> JournalSeal + Send>,
 }
 
-/// The journal; cheap to clone.
+/// A handle to the journal. Cheap to clone.
 #[derive(Clone)]
 pub struct Journal {
     id: JournalId,
@@ -88,10 +87,10 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// Opens the directory, reads back what the trail may lack, and starts the writer.
+    /// Opens the directory, loads the entries that the audit trail may lack, and starts the writer.
     ///
     /// # Errors
-    /// See [`JournalError`]. A torn last entry is dropped: its answer never left.
+    /// See [`JournalError`]. A torn last entry is dropped, because its read was never answered.
     pub fn open(options: Options) -> Result<Self, JournalError> {
         let (id, segments) =
             segment::Segments::open(options.directory, options.fresh_id, options.bytes_max, options.seal)?;
@@ -104,7 +103,7 @@ impl Journal {
         Ok(Self { id, queue, backlog, shared, submitted })
     }
 
-    /// What a start could not keep of its end.
+    /// Describes the damaged tail that was truncated when the journal was opened, if any.
     pub fn cut(&self) -> Option<Cut> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner).cut()
     }
@@ -113,8 +112,8 @@ impl Journal {
         self.id
     }
 
-    /// Returns when the entry is synced. Not cancel safe in the sense that the entry may be written all the same, which is
-    /// harmless: a note of an answer that never left.
+    /// Records a read, and returns when the entry is synced. A cancelled call may still write the entry. That is harmless: the
+    /// journal then records a read that was never answered.
     ///
     /// # Errors
     /// See [`NoteError`]: the read must be refused.
@@ -124,12 +123,12 @@ impl Journal {
         synced.await.map_err(|_| NoteError::Broken)?
     }
 
-    /// The state, and each change of it.
+    /// Subscribes to the journal's progress.
     pub fn backlog(&self) -> watch::Receiver<Backlog> {
         self.backlog.clone()
     }
 
-    /// At most `limit` entries after `sequence`, in order.
+    /// Returns at most `limit` entries after `sequence`, in order.
     ///
     /// # Errors
     /// See [`JournalError`].
@@ -137,7 +136,7 @@ impl Journal {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner).after(sequence, limit)
     }
 
-    /// The trail has everything up to `sequence`: segments that end there are removed.
+    /// Records that the audit trail has every entry up to `sequence`, and deletes the segments that it fully covers.
     ///
     /// # Errors
     /// See [`JournalError`].
@@ -147,13 +146,13 @@ impl Journal {
         removed
     }
 
-    /// The trail knows this journal up to `sequence`. To be said before anything is submitted: if the disk lost a part of that, what
-    /// was noted since the start moves behind it. Blocks.
+    /// Reconciles the journal with the audit trail, which has its entries up to `sequence`. Call this before submitting anything.
+    /// If the disk lost some of those entries, the entries written since the start are renumbered to follow `sequence`. Blocks.
     ///
     /// # Errors
     /// See [`JournalError`].
     pub fn continue_after(&self, sequence: u64) -> Result<(), JournalError> {
-        // The writer tells of what it wrote after it gave the lock back, so the larger number stands.
+        // The writer publishes its progress after it releases the lock, so both sides keep the larger number.
         let mut segments = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
         segments.continue_after(sequence)?;
         self.submitted.send_modify(|backlog| {

@@ -4,8 +4,8 @@
 //! The preallocated space is filled with [`ROOM`]. A note that does not lengthen the file needs no sync of the file's
 //! metadata, which costs two to three times as much.
 //!
-//! A disk that loses synced data may have fewer notes than the trail. Notes written before the node notices this have
-//! sequence numbers that the trail has already seen, so the journal moves them to later numbers:
+//! A disk that loses synced data may have fewer notes than the audit trail. Notes written before the node notices this have
+//! sequence numbers that the audit trail has already seen, so the journal moves them to later numbers:
 //! ```text
 //! copies ─► `behind` says what the trail has ─► copies become segments ─► those before are removed
 //! ```
@@ -13,8 +13,8 @@
 //! The numbers have no gaps, because the rule that applies a batch requires consecutive notes. `fallocate` would not spare the
 //! slow sync, because the first write to each reserved block still changes the file's metadata.
 //!
-//! The journal's id has a checksum. Under a damaged id no note would open, and the node would drop them all as a torn end. Trying
-//! ids against the notes cannot replace the checksum, because a journal may be empty.
+//! The journal's id has a checksum. With a damaged id no note would decrypt, and the node would drop them all as a torn tail.
+//! Trying the id on the notes cannot replace the checksum, because a journal may be empty.
 
 use super::Read;
 use crate::crypto::JournalSeal;
@@ -32,38 +32,38 @@ use std::path::{Path, PathBuf};
 
 /// A segment is closed when it is this long.
 const SEGMENT_BYTES: u64 = 4 << 20;
-/// By how much a segment grows at a time: more than a thousand notes.
+/// A segment grows in steps of this size, which hold more than a thousand notes.
 const GROWTH_BYTES: u64 = 256 << 10;
-/// What room is full of: no frame begins with it, and no disk gives it for what it lost.
+/// The byte that fills preallocated space. No record begins with it, and no disk returns it for lost data.
 const ROOM: u8 = 0xa5;
-/// How often a segment is read until it is whole.
+/// Maximum number of reads of a segment that looks damaged.
 const READS_MAX: u32 = 3;
 /// Longest frame: far more than one entry needs.
 const FRAME_BYTES_MAX: u32 = 4096;
 /// Entries kept in memory for the submitter; older ones are read from disk.
 const RECENT_MAX: usize = 16_384;
 
-/// Says up to which sequence the trail has everything, whatever segments there are.
+/// The file that records up to which sequence the audit trail has every note. It overrides any segments up to that sequence.
 const BEHIND: &str = "behind";
-/// Notes of a segment that is written at once: it can be read however long they are.
+/// Notes per segment when notes are renumbered. Even with the longest notes, such a segment stays within the read limit.
 const MOVED_AT_ONCE: usize = 1_024;
 
 /// Why the journal cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum JournalError {
-    /// A file of it cannot be read, written or removed.
+    /// A journal file cannot be read, written or removed.
     #[error("the read audit journal cannot be kept")]
     File(#[source] FsError),
-    /// Its directory cannot be listed, or a segment not be opened.
+    /// The directory cannot be listed, or a segment cannot be opened.
     #[error("the read audit journal cannot be opened")]
     Open(#[source] io::Error),
-    /// An entry that was synced is not there or not whole.
+    /// A synced entry is missing or corrupted.
     #[error("the read audit journal is damaged at entry {sequence}")]
     Damaged {
-        /// The first entry that is not good.
+        /// The first bad entry, or 0 if the file `id` or `behind` is bad.
         sequence: u64,
     },
-    /// No thread for the writer.
+    /// The writer thread could not be started.
     #[error("the thread that writes the journal does not start")]
     Thread(#[source] io::Error),
 }
@@ -72,24 +72,24 @@ struct Segment {
     path: PathBuf,
     first: u64,
     last: u64,
-    /// Of notes, without room.
+    /// Bytes of notes, without the preallocated space.
     bytes: u64,
 }
 
-/// The segment that is written.
+/// The segment that new notes are appended to.
 struct Open {
     file: File,
-    /// Notes and room.
+    /// The file's length, including the preallocated space.
     bytes: u64,
 }
 
-/// What was cut off the end of the last segment at a start.
+/// The damaged tail that was truncated from the last segment when the journal was opened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Cut {
-    /// The last note that is kept.
+    /// The sequence of the last note that was kept.
     pub after: u64,
     pub bytes: u64,
-    /// Whether a whole note was among them: a crash seldom leaves that, damage does.
+    /// Whether the tail contained a complete note. That suggests corruption, because a crash seldom leaves one.
     pub had_whole: bool,
 }
 
@@ -101,7 +101,7 @@ pub(super) struct Segments {
     open: Option<Open>,
     recent: VecDeque<ReadNote>,
     last: u64,
-    /// The last note that was here at the start.
+    /// The sequence of the last note on disk when the journal was opened.
     found: u64,
     broken: bool,
     cut: Option<Cut>,
@@ -111,8 +111,8 @@ fn segment_path(directory: &Path, first: u64) -> PathBuf {
     directory.join(format!("{first:016x}.seg"))
 }
 
-/// What the file `id` holds: the id and its CRC-32 in hexadecimal digits. Every entry is sealed for this journal, so under another id none
-/// would open, and all would look like a torn end.
+/// Formats the file `id`: the id and its CRC-32 in hexadecimal. Every entry is bound to the id, so with a damaged id no entry
+/// would decrypt, and all would look like a torn tail.
 fn id_text(id: JournalId) -> String {
     let id = id.to_string();
     format!("{id} {:08x}\n", crc32fast::hash(id.as_bytes()))
@@ -133,7 +133,7 @@ fn parse_behind(text: &[u8]) -> Option<u64> {
     u64::from_str_radix(sequence, 16).ok().filter(|sequence| behind_text(*sequence).as_bytes() == text)
 }
 
-/// The first sequences of all files that end in `suffix`, in order.
+/// Lists the files that end in `suffix`, and returns their first sequence numbers in order.
 fn firsts_of(directory: &Path, suffix: &str) -> Result<Vec<u64>, JournalError> {
     let mut firsts = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(JournalError::Open)? {
@@ -145,7 +145,7 @@ fn firsts_of(directory: &Path, suffix: &str) -> Result<Vec<u64>, JournalError> {
     Ok(firsts)
 }
 
-/// A copy counts only for the move that it was made for.
+/// The suffix names the audit trail's sequence, so that a copy counts only for the renumbering that made it.
 fn copy_suffix(behind: u64) -> String {
     format!(".after-{behind:016x}")
 }
@@ -154,7 +154,7 @@ fn copy_path(directory: &Path, first: u64, behind: u64) -> PathBuf {
     directory.join(format!("{first:016x}{}", copy_suffix(behind)))
 }
 
-/// Ends a move that may have been cut off: what was copied counts, and nothing that the trail has.
+/// Finishes a renumbering, which a crash may have interrupted. The copies become segments, and the old segments are deleted.
 fn end_move(directory: &Path, behind: u64) -> Result<(), JournalError> {
     for first in firsts_of(directory, &copy_suffix(behind))? {
         let copy = copy_path(directory, first, behind);
@@ -212,7 +212,7 @@ impl Segments {
         Ok((id, this))
     }
 
-    /// Reads one segment; only the last one may end in a torn entry, which is cut off.
+    /// Loads one segment. Only the last segment may end in a torn entry, which is truncated.
     fn load(&mut self, first: u64, is_last: bool) -> Result<(), JournalError> {
         let path = segment_path(&self.directory, first);
         if first != self.last + 1 {
@@ -223,7 +223,7 @@ impl Segments {
             let bytes = read_bounded(&path, SEGMENT_BYTES * 2).map_err(JournalError::File)?;
             let (notes, whole) = self.decode(&bytes, first);
             reads += 1;
-            // A disk may read wrong once, and what is cut is gone.
+            // Read again before truncating: a read error may be transient, and truncation is permanent.
             if reads == READS_MAX || without_room(bytes.get(whole..).unwrap_or_default()).is_empty() {
                 break (bytes, notes, whole);
             }
@@ -237,7 +237,7 @@ impl Segments {
             let file = OpenOptions::new().write(true).open(&path).map_err(JournalError::Open)?;
             file.set_len(whole as u64).map_err(JournalError::Open)?;
             let (after, had_whole) = (self.last + notes.len() as u64, has_whole(lost));
-            // What a crash tore was never answered; of what rotted nobody can tell, so both are said.
+            // A torn entry's read was never answered, but a corrupted entry's may have been. The two look alike, so always warn.
             tracing::warn!(
                 after,
                 bytes = lost.len(),
@@ -247,7 +247,7 @@ impl Segments {
             self.cut = Some(Cut { after, bytes: lost.len() as u64, had_whole });
         }
         if is_last {
-            // With its room, which may be in the system's memory only as well.
+            // Rewrite and sync the last segment with its preallocated space, because both may exist only in the page cache.
             write_over(&path, 0, kept).map_err(JournalError::File)?;
         }
         self.last += notes.len() as u64;
@@ -302,7 +302,7 @@ impl Segments {
         self.segments.iter().map(|segment| segment.bytes).sum::<u64>() >= self.bytes_max
     }
 
-    /// The trail has this journal up to `sequence`. If that is further than this disk had it at the start, what was noted since moves behind it.
+    /// If the audit trail's `sequence` is beyond the notes found on disk at the start, renumbers the newer notes to follow it.
     pub(super) fn continue_after(&mut self, sequence: u64) -> Result<(), JournalError> {
         if sequence <= self.found {
             return Ok(());
@@ -317,7 +317,7 @@ impl Segments {
         for (note, number) in moved.iter_mut().zip(sequence + 1..) {
             note.sequence = number;
         }
-        // Copies of a move that was cut off before it counted must not count with this one.
+        // Delete the copies of an earlier, uncommitted renumbering, so that this one does not adopt them.
         for first in firsts_of(&self.directory, &copy_suffix(sequence))? {
             remove_durably(&copy_path(&self.directory, first, sequence)).map_err(JournalError::File)?;
         }
@@ -345,7 +345,7 @@ impl Segments {
         Ok(())
     }
 
-    /// One write, one sync. `Err` leaves the journal broken for good.
+    /// Appends notes with one write and one sync. After an error the journal stays broken.
     pub(super) fn append<'a>(&mut self, reads: impl Iterator<Item = &'a Read>) -> Result<(), ()> {
         let appended = self.try_append(reads);
         if appended.is_err() {
@@ -378,7 +378,7 @@ impl Segments {
         };
         let end = segment.bytes + bytes.len() as u64;
         if end > open.bytes {
-            // The same sync makes both durable.
+            // One sync makes both the notes and the new preallocated space durable.
             open.bytes = end.next_multiple_of(GROWTH_BYTES);
             let room = usize::try_from(open.bytes - end).map_err(io::Error::other)?;
             bytes.resize(bytes.len() + room, ROOM);
@@ -394,7 +394,7 @@ impl Segments {
     fn start_segment(&mut self) -> io::Result<()> {
         let first = self.last + 1;
         let path = segment_path(&self.directory, first);
-        // A segment of the same name can be left from a start that wrote no whole note.
+        // Truncate, because an earlier run that wrote no complete note may have left a segment of the same name.
         let file = OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(&path)?;
         sync_dir(&self.directory).map_err(io::Error::other)?;
         if self.segments.back().is_none_or(|segment| segment.first != first) {
@@ -435,7 +435,7 @@ impl Segments {
     }
 }
 
-/// For `plantao_node::fuzzing`: the notes at the beginning of a segment's bytes, and how many bytes they are.
+/// For `plantao_node::fuzzing`: decodes the valid notes at the start of a segment, and returns them with their length in bytes.
 pub fn reencode(bytes: &[u8], first: u64, seal: JournalSeal) -> (Vec<ReadNote>, usize) {
     let segments = Segments {
         directory: PathBuf::new(),
@@ -452,20 +452,20 @@ pub fn reencode(bytes: &[u8], first: u64, seal: JournalSeal) -> (Vec<ReadNote>, 
     segments.decode(bytes, first)
 }
 
-/// One note as a segment has it.
+/// Encodes one note as a record of a segment.
 pub fn framed(note: &ReadNote, seal: &JournalSeal) -> Vec<u8> {
     let frame = seal.seal(note.sequence, &codec::encode_row(note));
     let length = u32::try_from(frame.len()).unwrap_or(u32::MAX);
     [&length.to_be_bytes(), &checksum(length, &frame).to_be_bytes(), frame.as_slice()].concat()
 }
 
-/// All but the room at the end.
+/// Strips the preallocated space from the end of `bytes`.
 fn without_room(bytes: &[u8]) -> &[u8] {
     let end = bytes.iter().rposition(|byte| *byte != ROOM).map_or(0, |last| last + 1);
     bytes.get(..end).unwrap_or_default()
 }
 
-/// Whether a whole frame begins somewhere in there.
+/// Whether a record with a valid checksum starts anywhere in `bytes`.
 fn has_whole(bytes: &[u8]) -> bool {
     (0..bytes.len()).any(|from| {
         let Some((head, body)) = bytes.get(from..).and_then(|rest| rest.split_first_chunk::<8>()) else { return false };

@@ -42,13 +42,13 @@ async fn filled(directory: &Path, count: u8) -> Journal {
     journal
 }
 
-/// From the first header. A note ends in a random tag, so its last byte can look like the room behind it.
+/// Reads a note's size from the first header. A note ends in a random tag, whose last byte can look like preallocated space.
 fn note_bytes(segment: &[u8]) -> usize {
     8 + u32::from_be_bytes(*segment.first_chunk().unwrap()) as usize
 }
 
 #[tokio::test]
-async fn what_was_noted_is_there_after_a_restart_and_in_order() {
+async fn notes_survive_a_restart_in_order() {
     let dir = tempfile::tempdir().unwrap();
     let journal = filled(dir.path(), 20).await;
     assert_eq!(journal.after(0, 100).unwrap().len(), 20);
@@ -62,7 +62,7 @@ async fn what_was_noted_is_there_after_a_restart_and_in_order() {
 }
 
 #[tokio::test]
-async fn a_bit_that_flips_in_the_id_is_damage_and_no_note_is_cut() {
+async fn a_flipped_bit_in_the_id_is_an_error_and_truncates_no_note() {
     let dir = tempfile::tempdir().unwrap();
     drop(filled(dir.path(), 3).await);
     let (id, segment) = (dir.path().join("id"), dir.path().join("0000000000000001.seg"));
@@ -105,16 +105,16 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
         std::fs::write(&path, &bad).unwrap();
         if let Ok(journal) = Journal::open(options(dir.path(), 1 << 30)) {
             assert!(journal.after(0, 100).unwrap().len() < 10, "flip at {at} went unseen");
-            // A crash does not leave whole notes behind a bad one: that is damage, and verify says so.
+            // A crash leaves no complete notes after a bad one. Such notes mean corruption, which `plantaod verify` reports.
             let is_last = at >= good.len() / 10 * 9;
             assert_eq!(journal.cut().map(|it| it.had_whole), Some(!is_last), "flip at {at}");
         }
     }
 }
 
-/// The trail drops a number that it has seen, so a note that was made after a loss must not keep it.
+/// The audit trail drops a sequence number that it has seen, so a note written after a data loss must be renumbered.
 #[tokio::test]
-async fn after_a_loss_no_note_keeps_a_number_that_the_trail_has() {
+async fn notes_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     let dir = tempfile::tempdir().unwrap();
     drop(filled(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
@@ -126,7 +126,7 @@ async fn after_a_loss_no_note_keeps_a_number_that_the_trail_has() {
         journal.after(from, 100).unwrap().iter().map(|note| (note.sequence, note.version)).collect()
     };
     assert_eq!(seen(&journal, 4), [(5, Some(0)), (6, Some(1)), (7, Some(2))]);
-    // As far as the disk had it there is nothing to do.
+    // Nothing is renumbered if the disk had every note that the audit trail has.
     journal.continue_after(4).unwrap();
     assert_eq!(journal.backlog().borrow().written, 7);
     journal.continue_after(10).unwrap();
@@ -137,7 +137,7 @@ async fn after_a_loss_no_note_keeps_a_number_that_the_trail_has() {
     drop(journal);
     assert_eq!(seen(&Journal::open(options(dir.path(), 1 << 30)).unwrap(), 10)[..3], moved);
 
-    // Cut off after it was said what the trail has: copies count, and what they are copies of does not.
+    // After a crash that follows the write of `behind`, the copies count and their originals do not.
     let copies = dir.path().join(format!("{:016x}.seg", 11));
     std::fs::rename(&copies, copies.with_extension(format!("after-{:016x}", 10))).unwrap();
     std::fs::write(&path, &whole).unwrap();
@@ -146,7 +146,7 @@ async fn after_a_loss_no_note_keeps_a_number_that_the_trail_has() {
     assert!(!path.exists());
     drop(journal);
 
-    // Cut off before that: what was copied for it does not count with the next move.
+    // After a crash that precedes the write of `behind`, the next renumbering discards the copies.
     let stale = dir.path().join(format!("{:016x}.after-{:016x}", 21, 20));
     std::fs::copy(&copies, &stale).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
@@ -156,9 +156,9 @@ async fn after_a_loss_no_note_keeps_a_number_that_the_trail_has() {
     assert_eq!(seen(&journal, 20), [(21, Some(5))]);
 }
 
-/// Room is written ahead of the notes: it is none of them, and it looks like no loss, wherever a journal goes on.
+/// Preallocated space is not read as notes, and no restart mistakes it for damage.
 #[tokio::test]
-async fn room_is_neither_a_note_nor_damage_and_grows_when_it_is_used_up() {
+async fn preallocated_space_is_neither_a_note_nor_damage_and_grows_when_used_up() {
     let dir = tempfile::tempdir().unwrap();
     for start in 1..=3_u64 {
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
@@ -171,7 +171,7 @@ async fn room_is_neither_a_note_nor_damage_and_grows_when_it_is_used_up() {
     let segment = dir.path().join(format!("{:016x}.seg", 1));
     let bytes = std::fs::read(&segment).unwrap();
     assert_eq!(bytes.len(), 512 << 10, "it grew once");
-    // A bit of the room that flips is told, as everything behind the last note that is neither.
+    // A flipped bit in the preallocated space is reported as a damaged tail.
     let last = dir.path().join(format!("{:016x}.seg", 4_001));
     let mut flipped = std::fs::read(&last).unwrap();
     *flipped.last_mut().unwrap() ^= 1;
@@ -182,7 +182,7 @@ async fn room_is_neither_a_note_nor_damage_and_grows_when_it_is_used_up() {
 }
 
 #[tokio::test]
-async fn a_full_journal_refuses_and_goes_on_when_the_trail_has_caught_up() {
+async fn a_full_journal_refuses_notes_until_the_audit_trail_catches_up() {
     let dir = tempfile::tempdir().unwrap();
     let journal = Journal::open(options(dir.path(), 600)).unwrap();
     let mut noted = 0;
@@ -201,10 +201,9 @@ async fn a_full_journal_refuses_and_goes_on_when_the_trail_has_caught_up() {
     assert_eq!(journal.after(noted, 10).unwrap().len(), 1);
 }
 
-/// Two files that lie, each in its way: the first has no room for what is written, the second takes it and cannot be
-/// synced.
+/// `/dev/full` fails the write. `/dev/null` accepts the write and fails the sync.
 #[tokio::test]
-async fn a_note_is_answered_only_when_it_is_synced_and_a_failure_is_for_good() {
+async fn a_note_succeeds_only_when_synced_and_a_disk_failure_is_permanent() {
     for liar in ["/dev/full", "/dev/null"] {
         let dir = tempfile::tempdir().unwrap();
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();

@@ -8,7 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{mpsc, oneshot, watch};
 
-/// Entries that share one sync at most.
+/// Maximum number of entries that share one sync.
 const GROUP_MAX: usize = 1024;
 
 pub(super) struct Request {
@@ -23,7 +23,7 @@ pub(super) fn start(
 ) -> io::Result<()> {
     let work = move |group: &mut Vec<Request>| {
         if catch_unwind(AssertUnwindSafe(|| write(&segments, &backlog, group))).is_err() {
-            // What it was about to write is unknown. Who waits hears that nothing was noted, and the node stops.
+            // After a panic the journal's state is unknown. The waiting callers get an error, and the node stops.
             backlog.send_modify(|backlog| backlog.broken = true);
             group.clear();
         }
@@ -49,13 +49,13 @@ fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<Backlog>, group: &m
             Ok(())
         }
         Err(()) => {
-            // A failed sync may have lost pages that look written: nothing more is noted, so nothing more is read.
+            // A failed sync may have lost pages that look written. The journal refuses all further notes, which stops all reads.
             backlog.send_modify(|backlog| backlog.broken = true);
             Err(NoteError::Broken)
         }
     };
     for request in group.drain(..) {
-        // A caller that hung up needs no answer.
+        // The send fails only if the caller has gone, and needs no answer.
         let _ = request.answer.send(answer);
     }
 }

@@ -1,13 +1,13 @@
-//! The CHECKPOINT file: which engine directory is the state, and what it held at its last sync. The file lies outside
-//! the engine, because an engine can open without an error although rows are missing. It holds no rows.
+//! The CHECKPOINT file records which engine directory holds the state, and what that state contained at its last sync. The file
+//! lies outside the engine, because an engine can open without an error although rows are missing. It holds no rows.
 //!
 //! ```text
 //! slot A at 0, slot B at 4096, 4096 bytes each:
 //! "PLTCKPT1" | sequence u64 | cluster[16] | incarnation u64 | node u64 | engine u8 | generation u64
 //! | meta row bytes[142] | BLAKE3 of all before [32] | zeros                                    integers big endian
 //! ```
-//! Each write goes to slot A, is synced, then to slot B, and is synced: a crash tears at most one, and one rotten slot
-//! never hides the newest record.
+//! Each write updates and syncs slot A, and then slot B. A crash therefore tears at most one slot, and one corrupted slot never
+//! hides the newest record.
 
 use super::fs::{FsError, read_bounded, write_durably};
 use super::state::meta::{self, META_BYTES, Reader};
@@ -22,30 +22,28 @@ const MAGIC: &[u8; 8] = b"PLTCKPT1";
 const SLOT_BYTES: usize = 4096;
 const BODY_BYTES: usize = 8 + 8 + 16 + 8 + 8 + 1 + 8 + META_BYTES;
 
-/// Whose state a directory holds.
+/// The cluster and node to which a state directory belongs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Owner {
     pub cluster: ClusterId,
-    /// Its incarnation, raised by each quorum recovery.
+    /// The cluster's incarnation, which each quorum recovery raises.
     pub incarnation: u64,
-    /// This node.
     pub node: NodeId,
 }
 
-/// One checkpoint.
+/// The content of a checkpoint.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Record {
-    /// Whose state it is.
     pub owner: Owner,
-    /// Which engine wrote the directory.
+    /// The storage engine that wrote the directory.
     pub engine: EngineKind,
     /// Number of the engine directory.
     pub generation: u64,
-    /// What was durable; its membership is left out (empty).
+    /// The state's metadata at its last sync. The membership is not stored, and is empty here.
     pub meta: StateMeta,
 }
 
-/// What was found in place of the file.
+/// The result of reading the checkpoint file.
 #[derive(Debug)]
 pub(crate) enum Found {
     Missing,
@@ -54,7 +52,7 @@ pub(crate) enum Found {
     Valid(Box<Checkpoint>),
 }
 
-/// The open file.
+/// The open checkpoint file.
 #[derive(Debug)]
 pub(crate) struct Checkpoint {
     file: File,
@@ -139,7 +137,7 @@ fn encode(sequence: u64, record: &Record) -> Vec<u8> {
     bytes
 }
 
-/// For `plantao_node::fuzzing`: one slot.
+/// Decodes one slot and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(slot: &[u8]) -> Option<Vec<u8>> {
     let (sequence, record) = decode(slot)?;
     Some(encode(sequence, &record))
@@ -194,7 +192,7 @@ mod tests {
         }
     }
 
-    /// One rotten place must not bring back an older checkpoint, because the state could then be older too, unnoticed.
+    /// One corrupted byte must not bring back an older checkpoint, because the node would then not notice an older state.
     #[test]
     fn one_flipped_bit_anywhere_still_gives_the_newest_record() {
         let dir = tempfile::tempdir().unwrap();

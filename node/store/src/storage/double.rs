@@ -17,7 +17,7 @@ use super::fs::{FsError, read_bounded, write_durably, write_over};
 
 const FORMAT: u32 = 1;
 const SLOT_STRIDE: usize = 16 * 1024;
-/// What is written at once, so that a small record costs a small write.
+/// Writes are padded to this size and not to a whole slot, so that a small record costs a small write.
 const BLOCK: usize = 4096;
 const DIGEST_BYTES: usize = 64;
 
@@ -29,18 +29,18 @@ struct Slot<T> {
     content: T,
 }
 
-/// The file of one record. One owner; a write blocks for a disk sync.
+/// A two-slot file that holds one record. It has a single owner, and each write blocks for a disk sync.
 #[derive(Debug)]
 pub struct DoubleFile<T> {
     path: PathBuf,
-    /// Of the newest slot; `None`: there is no file yet.
+    /// The sequence of the newest slot, or `None` if the file is missing or has no valid slot.
     sequence: Option<u64>,
     content: Option<T>,
     damaged: bool,
 }
 
 impl<T: Serialize + DeserializeOwned> DoubleFile<T> {
-    /// Reads the newer valid slot. A file that is not there, or of which nothing is valid, has no content.
+    /// Reads the newer valid slot. If the file is missing or has no valid slot, the content is `None`.
     ///
     /// # Errors
     /// The file cannot be read.
@@ -56,17 +56,17 @@ impl<T: Serialize + DeserializeOwned> DoubleFile<T> {
         let slots = [0, 1].map(|slot| decode::<T>(&bytes, slot));
         let newest = slots.into_iter().flatten().max_by_key(|slot| slot.sequence);
         let damaged = newest.is_none();
-        // Without a valid slot the next write makes the file anew.
+        // Without a valid slot, the next write recreates the file.
         let (sequence, content) = newest.map(|slot| (slot.sequence, slot.content)).unzip();
         Ok(Self { path: path.to_owned(), sequence, content, damaged })
     }
 
-    /// What it says.
+    /// Returns the newest record.
     pub fn content(&self) -> Option<&T> {
         self.content.as_ref()
     }
 
-    /// A file was there, and nothing of it was valid.
+    /// Whether the file exists but has no valid slot.
     pub fn is_damaged(&self) -> bool {
         self.damaged
     }
@@ -74,7 +74,7 @@ impl<T: Serialize + DeserializeOwned> DoubleFile<T> {
     /// Writes into the older slot and syncs it.
     ///
     /// # Errors
-    /// The disk refuses, or the record is larger than a slot.
+    /// Fails on a disk error, or if the record is larger than a slot.
     pub fn write(&mut self, content: T) -> Result<(), FsError> {
         let sequence = self.sequence.map_or(0, |sequence| sequence.wrapping_add(1));
         let slot = Slot { format: FORMAT, sequence, content };
@@ -95,7 +95,7 @@ impl<T: Serialize + DeserializeOwned> DoubleFile<T> {
         Ok(())
     }
 
-    /// Writes into both slots, one after the other: then damage to either loses nothing.
+    /// Writes the record to both slots in turn, so that it survives damage to either slot.
     ///
     /// # Errors
     /// As [`Self::write`].
@@ -130,7 +130,7 @@ fn decode<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<Slot<T>> {
     (read.format == FORMAT && offset(read.sequence) == slot * SLOT_STRIDE).then_some(read)
 }
 
-/// For `plantao_node::fuzzing`: the slots of a whole file that count.
+/// For `plantao_node::fuzzing`: decodes a whole file, and encodes each valid slot again.
 pub fn reencode<T: Serialize + DeserializeOwned>(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     [0, 1].map(|slot| Some(encode(&decode::<T>(file, slot)?)))
 }
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_record_comes_back_and_a_torn_write_leaves_the_one_before() {
+    fn the_newest_record_is_read_and_a_torn_write_falls_back_to_the_previous_one() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("record");
         assert_eq!((open(&path).content(), open(&path).is_damaged()), (None, false));
@@ -156,7 +156,7 @@ mod tests {
             file = open(&path);
             assert_eq!(file.content(), Some(&vec![round; 9 - round as usize]));
         }
-        // Sequence 4 stands in the first slot.
+        // Sequence 4 is in the first slot.
         let mut bytes = fs::read(&path).unwrap();
         bytes[30] ^= 1;
         fs::write(&path, &bytes).unwrap();

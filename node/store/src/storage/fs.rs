@@ -3,8 +3,7 @@
 //! ```text
 //! write_durably:  temporary file in the same directory ─► write ─► fdatasync ─► rename ─► fsync of the directory
 //! ```
-//! After a crash the old content or the new one is there, never a mixture. Files are made with mode 0600, directories
-//! with 0700.
+//! After a crash a file has its old content or its new content, never a mixture. Files get mode 0600, and directories 0700.
 
 use plantao_message::text;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -14,38 +13,32 @@ use std::path::{Path, PathBuf};
 
 use crate::storage::lock::{DirectoryLock, LockError};
 
-/// The suffix of files that are being written. A left-over one is from a crash and may be removed.
+/// The suffix of files that are being written. Such a file left by a crash may be deleted.
 pub const TEMPORARY_SUFFIX: &str = ".partial";
 
 /// Why a file could not be written or read.
 #[derive(Debug, thiserror::Error)]
 pub enum FsError {
-    /// The operating system refused.
     #[error("{}", text!("store-file-operation-failed", operation, path))]
     Io {
-        /// What was tried, as a verb.
+        /// The failed step, as a verb for the error message.
         operation: &'static str,
         path: PathBuf,
         #[source]
         source: io::Error,
     },
-    /// Longer than the reader takes.
+    /// The file exceeds the caller's size limit.
     #[error("{}", text!("store-fs-too-large", path, bytes_max))]
     TooLarge { path: PathBuf, bytes_max: u64 },
-    /// Not a file at all, or a link.
+    /// The path is not a regular file.
     #[error("{}", text!("store-source-not-afile", path))]
     NotAFile { path: PathBuf },
-    /// Others than the owner may read or write it.
+    /// Users other than the owner have access to the file.
     #[error("{}", text!("store-fs-exposed", path, mode = format!("{mode:03o}")))]
-    Exposed {
-        path: PathBuf,
-        /// Its permission bits.
-        mode: u32,
-    },
+    Exposed { path: PathBuf, mode: u32 },
 }
 
 impl FsError {
-    /// Whether the reason is that there is no such file.
     pub fn is_not_found(&self) -> bool {
         matches!(self, Self::Io { source, .. } if source.kind() == io::ErrorKind::NotFound)
     }
@@ -55,8 +48,8 @@ pub(crate) fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io:
     move |source| FsError::Io { operation, path: path.to_owned(), source }
 }
 
-/// Replaces the content of `path`, or creates it. Returns when both content and name have reached the disk. Two
-/// concurrent writers of one path are the caller's mistake.
+/// Replaces or creates `path` atomically. Returns when both content and name have reached the disk. The caller must not write one
+/// path concurrently.
 pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(TEMPORARY_SUFFIX);
@@ -74,10 +67,11 @@ pub fn write_durably(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
     rename_durably(&temporary, path)
 }
 
-/// Writes over what a file has from `from` on, and syncs it. For bytes that were read there, and found to be as they should.
+/// Overwrites a file in place from offset `from`, and syncs it. Recovery uses this to rewrite bytes that it has read and
+/// verified.
 ///
-/// After a failed sync, the kernel marks the unwritten pages as clean and keeps serving them from memory. A process
-/// that starts later reads bytes that the next power cut loses, and no later sync saves them.
+/// After a failed sync, the kernel marks the unwritten pages as clean and keeps serving them from memory. A later process then
+/// reads bytes that the next power cut loses. Another sync does not save them; only a rewrite does.
 pub fn write_over(path: &Path, from: u64, bytes: &[u8]) -> Result<(), FsError> {
     let file = OpenOptions::new().write(true).open(path).map_err(failed("open", path))?;
     file.write_all_at(bytes, from).map_err(failed("write", path))?;
@@ -90,7 +84,7 @@ pub fn rename_durably(from: &Path, to: &Path) -> Result<(), FsError> {
     sync_dir(parent(to))
 }
 
-/// Removes a file and syncs its directory; fine if there is none.
+/// Removes a file and syncs its directory. A missing file is not an error.
 pub fn remove_durably(path: &Path) -> Result<(), FsError> {
     match fs::remove_file(path) {
         Ok(()) => sync_dir(parent(path)),
@@ -104,7 +98,7 @@ pub fn sync_dir(path: &Path) -> Result<(), FsError> {
     File::open(path).and_then(|directory| directory.sync_all()).map_err(failed("sync", path))
 }
 
-/// Creates a directory, and missing ones above it, with mode 0700, durably. Fine if it exists.
+/// Durably creates a directory and its missing parents, with mode 0700. An existing directory is not an error.
 pub fn create_dir_durably(path: &Path) -> Result<(), FsError> {
     if path.is_dir() {
         return Ok(());
@@ -119,7 +113,7 @@ pub fn create_dir_durably(path: &Path) -> Result<(), FsError> {
     sync_dir(parent)
 }
 
-/// The whole content of a regular file of at most `bytes_max` bytes.
+/// Reads a whole regular file of at most `bytes_max` bytes.
 pub fn read_bounded(path: &Path, bytes_max: u64) -> Result<Vec<u8>, FsError> {
     let file = File::open(path).map_err(failed("open", path))?;
     let metadata = file.metadata().map_err(failed("read", path))?;
@@ -127,7 +121,7 @@ pub fn read_bounded(path: &Path, bytes_max: u64) -> Result<Vec<u8>, FsError> {
         return Err(FsError::NotAFile { path: path.to_owned() });
     }
     let mut bytes = Vec::new();
-    // The size can change after it was asked for, so the reader is bounded too, not the question alone.
+    // Limit the read itself, because the file can grow after a check of its size.
     file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes).map_err(failed("read", path))?;
     if bytes.len() as u64 > bytes_max {
         return Err(FsError::TooLarge { path: path.to_owned(), bytes_max });
@@ -148,7 +142,7 @@ pub fn check_private(path: &Path) -> Result<(), FsError> {
     Ok(())
 }
 
-/// The directory of `path`; `.` where it names none.
+/// Returns the directory of `path`, or `.` for a bare file name.
 fn parent(path: &Path) -> &Path {
     match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -156,14 +150,14 @@ fn parent(path: &Path) -> &Path {
     }
 }
 
-/// The data directory of one node, and what lies where in it.
+/// The data directory of one node, and the paths inside it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DataDir {
     root: PathBuf,
 }
 
 impl DataDir {
-    /// Names only; nothing is touched.
+    /// Does no I/O.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self { root: root.into() }
     }
@@ -177,12 +171,12 @@ impl DataDir {
         Ok(())
     }
 
-    /// Takes the directory for this process.
+    /// Locks the directory for this process.
     pub fn lock(&self) -> Result<DirectoryLock, LockError> {
         DirectoryLock::acquire(&self.root.join("lock"))
     }
 
-    /// There while `plantaod restore` fills the directory.
+    /// File: exists while `plantaod restore` fills the directory.
     pub fn restoring(&self) -> PathBuf {
         self.root.join("restoring")
     }
@@ -192,78 +186,77 @@ impl DataDir {
         self.root.join("drill")
     }
 
-    /// The directory itself.
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// File: who this node is. Written first, so that a lost disk is noticed.
+    /// File: this node's identity. Written first, so that the node notices a lost disk.
     pub fn identity(&self) -> PathBuf {
         self.root.join("identity")
     }
 
-    /// File: a recovered quorum that was begun here and is not finished.
+    /// File: a quorum recovery that this node has started and not finished.
     pub fn recovery(&self) -> PathBuf {
         self.root.join("recovery")
     }
 
-    /// File: the network went on without this node.
+    /// File: marks that the cluster has continued without this node.
     pub fn superseded(&self) -> PathBuf {
         self.root.join("superseded")
     }
 
-    /// When the node last confirmed a read.
+    /// File: when the node last confirmed a read.
     #[must_use]
     pub fn confirmed(&self) -> PathBuf {
         self.root.join("confirmed")
     }
 
-    /// The last time of day that a majority agreed on.
+    /// File: the last time of day that a majority agreed on.
     pub fn time_floor(&self) -> PathBuf {
         self.root.join("time")
     }
 
-    /// The file by which the node times its disk.
+    /// File: the probe with which the node measures its disk's latency.
     pub fn disk_probe(&self) -> PathBuf {
         self.root.join("probe")
     }
 
-    /// The last good address of each name.
+    /// File: the last working address for each host name of another node.
     pub fn names(&self) -> PathBuf {
         self.root.join("names")
     }
 
-    /// The web pages that this node expects to call.
+    /// File: the web apps that this node expects to connect.
     pub fn pages(&self) -> PathBuf {
         self.root.join("pages")
     }
 
-    /// What this node keeps for locked units.
+    /// File: the data that this node keeps as an unlock server for locked units.
     pub fn kept_locks(&self) -> PathBuf {
         self.root.join("kept-locks")
     }
 
-    /// This node's last check of the mail server.
+    /// File: this node's last check of the mail server.
     pub fn mail_check(&self) -> PathBuf {
         self.root.join("mail-check")
     }
 
-    /// An incident that the log does not have yet.
+    /// File: an incident that is not in the Raft log yet.
     pub fn incident(&self) -> PathBuf {
         self.root.join("incident")
     }
 
-    /// File: how often the directory was started.
+    /// File: how many times a node has started on this directory.
     pub fn starts(&self) -> PathBuf {
         self.root.join("starts")
     }
 
-    /// File: how far the other nodes were when they were last heard.
+    /// File: each peer's last known log position.
     pub fn peers(&self) -> PathBuf {
         self.root.join("peers")
     }
 
-    /// File: how far the log had come, outside the log.
+    /// File: the log's last position, recorded outside the log.
     pub fn watermark(&self) -> PathBuf {
         self.root.join("watermark")
     }
@@ -273,7 +266,7 @@ impl DataDir {
         self.root.join("log")
     }
 
-    /// Directory: the state that the log makes, and its checkpoint file.
+    /// Directory: the state machine's data, and its checkpoint file.
     pub fn state(&self) -> PathBuf {
         self.root.join("state")
     }
@@ -298,7 +291,7 @@ impl DataDir {
         self.root.join("outbox")
     }
 
-    /// Directory: sealed chunks of images.
+    /// Directory: encrypted chunks of images.
     pub fn chunks(&self) -> PathBuf {
         self.root.join("chunks")
     }

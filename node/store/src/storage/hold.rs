@@ -1,14 +1,14 @@
-//! Keeps entries in the log until the archive has them. Raft purges the log up to a snapshot as soon as it learns of
-//! one, so the snapshot builder waits here first.
+//! Keeps entries in the Raft log until the archive has them. Raft purges the log up to a snapshot as soon as it learns of that
+//! snapshot, so the snapshot builder waits here first.
 
 use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 
-/// An archive that hangs for longer gets a gap: the log must not fill the disk.
+/// Longest wait for the archive. After that the archive gets a gap, because the log must not fill the disk.
 const WAIT_MAX: Duration = Duration::from_secs(30 * 60);
 
-/// How far the archive is. Without an archive nothing is held.
+/// Tracks the last archived log index. Without an archive, no entry is held back.
 pub struct LogHold {
     archived: watch::Sender<u64>,
     wanted: Notify,
@@ -21,17 +21,17 @@ impl Default for LogHold {
 }
 
 impl LogHold {
-    /// Entries after `index` stay in the log.
+    /// Keeps the entries after `index` in the log.
     pub fn keep_after(&self, index: u64) {
         self.archived.send_replace(index);
     }
 
-    /// All entries may go.
+    /// Allows all entries to be purged.
     pub fn release(&self) {
         self.keep_after(u64::MAX);
     }
 
-    /// Waits until entries up to `index` may go.
+    /// Waits until the entries up to `index` may be purged, but at most `WAIT_MAX`.
     pub async fn wait_until_released(&self, index: u64) {
         let mut archived = self.archived.subscribe();
         if *archived.borrow() < index {
@@ -40,7 +40,7 @@ impl LogHold {
         }
     }
 
-    /// Ends when a snapshot waits for the archive.
+    /// Returns when the snapshot builder is waiting for the archive.
     pub async fn wanted(&self) {
         self.wanted.notified().await;
     }

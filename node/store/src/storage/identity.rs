@@ -10,66 +10,62 @@ use plantao_message::{Phrase, text};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// Format 2 is format 1 with a level, for networks whose level was raised: programs of before refuse it by its number.
+/// Format 2 adds the cluster's raised format level to format 1. Programs that predate levels refuse it by its number.
 const FORMAT_FIRST: u32 = 1;
 const FORMAT: u32 = 2;
 const BYTES_MAX: u64 = 64 << 10;
 
-/// The identity of one data directory. Never changed but by quorum recovery, never copied.
+/// The identity of one data directory. Only a quorum recovery or a raised format level changes it. It must never be copied.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeIdentity {
     pub cluster: ClusterId,
-    /// Its name.
     pub cluster_name: String,
-    /// This node's number: never used before, never again.
+    /// This node's id, which no other node ever uses.
     pub node: NodeId,
-    /// This node's name.
     pub name: String,
-    /// Raised when a lost majority was given up; nodes of different incarnations do not talk.
+    /// Raised by each quorum recovery. Nodes of different incarnations refuse to talk to each other.
     pub incarnation: u32,
-    /// Whether it may hold the root key.
+    /// Whether this node may hold the root key.
     pub keyed: bool,
-    /// The format level that the network was raised to; `None`: it is at the first.
+    /// The format level that the cluster was raised to, or `None` at the first level.
     pub raised: Option<Raised>,
 }
 
-/// A level above the first, as a directory is marked with it.
+/// The mark that records a format level above the first in a data directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Raised {
-    /// Which, 2 or more.
+    /// At least 2.
     pub level: u32,
-    /// Version of the program that wrote the mark: it reads that level.
+    /// The version of the program that wrote the mark, and therefore supports that level.
     pub program: String,
 }
 
-/// Why there is no identity.
+/// Why the identity file could not be loaded or written.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// The file cannot be read.
     #[error("{}", Phrase("store-identity-read"))]
     Read(#[source] FsError),
-    /// The file cannot be written.
     #[error("{}", Phrase("store-identity-write"))]
     Write(#[source] FsError),
-    /// There is none.
+    /// The directory has no identity file.
     #[error("{}", Phrase("store-identity-absent"))]
     Absent,
-    /// It was altered.
+    /// The file's digest or content is invalid.
     #[error("{}", Phrase("store-identity-damaged"))]
     Damaged,
-    /// A newer version wrote it.
+    /// A newer version of the program wrote the file.
     #[error("{}", text!("store-identity-format", found, format = FORMAT))]
     Format {
-        /// What the file says.
+        /// The format number in the file.
         found: u32,
     },
-    /// There is one already.
+    /// The directory already has an identity.
     #[error("this directory belongs to node {node} ({name}) already")]
     Present { node: NodeId, name: String },
 }
 
 impl IdentityError {
-    /// What to do about it.
+    /// Returns advice for the operator.
     pub const fn help(&self) -> &'static str {
         match self {
             Self::Read(_) | Self::Write(_) => "check the directory's owner and permissions, and the disk",
@@ -105,7 +101,7 @@ impl NodeIdentity {
         self.raised.as_ref().map_or(LEVEL_FIRST, |raised| raised.level)
     }
 
-    /// Reads and checks it.
+    /// Reads and verifies the identity file.
     ///
     /// # Errors
     /// See [`IdentityError`].
@@ -116,10 +112,10 @@ impl NodeIdentity {
         decode(&bytes)
     }
 
-    /// Writes the first one of a directory.
+    /// Writes the identity file of a new directory.
     ///
     /// # Errors
-    /// See [`IdentityError`]; `Present` when there is one.
+    /// See [`IdentityError`]; `Present` if the directory already has an identity.
     pub fn create(&self, path: &Path) -> Result<(), IdentityError> {
         match Self::load(path) {
             Err(IdentityError::Absent) => write_durably(path, &self.encode()).map_err(IdentityError::Write),
@@ -128,10 +124,10 @@ impl NodeIdentity {
         }
     }
 
-    /// Writes the identity of a later incarnation over this one: the old or the new is there after a crash.
+    /// Atomically replaces the identity file with that of a later incarnation.
     ///
     /// # Errors
-    /// See [`IdentityError`]; `Damaged` when the incarnation would not rise, which no caller may ask for.
+    /// See [`IdentityError`]; `Damaged` if the incarnation does not increase, which is a bug in the caller.
     pub fn begin_incarnation(&self, path: &Path, incarnation: u32) -> Result<Self, IdentityError> {
         if incarnation <= self.incarnation {
             return Err(IdentityError::Damaged);
@@ -141,10 +137,10 @@ impl NodeIdentity {
         Ok(next)
     }
 
-    /// Marks the directory with a higher format level, in place of this identity: the old or the new is there after a crash.
+    /// Atomically replaces the identity file with one that marks a higher format level.
     ///
     /// # Errors
-    /// See [`IdentityError`]; `Damaged` when the level would not rise, which no caller may ask for.
+    /// See [`IdentityError`]; `Damaged` if the level does not increase, which is a bug in the caller.
     pub fn begin_level(&self, path: &Path, raised: Raised) -> Result<Self, IdentityError> {
         if raised.level <= self.level() {
             return Err(IdentityError::Damaged);
@@ -171,7 +167,7 @@ impl NodeIdentity {
     }
 }
 
-/// For `plantao_node::fuzzing`.
+/// Decodes an identity file and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
     Some(decode(bytes).ok()?.encode())
 }
@@ -223,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn it_comes_back_and_a_second_one_is_refused() {
+    fn an_identity_round_trips_and_cannot_be_created_twice() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("identity");
         assert!(matches!(NodeIdentity::load(&path), Err(IdentityError::Absent)));
@@ -258,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn each_prefix_and_each_flipped_bit_is_damage() {
+    fn every_truncation_and_flipped_bit_is_detected() {
         let raised = Some(Raised { level: 2, program: "0.2.0".to_owned() });
         for good in [identity().encode(), NodeIdentity { raised, ..identity() }.encode()] {
             damaged(&good);

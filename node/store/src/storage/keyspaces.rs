@@ -19,17 +19,16 @@ pub const MEMBERSHIP: &[u8] = &[0x00, 0x01];
 pub const CHECKSUM: &[u8] = &[0x00, 0x02];
 /// First byte of a part row.
 pub const PART: u8 = 0x01;
-/// First byte of the sealing context of a snapshot part.
+/// First byte of the encryption context of a snapshot part.
 pub const SNAPSHOT_PART: u8 = 0x02;
 /// Smallest domain key.
 pub const DOMAIN_FROM: &[u8] = &[0x10];
-/// First key behind all domain keys.
+/// Exclusive upper bound of the domain keys.
 pub const DOMAIN_TO: &[u8] = &[0xF0];
-/// First bytes at which an engine may begin another tree: those of kinds of rows that become many and come in the order of
-/// their keys, and of the kind behind each. What the kinds mean does not matter here; docs/decisions/storage.md says why
-/// they are split.
+/// First key bytes at which an engine may start a separate tree: those of row kinds that grow large and are written in key order,
+/// and of the kind after each. docs/decisions/storage.md explains why they are split.
 pub const RANGES: &[u8] = &[0x00, 0x40, 0x50, 0x51, 0x52, 0x58, 0x60, 0x61, 0x70, 0x71, 0x72];
-/// Longest domain key, in bytes. The longest that rules make is far below; both engines take 64 KiB.
+/// Longest domain key, in bytes. The rules make far shorter keys, and both engines accept 64 KiB.
 pub const KEY_BYTES_MAX: usize = 1024;
 
 /// Whether the rules may store a row under this key.
@@ -48,7 +47,7 @@ pub fn part_key(key: &[u8], part: u16) -> Vec<u8> {
     bytes
 }
 
-/// Context under which part `part` of the snapshot `id` is sealed.
+/// Returns the context to which the encryption of part `part` of snapshot `id` is bound.
 pub fn snapshot_context(id: &[u8; 16], part: u32) -> [u8; 21] {
     let mut bytes = [SNAPSHOT_PART; 21];
     bytes[1..17].copy_from_slice(id);
@@ -61,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_domain_key_can_be_one_of_the_stores_own() {
+    fn domain_keys_never_collide_with_internal_keys() {
         assert!(!is_domain_key(&[]));
         assert!(!is_domain_key(META));
         assert!(!is_domain_key(&part_key(&[0x10], 0)));

@@ -13,23 +13,23 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, PoisonError};
 use tokio::sync::SetOnce;
 
-/// The program's version, as marks and peers are told it.
+/// The program's version, as written in level marks and reported to peers.
 pub const PROGRAM: &str = env!("CARGO_PKG_VERSION");
 
-/// Why this program must not go on with a directory.
+/// Why this program must not use a data directory.
 #[derive(Debug, thiserror::Error)]
 pub enum LevelError {
-    /// A newer program wrote it, and the network's upgrade was ended with that.
+    /// The cluster has finished an upgrade to a format level that this program does not support.
     #[error("{}", text!("code-LEVEL_TOO_NEW.detail", level, program = by(program), program2 = PROGRAM, newest))]
     TooOld {
-        /// What it would have to read.
+        /// The level that the data requires.
         level: u32,
-        /// What it reads.
+        /// The newest level that this node supports.
         newest: u32,
-        /// The version that marked the directory; empty where it is not marked yet.
+        /// The version that marked the directory, or empty if the directory is not marked yet.
         program: String,
     },
-    /// The mark cannot be written.
+    /// The level mark cannot be written to the identity file.
     #[error("{}", Phrase("code-MARKER_UNUSABLE.note"))]
     Note(#[source] IdentityError),
 }
@@ -59,7 +59,7 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// Of the directory with this identity at this path; `level_max` caps the program's newest level.
+    /// Tracks the levels of the directory whose identity file is at `path`. `level_max` caps the program's newest level.
     pub fn of(level_max: u32, path: PathBuf, identity: NodeIdentity) -> Self {
         Self {
             newest: level_max.min(LEVEL_NEWEST),
@@ -69,7 +69,7 @@ impl Levels {
         }
     }
 
-    /// Marks nothing: for a state machine without a directory of a node.
+    /// Writes no mark. For a state machine that has no data directory.
     pub fn unmarked(newest: u32) -> Self {
         Self { newest, reached: LEVEL_FIRST.into(), served: SetOnce::new(), place: None }
     }
@@ -94,7 +94,7 @@ impl Levels {
         self.served.wait().await;
     }
 
-    /// Whether this node reads a level.
+    /// Checks that this node supports `level`.
     ///
     /// # Errors
     /// [`LevelError::TooOld`].
@@ -106,7 +106,7 @@ impl Levels {
         Err(LevelError::TooOld { level, newest: self.newest, program })
     }
 
-    /// The same of the level that the directory is marked with.
+    /// Checks that this node supports the level that the directory is marked with.
     ///
     /// # Errors
     /// [`LevelError::TooOld`].
@@ -114,16 +114,17 @@ impl Levels {
         self.marked().map_or(Ok(()), |raised| self.check(raised.level))
     }
 
-    /// Marks the directory with a level that a committed entry has reached. The mark keeps out every program that cannot read it.
+    /// Marks the directory with a level that a committed entry has reached. Programs without that level then refuse the
+    /// directory.
     ///
     /// # Errors
-    /// See [`LevelError`]; nothing may be applied then.
+    /// See [`LevelError`]. After an error the node must apply no entry.
     pub fn reach(&self, level: u32) -> Result<(), LevelError> {
         self.check(level)?;
         self.mark(level)?;
         self.reached.fetch_max(level, Ordering::Release);
         if level >= LEVEL_SERVED {
-            // A later level finds it set.
+            // The flag is already set if an earlier level set it.
             let _ = self.served.set(());
         }
         Ok(())
@@ -153,7 +154,7 @@ mod tests {
     use plantao_domain::{ClusterId, NodeId};
 
     #[test]
-    fn a_directory_that_came_to_a_level_is_refused_by_who_does_not_read_it() {
+    fn a_program_refuses_a_directory_marked_with_an_unsupported_level() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("identity");
         let identity = NodeIdentity {
@@ -177,7 +178,7 @@ mod tests {
         levels(2).check_mark().unwrap();
         let refused = levels(1).check_mark().unwrap_err();
         assert!(refused.to_string().contains(&format!("as plantaod {PROGRAM} writes it")), "{refused}");
-        // Programs from before there were levels read format 1 only, whatever else the line says.
+        // Programs that predate levels accept only format 1, whatever else the file says.
         assert!(std::fs::read_to_string(&path).unwrap().contains("\"format\":2"));
     }
 }

@@ -14,16 +14,16 @@ pub struct DirectoryLock {
 
 impl Drop for DirectoryLock {
     fn drop(&mut self) {
-        // Closing is not enough at once: a child that was forked a moment ago, by whatever thread, has the file open
-        // too until it becomes its program. When this fails, closing does it.
+        // Closing the file may not release the lock at once: a child that any thread has just forked shares the descriptor until
+        // it calls `exec`. If the unlock fails, closing the file still releases the lock.
         let _ = self.file.unlock();
     }
 }
 
-/// Why the data directory could not be taken.
+/// Why the data directory could not be locked.
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
-    /// Another process works in it. Stop that one first.
+    /// Another process holds the lock and must be stopped first.
     #[error("{}", text!("store-lock-held", path))]
     Held { path: PathBuf },
     /// The lock file cannot be opened or locked.
@@ -36,8 +36,8 @@ pub enum LockError {
 }
 
 impl DirectoryLock {
-    /// Takes the lock at `path` at once or not at all. The file stays when the lock is released: removing it would let
-    /// two processes hold two files of one name.
+    /// Takes the lock at `path` without waiting. The file stays after the release: removing it would let two processes lock two
+    /// different files with the same name.
     pub fn acquire(path: &Path) -> Result<Self, LockError> {
         let failed = |source| LockError::Io { path: path.to_owned(), source };
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path).map_err(failed)?;

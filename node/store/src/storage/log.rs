@@ -7,11 +7,11 @@ use std::ops::Range;
 use std::sync::Arc;
 use tokio::sync::oneshot;
 
-/// Called once, with the outcome of the sync.
+/// A callback that is called once, with the result of the sync.
 pub type Synced = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
-/// A log that the caller supplies. It makes the same promises as [`Wal`]: entries are readable when the call returns,
-/// each `synced` is called after everything before it is synced, and nothing blocks.
+/// A log that the caller supplies. It gives the same guarantees as [`Wal`]: entries are readable when the call returns, each
+/// `synced` callback runs after all earlier writes are synced, and no call blocks.
 pub trait ForeignLog: Send + Sync + 'static {
     /// As [`Wal::state`].
     fn state(&self) -> WalState;
@@ -44,12 +44,12 @@ pub trait ForeignLog: Send + Sync + 'static {
     fn purge(&self, upto: EntryId);
 }
 
-/// A handle of the open log; cheap to clone.
+/// A handle to the open Raft log. Cheap to clone.
 #[derive(Clone)]
 pub enum Log {
-    /// Ours.
+    /// The log on disk.
     Wal(Wal),
-    /// Somebody else's.
+    /// A log that the caller supplies, as the simulation does.
     Foreign(Arc<dyn ForeignLog>),
 }
 
@@ -77,7 +77,7 @@ impl Log {
     /// As [`Wal::read`].
     ///
     /// # Errors
-    /// See [`WalError`]; so for each call below.
+    /// See [`WalError`].
     pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
         match self {
             Self::Wal(wal) => wal.read(range, bytes_max).await,
@@ -159,7 +159,7 @@ impl Log {
         }
     }
 
-    /// Waits until the log has failed, and says why. Cancel safe. The node must stop then.
+    /// Waits until the log fails, and returns the error. The node must then stop. Cancel safe.
     pub async fn failed(&self) -> WalError {
         match self {
             Self::Wal(wal) => wal.failed().await,

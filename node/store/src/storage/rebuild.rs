@@ -26,10 +26,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Directories that were set aside and are kept for a look: they take room, and the newest tell most.
+/// How many set-aside state directories are kept for diagnosis. They use disk space, and the newest are the most useful.
 const BAD_KEPT: usize = 2;
-/// Starts that may die while an engine opens or is scanned before its directory is given up. A kill in the middle of
-/// two starts is bad luck; a third time the directory is taken for the cause.
+/// The state directory is set aside after this many starts have died while opening or scanning it. Two kills in a row may be bad
+/// luck; after a third, the directory is assumed to be the cause.
 const OPENINGS_MAX: u64 = 3;
 const CHECKPOINT: &str = "CHECKPOINT";
 const OPENING: &str = "OPENING";
@@ -39,39 +39,38 @@ const OPENING: &str = "OPENING";
 pub struct Options {
     /// The directory `state/`.
     pub dir: PathBuf,
-    /// Whose state it must be.
+    /// The cluster, node and incarnation that the state must belong to.
     pub owner: Owner,
-    /// The engine that holds it from now on. A directory of the other engine is converted.
+    /// The configured engine. A directory of the other engine is converted.
     pub engine: EngineKind,
-    /// Seals rows with the node's storage key.
+    /// Encrypts rows with the node's storage key.
     pub seal: Arc<dyn RowSeal>,
 }
 
-/// An open state, and how it came about.
+/// An open state store, and how the start obtained it.
 pub struct Opened {
-    /// The state. Its `meta().applied` may be behind the log's purged index after a rebuild: then only a peer's
-    /// snapshot helps, and the caller must not start consensus on a gap without asking for one.
+    /// After a rebuild, the store's `meta().applied` may be below the log's purged index. Only a peer's snapshot can close that
+    /// gap, so the caller must not start consensus without requesting one.
     pub store: Arc<dyn StateStore>,
-    /// What the start did.
     pub start: Start,
 }
 
-/// What a start did.
+/// How a start obtained the state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Start {
-    /// There was nothing yet.
+    /// No state existed, so an empty one was created.
     Created,
-    /// Every row was read and all figures agree.
+    /// The existing rows matched the meta row and CHECKPOINT.
     Verified,
-    /// As `Verified`, then moved into the configured engine.
+    /// The rows were verified, then copied into the configured engine.
     Converted {
-        /// The engine that held it.
+        /// The previous engine.
         from: EngineKind,
     },
-    /// What was found was set aside.
+    /// The existing state was set aside and rebuilt.
     Rebuilt {
         reason: Distrust,
-        /// What the rows are at now: the newest verified snapshot, `None` for an empty state.
+        /// The last entry of the snapshot that the rows were rebuilt from. `None` if the state starts empty.
         from: Option<EntryId>,
     },
 }
@@ -82,19 +81,19 @@ pub enum Distrust {
     /// There are engine directories, or a snapshot, but no CHECKPOINT.
     #[error("the checkpoint file is missing")]
     CheckpointMissing,
-    /// Neither slot is valid.
+    /// Neither slot of CHECKPOINT is valid.
     #[error("the checkpoint file is damaged")]
     CheckpointDamaged,
     /// CHECKPOINT names a directory that is not there.
     #[error("the engine directory is missing")]
     DirectoryMissing,
-    /// The node marked it while it ran.
+    /// The running node wrote the DISTRUST file.
     #[error("an engine fault was noted while the node ran")]
     Marked,
-    /// Start after start died while opening it.
+    /// Several starts in a row died while opening the directory.
     #[error("{attempts} starts ended while the engine was opened")]
     NeverOpened { attempts: u64 },
-    /// The rows are laid out as an earlier version did; nothing is wrong with them.
+    /// The rows have the layout of an earlier version. They are not damaged.
     #[error("it has the layout of an earlier version")]
     EarlierLayout,
     /// The engine does not open, or fails while it is read.
@@ -103,24 +102,24 @@ pub enum Distrust {
     /// The engine panicked while it was opened or read.
     #[error("the engine panicked")]
     Panicked,
-    /// A row does not open, or the meta row is not there.
+    /// A row fails to decrypt, or the meta row is missing.
     #[error("a row of kind {prefix:#04x} is damaged or missing")]
     Damaged {
-        /// First byte of its key.
+        /// The first byte of the row's key.
         prefix: u8,
     },
-    /// Rows are missing, or too many.
+    /// The number of rows differs from the meta row.
     #[error("there are {found} rows where {expected} were written")]
     Count {
-        /// What the meta row says.
+        /// The row count in the meta row.
         expected: u64,
-        /// What the scan found.
+        /// The row count of the scan.
         found: u64,
     },
-    /// As many rows as there should be, but not the same.
+    /// The row count is right, but the content digest differs.
     #[error("the rows do not have the digest that was written with them")]
     Content,
-    /// The engine went back behind what was synced.
+    /// The engine lost synced writes: its applied index is below CHECKPOINT's.
     #[error("the state is at {found:?}, behind the checkpoint at {checkpoint:?}")]
     BehindCheckpoint {
         /// Index in CHECKPOINT.
@@ -128,26 +127,26 @@ pub enum Distrust {
         /// Index in the engine.
         found: Option<u64>,
     },
-    /// At the checkpoint's index, but with other figures.
+    /// The engine is at CHECKPOINT's index, but the entry id, the row count or a digest differs.
     #[error("the state differs from the checkpoint at the same index")]
     OtherThanCheckpoint,
 }
 
-/// Why there is no state.
+/// Why the state could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// The directory is another's; nothing in it was touched. Check the data directory that is configured.
+    /// The directory belongs to another cluster or node, and was left unchanged. Check the configured data directory.
     #[error("the state directory belongs to node {node} of cluster {cluster}")]
     Foreign { cluster: ClusterId, node: NodeId },
-    /// The identity is older than the state: a data directory was put together from parts. Nothing was touched.
+    /// The identity file has an older incarnation than the state, so the data directory mixes copies. Nothing was changed.
     #[error("the state is of incarnation {found}, the identity of incarnation {ours}")]
     NewerIncarnation {
-        /// In the state.
+        /// The incarnation in the state.
         found: u64,
-        /// In the identity.
+        /// The incarnation in the identity file.
         ours: u64,
     },
-    /// Another process has it open. Nothing was touched.
+    /// Another process has the state open. Nothing was changed.
     #[error("the state directory is in use by another process")]
     Busy,
     /// A file could not be read or written.
@@ -158,11 +157,11 @@ pub enum OpenError {
     Rebuild(#[source] Error),
 }
 
-/// What lies in the directory.
+/// The files that a start found in the state directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Findings {
     checkpoint: FoundCheckpoint,
-    /// Engine directories, ascending.
+    /// The numbers of the engine directories, in ascending order.
     generations: Vec<u64>,
     marked: bool,
     openings: u64,
@@ -176,11 +175,11 @@ enum FoundCheckpoint {
     Valid(Record),
 }
 
-/// What to do.
+/// The action that a start takes on the state directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Plan {
     Create,
-    /// Scan this one, then trust it or not.
+    /// Scan the generation that the record names, and trust it if the scan matches.
     Verify(Record),
     Rebuild(Distrust),
     RefuseForeign {
@@ -192,7 +191,7 @@ pub(crate) enum Plan {
     },
 }
 
-/// Decides from what was found. Pure.
+/// Decides whether to create, verify, rebuild or refuse the state. Does no I/O.
 pub(crate) fn plan(found: &Findings, owner: &Owner) -> Plan {
     let record = match &found.checkpoint {
         FoundCheckpoint::Missing if found.generations.is_empty() && !found.has_snapshot => {
@@ -220,7 +219,7 @@ pub(crate) fn plan(found: &Findings, owner: &Owner) -> Plan {
     Plan::Verify(record.clone())
 }
 
-/// Compares what the state says of itself with what was noted beside it. Pure.
+/// Compares the engine's meta row with the copy in CHECKPOINT.
 fn judge_meta(meta: &StateMeta, noted: &StateMeta) -> Result<(), Distrust> {
     let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
     if index(meta) < index(noted) {
@@ -233,7 +232,7 @@ fn judge_meta(meta: &StateMeta, noted: &StateMeta) -> Result<(), Distrust> {
     Ok(())
 }
 
-/// Compares a scan with what was written. Pure.
+/// Compares the row count and content digest of a scan with the meta row.
 fn judge_rows(found: &Scan, meta: &StateMeta) -> Result<(), Distrust> {
     if found.rows != meta.rows {
         return Err(Distrust::Count { expected: meta.rows, found: found.rows });
@@ -246,15 +245,15 @@ fn judge_rows(found: &Scan, meta: &StateMeta) -> Result<(), Distrust> {
 
 /// The result of opening a directory, before its rows are verified.
 pub enum Found {
-    /// New, or rebuilt.
+    /// The state is new or rebuilt, and needs no verification.
     Opened(Opened),
-    /// It says what it is at, and its rows are still to be read.
+    /// The meta row is read, and the rows still have to be verified.
     Unverified(Box<Unverified>),
 }
 
 /// A state that is open and not trusted yet.
 pub struct Unverified {
-    /// The state. Until [`Unverified::verify`] ends well it only tells what its rows should be at.
+    /// Until [`Unverified::verify`] succeeds, the store returns its meta but no rows.
     pub store: Arc<dyn StateStore>,
     options: Options,
     record: Record,
@@ -267,7 +266,7 @@ pub struct Unverified {
 /// Why a state was not verified.
 #[derive(Debug, thiserror::Error)]
 pub enum VerifyError {
-    /// It has to be rebuilt.
+    /// The state has to be rebuilt.
     #[error("the state is not trusted")]
     Distrust(#[source] Distrust),
     /// A file beside the rows could not be read or written.
@@ -276,16 +275,16 @@ pub enum VerifyError {
 }
 
 impl Unverified {
-    /// Whether its rows lie in another engine than is configured: they have to be moved once they are verified.
+    /// Whether the rows are in another engine than the configured one. They must then be converted after verification.
     pub fn is_elsewhere(&self) -> bool {
         self.record.engine != self.options.engine
     }
 
-    /// The format level that its rows are of. This one row is read before the others: a program that cannot read it must not apply anything to
-    /// newer ones, nor vote.
+    /// Returns the format level of the rows. This row is read before the others, because a program that is too old for the level
+    /// must neither apply entries nor vote.
     ///
     /// # Errors
-    /// The row is damaged, and with it the state.
+    /// The row is damaged, so the state is too.
     pub fn level(&self) -> Result<u32, Error> {
         let key = plantao_domain::rows::level_key();
         let value = rows::get(self.cell.engine(), &*self.options.seal, &key)?;
@@ -300,11 +299,11 @@ impl Unverified {
         self.defers_history = !self.is_elsewhere();
     }
 
-    /// Reads all rows, on several threads, and the newest snapshot; blocks for as long as that takes. Then the store may be used, or
-    /// has to be given up.
+    /// Reads all rows, on several threads, and the newest snapshot. Blocks until done. After success the store is usable; after
+    /// an error the caller must drop it.
     ///
     /// # Errors
-    /// The rows are others than were written, or a file fails.
+    /// The rows differ from those that were written, or a file operation fails.
     pub fn verify(self, snapshots: &Snapshots) -> Result<(), VerifyError> {
         let (trust, meta) = (self.store.trust(), self.store.meta());
         let verified =
@@ -332,7 +331,7 @@ impl Unverified {
     fn tidy(&self, snapshots: &Snapshots) -> Result<(), FsError> {
         let dir = &self.options.dir;
         for generation in &self.others {
-            // Left behind by an installation that a crash cut off, or by one that had just been replaced.
+            // A crash left this directory behind: an interrupted snapshot installation, or a generation that was just replaced.
             remove_tree(&generation_dir(dir, *generation))?;
         }
         forget_opening(dir)?;
@@ -345,7 +344,7 @@ pub fn open(options: &Options, snapshots: &Snapshots) -> Result<Opened, OpenErro
     open_with(options, snapshots, fill::engines())
 }
 
-/// [`open`] with other engines: tests put faults between, a simulation its own.
+/// As [`open`], with the caller's engines. Tests inject faults this way, and the simulation supplies its own engine.
 pub fn open_with(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Result<Opened, OpenError> {
     match find(options, snapshots, Arc::clone(&engines))? {
         Found::Opened(opened) => Ok(opened),
@@ -353,7 +352,7 @@ pub fn open_with(options: &Options, snapshots: &Snapshots, engines: OpenEngine) 
     }
 }
 
-/// Verifies what was found, moves it into the configured engine, or rebuilds it. Nobody else may hold its store.
+/// Verifies the state, then converts or rebuilds it if necessary. The caller must hold no other reference to the store.
 pub fn finish(found: Unverified, snapshots: &Snapshots, engines: OpenEngine) -> Result<Opened, OpenError> {
     let (store, options) = (Arc::clone(&found.store), found.options.clone());
     let from = Some(found.record.engine).filter(|_| found.is_elsewhere());
@@ -361,7 +360,7 @@ pub fn finish(found: Unverified, snapshots: &Snapshots, engines: OpenEngine) -> 
         Ok(()) => {}
         Err(VerifyError::File(error)) => return Err(error.into()),
         Err(VerifyError::Distrust(reason)) => {
-            // The engine closes with it.
+            // Dropping the store closes the engine.
             drop(store);
             return rebuild(&options, snapshots, engines, reason);
         }
@@ -375,7 +374,7 @@ pub fn finish(found: Unverified, snapshots: &Snapshots, engines: OpenEngine) -> 
     Ok(Opened { store, start: Start::Converted { from } })
 }
 
-/// Sets aside what is in the directory and makes the rows anew from the newest snapshot.
+/// Sets the existing state aside, and rebuilds the rows from the newest snapshot.
 pub fn rebuild(
     options: &Options,
     snapshots: &Snapshots,
@@ -415,7 +414,7 @@ fn inspect_directory(options: &Options, snapshots: &Snapshots) -> Result<(Findin
     Ok((found, file))
 }
 
-/// Opens the state without reading its rows, unless it has to be made anew.
+/// Opens the state without verifying its rows. A missing or untrusted state is created or rebuilt at once.
 pub fn find(options: &Options, snapshots: &Snapshots, engines: OpenEngine) -> Result<Found, OpenError> {
     let (found, file) = inspect_directory(options, snapshots)?;
     let decided = plan(&found, &options.owner);
@@ -484,7 +483,7 @@ impl Opening<'_> {
 
     fn rebuild(&mut self, reason: Distrust) -> Result<Opened, OpenError> {
         for generation in self.found.generations.clone() {
-            // Of several the one that CHECKPOINT names, else the newest, is worth a look later.
+            // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
             let named = match &self.found.checkpoint {
                 FoundCheckpoint::Valid(record) => record.generation,
                 _ => self.found.generations.last().copied().unwrap_or_default(),
@@ -492,7 +491,7 @@ impl Opening<'_> {
             let dir = generation_dir(&self.options.dir, generation);
             if generation == named { set_aside(&self.options.dir, &dir)? } else { remove_tree(&dir)? }
         }
-        // Of the newest only the header may have been read.
+        // So far, only the header of the newest snapshot may have been read.
         check(self.snapshots)?;
         let (store, from) = match self.snapshots.current() {
             Some(snapshot) => {
@@ -504,7 +503,7 @@ impl Opening<'_> {
         Ok(Opened { store: Arc::new(store), start: Start::Rebuilt { reason, from } })
     }
 
-    /// A new generation with these rows. CHECKPOINT comes last: a crash before it starts over.
+    /// Creates a new generation with `rows`. CHECKPOINT is written last, so after a crash the next start begins again.
     fn fresh(&mut self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<SealedState, OpenError> {
         let named = match &self.found.checkpoint {
             FoundCheckpoint::Valid(record) => record.generation,
@@ -535,7 +534,7 @@ impl Opening<'_> {
     }
 }
 
-/// What is damaged is set aside, so that only files that cannot be read at all fail.
+/// Verifies the newest snapshot. A damaged file is set aside, so only I/O errors are returned.
 fn check(snapshots: &Snapshots) -> Result<(), FsError> {
     match snapshots.check() {
         Err(snapshot::Error::File(error)) => Err(error),
@@ -574,7 +573,7 @@ fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> 
     move |source| FsError::Io { operation, path: path.to_owned(), source }
 }
 
-/// Numbers in the names of entries that begin with `prefix`, ascending.
+/// Returns the numbers that follow `prefix` in the names of the directory's entries, in ascending order.
 fn numbered(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
     let mut numbers = Vec::new();
     for entry in fs::read_dir(dir).map_err(failed("list", dir))? {

@@ -1,8 +1,8 @@
-//! Two marker files beside the identity. One records a quorum recovery that began here and has not finished. The other
-//! records that the network continued in a newer incarnation without this node. A node with either marker does not run.
+//! Two marker files beside the identity file. One records a quorum recovery that began here and has not finished. The other
+//! records that the cluster continued in a newer incarnation without this node. A node with either marker does not run.
 //! `cmd::quorum` decides what to write and in which order (docs/decisions/replication.md).
 //!
-//! Each is one line of JSON and one line with its BLAKE3, as the identity is.
+//! Like the identity file, each marker is one line of JSON and one line with its BLAKE3 hash.
 
 use super::fs::{DataDir, FsError, read_bounded, remove_durably, write_durably};
 use super::wal::EntryId;
@@ -18,29 +18,26 @@ const BYTES_MAX: u64 = 1 << 20;
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BegunRecovery {
-    /// The network's id.
     pub cluster: String,
-    /// The node that goes on.
+    /// The surviving node.
     pub node: u64,
-    /// The incarnation that begins.
+    /// The new incarnation.
     pub incarnation: u32,
     /// The last entry of the old incarnation; `None` for an empty log.
     pub base: Option<EntryPlace>,
-    /// Term of the entries that follow it, and of the vote.
+    /// The term of the entries that follow `base`, and of the vote.
     pub term: u64,
-    /// Their payloads, in order.
+    /// The payloads of the entries that follow `base`, in order.
     pub payloads: Vec<Vec<u8>>,
 }
 
-/// An [`EntryId`] in this file.
+/// The JSON form of an [`EntryId`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EntryPlace {
-    /// The leader's term.
     pub term: u64,
-    /// The leader's number.
+    /// The leader's node id.
     pub node: u64,
-    /// The place in the log.
     pub index: u64,
 }
 
@@ -68,26 +65,23 @@ struct Framed<T> {
     content: T,
 }
 
-/// Why this directory's node does not run.
+/// Why a marker file keeps the node from running.
 #[derive(Debug, thiserror::Error)]
 pub enum MarkError {
-    /// It is a member of the past.
+    /// The cluster continued in a newer incarnation without this node.
     #[error(
         "{}", text!("code-LEFT_OUT_OF_RECOVERY.detail", incarnation))]
     Superseded {
         /// The newer incarnation.
         incarnation: u32,
     },
-    /// Half of it may be written.
+    /// A quorum recovery was interrupted, and may be half written.
     #[error("{}", Phrase("code-RECOVERY_UNFINISHED.detail"))]
     Unfinished,
-    /// A mark is there and cannot be understood.
+    /// A marker file exists but cannot be parsed.
     #[error("{}", text!("code-MARKER_DAMAGED.detail", file))]
-    Damaged {
-        /// Its name.
-        file: &'static str,
-    },
-    /// A mark cannot be read or written.
+    Damaged { file: &'static str },
+    /// A marker file cannot be read or written.
     #[error("{}", Phrase("code-MARKER_UNUSABLE.file"))]
     File(#[source] FsError),
 }
@@ -104,7 +98,7 @@ impl MarkError {
     }
 }
 
-/// Refuses a directory whose node must not run.
+/// Fails if a marker file forbids the node to run.
 ///
 /// # Errors
 /// See [`MarkError`].
@@ -113,7 +107,7 @@ pub fn check(data: &DataDir) -> Result<(), MarkError> {
     if begun(data)?.is_some() { Err(MarkError::Unfinished) } else { Ok(()) }
 }
 
-/// Refuses the directory of a member of the past.
+/// Fails if a quorum recovery has left this node out of the cluster.
 ///
 /// # Errors
 /// See [`MarkError`].
@@ -124,15 +118,15 @@ pub fn check_superseded(data: &DataDir) -> Result<(), MarkError> {
     }
 }
 
-/// Notes that the network is at a newer incarnation. Nothing takes that back.
+/// Records that the cluster has a newer incarnation without this node. The marker is permanent.
 ///
 /// # Errors
-/// The disk refuses.
+/// The marker file cannot be written.
 pub fn supersede(data: &DataDir, incarnation: u32) -> Result<(), MarkError> {
     write(&data.superseded(), &Superseded { incarnation })
 }
 
-/// The recovery that was begun, if one was.
+/// Returns the unfinished quorum recovery, if there is one.
 ///
 /// # Errors
 /// See [`MarkError`].
@@ -140,18 +134,18 @@ pub fn begun(data: &DataDir) -> Result<Option<BegunRecovery>, MarkError> {
     read(&data.recovery(), "recovery")
 }
 
-/// Writes a recovery down, durably.
+/// Durably records the start of a quorum recovery.
 ///
 /// # Errors
-/// The disk refuses.
+/// The marker file cannot be written.
 pub fn begin(data: &DataDir, recovery: &BegunRecovery) -> Result<(), MarkError> {
     write(&data.recovery(), recovery)
 }
 
-/// It is done.
+/// Removes the marker of a quorum recovery that has finished.
 ///
 /// # Errors
-/// The disk refuses.
+/// The marker file cannot be removed.
 pub fn finish(data: &DataDir) -> Result<(), MarkError> {
     remove_durably(&data.recovery()).map_err(MarkError::File)
 }
@@ -165,7 +159,7 @@ fn encode<T: Serialize>(content: &T) -> String {
     format!("{json}\n{}\n", blake3::hash(json.as_bytes()).to_hex())
 }
 
-/// For `plantao_node::fuzzing`: as either mark.
+/// Decodes `bytes` as either marker and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
     let recovery = || Some(encode(&decode::<BegunRecovery>(bytes)?).into_bytes());
     recovery().or_else(|| Some(encode(&decode::<Superseded>(bytes)?).into_bytes()))
@@ -192,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_with_a_mark_is_refused_and_a_damaged_mark_is_no_permission() {
+    fn a_directory_with_a_marker_is_refused_even_if_the_marker_is_damaged() {
         let dir = tempfile::tempdir().unwrap();
         let data = DataDir::new(dir.path());
         check(&data).unwrap();

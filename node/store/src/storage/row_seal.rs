@@ -1,20 +1,20 @@
-//! The interface through which the state store seals a value, so that it opens only under its own row key. `crypto`
+//! The interface through which the state store encrypts a value, so that it decrypts only under its own row key. `crypto`
 //! implements it.
 
-/// The bytes were not made by this node's storage key for this row key, or were changed since.
+/// The ciphertext was not made with this node's storage key for this row key, or it has been modified.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the stored bytes do not open under this node's storage key")]
 pub struct OpenError;
 
-/// Seals values at rest. Implementations bind the node, the cluster and the row key, so that a sealed value that is
-/// moved to another row, or to another node, does not open.
+/// Encrypts values at rest. Implementations bind the node, the cluster and the row key, so that a ciphertext that is moved to
+/// another row or another node fails to decrypt.
 pub trait RowSeal: Send + Sync {
     /// Seals `plaintext` for `row_key`. Sealing the same bytes twice gives different bytes.
     fn seal(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8>;
 
-    /// Opens what [`RowSeal::seal`] made for the same key. Total: any bytes may be passed.
+    /// Opens the output of [`RowSeal::seal`] for the same row key. Never panics, whatever the input.
     fn open(&self, row_key: &[u8], sealed: &[u8]) -> Result<Vec<u8>, OpenError>;
 
-    /// The secret of the checksum over the sealed rows. It is the same at each start.
+    /// The secret key of the checksum over the encrypted rows. It is the same at each start.
     fn checksum_key(&self) -> [u8; 16];
 }

@@ -1,4 +1,4 @@
-//! All rows of one kind, read page by page, so that memory does not grow with the clinic. Blocks.
+//! Reads all rows of one kind page by page, so that memory use does not grow with the data. All calls block.
 
 use minicbor::Decode;
 use plantao_domain::rows::{KeyRange, PatientRow, prefix};
@@ -7,10 +7,10 @@ use plantao_domain::{View, ViewFault, codec};
 use plantao_message::text;
 use serde::{Deserialize, Serialize};
 
-/// A running node applies nothing while a page is read.
+/// Rows in one page. A running node applies no entries while a page is read.
 const PAGE_ROWS: usize = 200;
 
-/// The rows whose key is `prefix | id[16]`, in the order of their ids. It ends after an error.
+/// Iterates over the rows whose key is `prefix | id[16]`, in id order. The iterator ends after an error.
 pub fn scan<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     prefix: u8,
@@ -29,9 +29,8 @@ pub fn scan<T: for<'b> Decode<'b, ()>>(
     pages.flatten()
 }
 
-/// How much a state holds.
+/// The number of items of each kind in a state.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the names say it")]
 pub struct Counts {
     pub patients: u64,
     pub bookings: u64,
@@ -41,7 +40,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    /// Reads a row of each item.
+    /// Counts the items by reading one row for each.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -78,7 +77,7 @@ impl std::fmt::Display for Counts {
     }
 }
 
-/// A row whose fields do not matter.
+/// Decodes any row by skipping its fields.
 struct Any;
 
 impl<'b> Decode<'b, ()> for Any {

@@ -1,18 +1,18 @@
-//! The interface through which the Raft log seals its payloads. `crypto` supplies the cipher and the key.
+//! The interface through which the Raft log encrypts its payloads. `crypto` supplies the cipher and the key.
 
-/// Seals log payloads at rest, bound to their index, under the node's storage key.
+/// Encrypts log payloads at rest with the node's storage key, and binds them to their log index.
 pub trait PayloadSeal: Send + Sync {
-    /// Seals `plaintext`, which is to rest at `index`. At most 256 bytes longer than the plaintext.
+    /// Seals `plaintext` for the log index `index`. The result is at most 256 bytes longer than the plaintext.
     fn seal(&self, index: u64, plaintext: &[u8]) -> Vec<u8>;
 
-    /// The plaintext of what [`seal`](Self::seal) made for the same `index`.
+    /// Opens the output of [`seal`](Self::seal) for the same `index`.
     fn open(&self, index: u64, sealed: &[u8]) -> Result<Vec<u8>, OpenError>;
 }
 
-/// Why sealed bytes do not open. One variant on purpose: telling damage from a wrong key would be a guess.
+/// Why a payload fails to decrypt. There is only one variant, because damage cannot be distinguished from a wrong key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Damaged, moved from elsewhere, or sealed under another key.
+    /// The ciphertext is damaged, belongs to another index, or was encrypted with another key.
     #[error("the encrypted bytes are damaged, misplaced, or belong to another key")]
     Rejected,
 }

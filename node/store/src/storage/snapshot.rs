@@ -5,7 +5,7 @@
 //! file:  "PLTSNAP1" | snapshot id[16] | frame 0 (header) | frame 1 … N (rows) | frame N+1 (end)
 //! frame: length u32 BE | seal(snapshot_context(id, number), part)
 //! ```
-//! Parts travel in clear inside TLS; each node seals them with its own key.
+//! Parts travel as plaintext inside TLS. Each node encrypts them on disk with its own key.
 
 use super::fs::{FsError, TEMPORARY_SUFFIX, create_dir_durably, rename_durably, sync_dir};
 use super::hold::LogHold;
@@ -34,13 +34,13 @@ pub use parts::{PART_BYTES_MAX, PARTS_MAX, SnapshotId, snapshot_id};
 pub use parts::{parts_of, reencode};
 
 const MAGIC: &[u8; 8] = b"PLTSNAP1";
-/// Where frames begin.
+/// The file offset of the first frame.
 const FRAMES_AT: u64 = 24;
-/// Longest frame: a part and what sealing adds.
+/// The longest frame: a part plus the overhead of encryption.
 const FRAME_BYTES_MAX: usize = PART_BYTES_MAX + 1024;
-/// Synced after so many bytes: a gigabyte that reaches the disk at once keeps the log of the same disk waiting for a second.
+/// The file is synced after this many bytes. Syncing a gigabyte at once would stall a log on the same disk for a second.
 const SYNC_BYTES: u64 = 2 * 1024 * 1024;
-/// An older snapshot would be of no use, because the log behind it is mostly gone.
+/// Snapshot files to keep. An older snapshot is useless, because most log entries after it are purged.
 const KEPT: usize = 1;
 const SUFFIX: &str = ".snapshot";
 const BAD_SUFFIX: &str = ".bad";
@@ -54,24 +54,16 @@ pub enum Error {
     /// The rows could not be read.
     #[error(transparent)]
     State(StateError),
-    /// A part is not what its sender, or this node, wrote: refused, nothing of it is kept.
+    /// A part differs from what its sender, or this node, wrote. The part is discarded.
     #[error("part {part} of the snapshot is damaged")]
-    Damaged {
-        /// Its number.
-        part: u32,
-    },
-    /// Parts come in order; send from `expected`.
+    Damaged { part: u32 },
+    /// Parts must arrive in order. The sender should continue from `expected`.
     #[error("part {offered} of the snapshot was offered where part {expected} is next")]
-    OutOfOrder {
-        /// The next part that is taken.
-        expected: u32,
-        /// What came.
-        offered: u32,
-    },
-    /// The end has not come yet.
+    OutOfOrder { expected: u32, offered: u32 },
+    /// The end part has not arrived yet.
     #[error("the snapshot is not complete: part {expected} is next")]
     Incomplete {
-        /// The next part that is taken.
+        /// The number of the next part to send.
         expected: u32,
     },
     /// See [`Snapshots::give_up`].
@@ -83,8 +75,8 @@ fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> 
     move |source| Error::File(FsError::Io { operation, path: path.to_owned(), source })
 }
 
-/// A complete snapshot whose every byte was read back and checked; after a start, [`Snapshots::check`] does that for the newest
-/// file. The file stays readable while this lives, even when a newer one has replaced it.
+/// A complete snapshot whose every byte was read back and checked. After a start, [`Snapshots::check`] does that for the newest
+/// file. The file stays readable while this value lives, even after a newer snapshot has replaced it.
 pub struct VerifiedSnapshot {
     id: SnapshotId,
     meta: Arc<StateMeta>,
@@ -102,8 +94,8 @@ impl std::fmt::Debug for VerifiedSnapshot {
 }
 
 impl VerifiedSnapshot {
-    /// Reads a whole file and checks that it is what was written: every part opens as the one of its number, and the end has
-    /// the digest of all before it. The rows in them were checked when they were taken, and are again when they are installed.
+    /// Reads and verifies a whole file: each part decrypts under its own number, and the end part has the digest of all earlier
+    /// parts. The rows were checked when the file was written, and are checked again when they are installed.
     fn verify(path: &Path, seal: &Arc<dyn RowSeal>) -> Result<Self, Error> {
         let file = File::open(path).map_err(failed("open", path))?;
         plantao_client_core::medium::forget_cached(&file);
@@ -152,7 +144,7 @@ impl VerifiedSnapshot {
             frames.skip().map_err(failed("read", path))?.ok_or(Error::Damaged { part: frames.next })?;
         }
         let parts = frames.next;
-        // A header and an end at least.
+        // A snapshot has at least a header and an end part.
         if frames.at != length || parts < 2 {
             return Err(Error::Damaged { part: parts });
         }
@@ -167,33 +159,33 @@ impl VerifiedSnapshot {
         })
     }
 
-    /// Its name on every node.
+    /// The snapshot's id, which is the same on every node.
     pub fn id(&self) -> &SnapshotId {
         &self.id
     }
 
-    /// What its rows are at.
+    /// The log position and the digests of the snapshot's rows.
     pub fn meta(&self) -> &Arc<StateMeta> {
         &self.meta
     }
 
-    /// How many parts it has, header and end included.
+    /// The number of parts, including the header and the end part.
     pub fn parts(&self) -> u32 {
         self.parts
     }
 
-    /// Whether a read has failed since it was verified.
+    /// Whether a read has failed since the snapshot was verified.
     pub fn is_damaged(&self) -> bool {
         self.is_damaged.load(Ordering::Relaxed)
     }
 
-    /// Notes the outcome of a read of this part.
+    /// Converts the result of reading a part, and marks the snapshot as damaged if the read failed.
     fn checked<T>(&self, read: io::Result<Option<T>>, part: u32) -> Result<T, Error> {
         self.is_damaged.fetch_or(!matches!(read, Ok(Some(_))), Ordering::Relaxed);
         read.map_err(failed("read", &self.path))?.ok_or(Error::Damaged { part })
     }
 
-    /// Its parts in clear for sending, from number `first` on.
+    /// Returns a reader of the plaintext parts from number `first` on, for sending to a peer.
     pub fn reader(self: &Arc<Self>, first: u32) -> Result<SnapshotReader, Error> {
         let mut frames = Frames { file: &self.file, at: FRAMES_AT, next: 0 };
         while frames.next < first.min(self.parts) {
@@ -202,7 +194,7 @@ impl VerifiedSnapshot {
         Ok(SnapshotReader { at: frames.at, next: frames.next, snapshot: Arc::clone(self) })
     }
 
-    /// Its rows, for an installation.
+    /// Returns the snapshot's rows, for installing them in a state store.
     pub fn rows(self: &Arc<Self>) -> Result<SnapshotRows, Error> {
         Ok(SnapshotRows { reader: self.reader(1)? })
     }
@@ -219,7 +211,7 @@ fn read_id(file: &File) -> io::Result<Option<SnapshotId>> {
     Ok((reader.take::<8>() == Some(*MAGIC)).then(|| reader.take()).flatten())
 }
 
-/// Walks the frames of a file. `Ok(None)` is a frame that is not whole or does not open.
+/// Iterates over the frames of a file. `Ok(None)` means that a frame is incomplete or fails to decrypt.
 struct Frames<'a> {
     file: &'a File,
     at: u64,
@@ -260,7 +252,7 @@ impl Frames<'_> {
     }
 }
 
-/// Yields the parts of a snapshot in clear, in order.
+/// Yields the plaintext parts of a snapshot, in order.
 pub struct SnapshotReader {
     snapshot: Arc<VerifiedSnapshot>,
     at: u64,
@@ -268,7 +260,7 @@ pub struct SnapshotReader {
 }
 
 impl SnapshotReader {
-    /// The next part and its number, at most [`PART_BYTES_MAX`] long; `None` behind the end.
+    /// Returns the next part, at most [`PART_BYTES_MAX`] long, with its number. `None` after the end part.
     pub fn next_part(&mut self) -> Result<Option<(u32, Vec<u8>)>, Error> {
         let number = self.next;
         if number >= self.snapshot.parts {
@@ -300,13 +292,13 @@ impl RowSource for SnapshotRows {
     }
 }
 
-/// Takes the parts of one snapshot in order, and goes on where an earlier attempt stopped. Dropping it keeps what came.
+/// Receives the parts of one snapshot in order, and resumes an interrupted transfer. Dropping it keeps the received parts.
 pub struct SnapshotReceiver {
     id: SnapshotId,
     path: PathBuf,
     file: File,
     at: u64,
-    /// Up to where it was synced.
+    /// The file offset up to which the file is synced.
     synced: u64,
     intake: PartVerifier,
     seal: Arc<dyn RowSeal>,
@@ -346,17 +338,16 @@ impl SnapshotReceiver {
         Ok(Self { id, path, file, at, synced: FRAMES_AT, intake, seal })
     }
 
-    /// The snapshot that is received.
     pub fn id(&self) -> &SnapshotId {
         &self.id
     }
 
-    /// Number of the part that is taken next: what to ask the sender for.
+    /// The number of the next part to request from the sender.
     pub fn next_part(&self) -> u32 {
         self.intake.next
     }
 
-    /// Whether the end has come.
+    /// Whether the end part has arrived.
     pub fn is_complete(&self) -> bool {
         self.intake.ended
     }
@@ -368,8 +359,8 @@ impl SnapshotReceiver {
         Ok(())
     }
 
-    /// Takes one part. A refused one changes nothing, but a refused end starts over from part 0; a part that was taken
-    /// already is fine and ignored.
+    /// Verifies and stores one part, and ignores a duplicate. A refused part changes nothing, except that a refused end part
+    /// restarts the transfer from part 0.
     pub fn take(&mut self, number: u32, part: &[u8]) -> Result<(), Error> {
         let expected = self.intake.next;
         if number < expected {
@@ -381,7 +372,7 @@ impl SnapshotReceiver {
         let before = self.intake.clone();
         if self.intake.take(&self.id, part).is_none() {
             if part.first() == Some(&END) {
-                // A refused end means that a part before it is not what its maker wrote: only starting over helps.
+                // A refused end part means that some earlier part was altered, so the transfer must start over.
                 self.start_over()?;
             }
             return Err(Error::Damaged { part: number });
@@ -397,7 +388,7 @@ impl SnapshotReceiver {
         self.at += frame.len() as u64;
         if self.at - self.synced >= SYNC_BYTES {
             if let Err(source) = self.file.sync_data() {
-                // What a failed sync was for may be gone, and the next one says nothing of it.
+                // A failed sync may have lost the written data, and a later sync would not report that.
                 self.start_over()?;
                 return Err(failed("sync", &self.path)(source));
             }
@@ -416,23 +407,23 @@ pub struct Snapshots {
     current: Mutex<Current>,
     building: Mutex<()>,
     is_given_up: watch::Sender<bool>,
-    /// Of the current one nothing but its header was read.
+    /// True while only the header of the current snapshot has been read.
     is_unread: AtomicBool,
     set_aside: AtomicUsize,
     hold: LogHold,
 }
 
 impl Snapshots {
-    /// Opens the directory (created if missing) and verifies the newest file in it; one that does not verify is set
-    /// aside as `.bad`, and the next older one is tried.
+    /// Opens or creates the directory, and verifies the newest snapshot in it. A damaged file is set aside as `.bad`, and the
+    /// next older file is tried.
     pub fn open(dir: &Path, seal: Arc<dyn RowSeal>) -> Result<Self, Error> {
         let snapshots = Self::find(dir, seal)?;
         snapshots.check()?;
         Ok(snapshots)
     }
 
-    /// Opens the directory without reading all of the newest file, which takes seconds where it is large: until
-    /// [`Snapshots::check`] has done that, it counts by its header.
+    /// Opens the directory without verifying the newest snapshot, which takes seconds for a large file. Its header is trusted
+    /// until [`Snapshots::check`] has run.
     pub fn find(dir: &Path, seal: Arc<dyn RowSeal>) -> Result<Self, Error> {
         create_dir_durably(dir)?;
         let snapshots = Self {
@@ -454,8 +445,8 @@ impl Snapshots {
         Ok(snapshots)
     }
 
-    /// Reads all of the newest file, once after a start. One that does not verify is set aside, and the next older one is tried.
-    /// A snapshot that is made or received meanwhile replaces it, whatever the result.
+    /// Verifies the newest snapshot, once after a start. A damaged file is set aside, and the next older file is tried. A
+    /// snapshot that is built or received during the check becomes the current one, whatever the check finds.
     pub fn check(&self) -> Result<(), Error> {
         self.check_with(|_, sound| sound)
     }
@@ -468,7 +459,7 @@ impl Snapshots {
         })
     }
 
-    /// Whether the current snapshot needs to be made anew.
+    /// Whether the current snapshot is damaged and must be built again.
     pub fn is_damaged(&self) -> bool {
         self.current().is_some_and(|current| current.is_damaged())
     }
@@ -486,7 +477,7 @@ impl Snapshots {
         Ok(())
     }
 
-    /// The newest file that `read` finds good; newer ones are set aside.
+    /// Returns the newest file that `read` accepts, and sets aside the newer, damaged files.
     fn newest(
         &self,
         read: fn(&Path, &Arc<dyn RowSeal>) -> Result<VerifiedSnapshot, Error>,
@@ -510,7 +501,7 @@ impl Snapshots {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Files with that end of the name, oldest index first.
+    /// Lists the files whose names end in `suffix`, oldest log index first.
     fn files(&self, suffix: &str) -> Result<Vec<PathBuf>, Error> {
         let mut files = Vec::new();
         for entry in fs::read_dir(&self.dir).map_err(failed("list", &self.dir))? {
@@ -533,21 +524,21 @@ impl Snapshots {
         Ok(sync_dir(&self.dir)?)
     }
 
-    /// Removes the snapshots before the current one, those that were set aside, and transfers that were given up.
+    /// Removes older snapshots, set-aside files and unfinished transfers.
     ///
     /// # Errors
     /// A file cannot be removed.
     pub fn remove_older(&self) -> Result<(), Error> {
         let Some(current) = self.current() else { return Ok(()) };
         let older = self.files(SUFFIX)?.into_iter().filter(|path| *path < current.path);
-        // A transfer that still runs begins again.
+        // A transfer that is still running has to start again.
         for path in older.chain(self.files(BAD_SUFFIX)?).chain(self.files(&format!(".receiving{TEMPORARY_SUFFIX}"))?) {
             fs::remove_file(&path).map_err(failed("remove", &path))?;
         }
         Ok(sync_dir(&self.dir)?)
     }
 
-    /// How many files did not verify since the directory was opened.
+    /// The number of files that failed verification since the directory was opened.
     pub fn set_aside(&self) -> usize {
         self.set_aside.load(Ordering::Relaxed)
     }
@@ -557,8 +548,8 @@ impl Snapshots {
         self.lock().clone()
     }
 
-    /// Writes all rows of a frozen view, makes them durable, reads them back, and keeps the file as the current one.
-    /// Takes as long as reading all rows: call it on a thread of its own.
+    /// Writes all rows of a frozen view to a file, syncs it, reads it back, and makes it the current snapshot. This reads every
+    /// row, so call it on a dedicated thread.
     pub fn build(&self, frozen: &mut dyn Frozen) -> Result<Arc<VerifiedSnapshot>, Error> {
         self.build_with(frozen, Threads::One)
     }
@@ -573,32 +564,33 @@ impl Snapshots {
         let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", hex(&id)));
         let built = self.write(frozen, id, path.clone(), threads);
         if built.is_err() {
-            // Left behind it would only take room until the next start removes it.
+            // A leftover file would only use disk space until the next start removes it.
             let _ = fs::remove_file(&path);
         }
         built
     }
 
-    /// From now on none is made, and one that is being written ends with its next part: a node that stops does not wait for it.
+    /// Aborts the running build at its next part and refuses later builds, so that a stopping node does not wait for a snapshot.
     pub fn give_up(&self) {
         self.is_given_up.send_replace(true);
         self.hold.release();
     }
 
-    /// Ends with [`Snapshots::give_up`].
+    /// Waits until [`Snapshots::give_up`] is called.
     pub async fn given_up(&self) {
         let _ = self.is_given_up.subscribe().wait_for(|is_given_up| *is_given_up).await;
     }
 
-    /// What a new snapshot waits for before the log is purged up to it.
+    /// Returns the hold that delays the purge of the log after a new snapshot, until the archive has the entries.
     pub fn hold(&self) -> &LogHold {
         &self.hold
     }
 
-    /// Makes a snapshot of the state unless the current one reaches to where Raft will begin the log. Gives it back if it made one.
+    /// Builds and returns a snapshot if the current one ends before the index at which Raft will begin the log.
     ///
-    /// A node applies what a majority has, whether its own log has synced it or not. If it dies just then, its rows are ahead of its
-    /// log, and Raft begins that log anew behind them. Without a snapshot as new as that, nobody who is further back can follow it.
+    /// A node applies committed entries even before its own log has synced them. After a crash its rows can thus be ahead of its
+    /// log, and Raft restarts the log after the applied index. Without a snapshot at that index, a lagging follower cannot catch
+    /// up.
     pub fn reach_log(&self, log: &WalState, store: &dyn StateStore) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
         let applied = store.meta().applied.map(|entry| entry.index);
         let is_ahead = applied > log.last.map(|entry| entry.index);
@@ -619,7 +611,7 @@ impl Snapshots {
         threads: Threads,
     ) -> Result<Arc<VerifiedSnapshot>, Error> {
         let mut writer = SnapshotReceiver::resume(path, id, Arc::clone(&self.seal))?;
-        // A file of an earlier attempt was cut off at its last whole part, which may lie behind the rows read here.
+        // An earlier attempt may have left parts in the file. This build reads the rows from the beginning, so it discards them.
         if writer.next_part() > 0 {
             writer.start_over()?;
         }
@@ -636,14 +628,14 @@ impl Snapshots {
         let end = writer.intake.end_part();
         let ended = writer.take(writer.next_part(), &end);
         if matches!(ended, Err(Error::Damaged { .. })) {
-            // A start would not find it: the stored bytes may be exactly those that were written.
+            // The rows do not match their meta. A start would miss that, because the stored bytes may still match their checksum.
             frozen.report_mismatch();
         }
         ended?;
         self.adopt(writer)
     }
 
-    /// Starts, or goes on with, receiving a snapshot. What came of others is removed.
+    /// Starts or resumes receiving a snapshot, and removes the partial files of other snapshots.
     pub fn receive(&self, id: SnapshotId) -> Result<SnapshotReceiver, Error> {
         let suffix = format!(".receiving{TEMPORARY_SUFFIX}");
         let path = self.dir.join(format!("{}{suffix}", hex(&id)));
@@ -655,8 +647,8 @@ impl Snapshots {
         SnapshotReceiver::resume(path, id, Arc::clone(&self.seal))
     }
 
-    /// Makes a complete file durable, reads it back, and keeps it. A file that cannot be synced or read back is removed. It
-    /// becomes the current snapshot unless that one is newer.
+    /// Syncs a complete file, reads it back, and makes it the current snapshot unless the current one is newer. A file that
+    /// cannot be synced or read back is removed.
     pub fn adopt(&self, receiver: SnapshotReceiver) -> Result<Arc<VerifiedSnapshot>, Error> {
         let SnapshotReceiver { path, file, intake, seal, .. } = receiver;
         if !intake.ended {

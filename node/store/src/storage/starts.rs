@@ -1,9 +1,9 @@
-//! Counts the starts of this data directory and gives each a random number. It also records whether the directory
-//! turned out to be an old copy, or to hold entries that the other nodes lost.
+//! Counts the starts of this data directory and gives each a random id. It also records whether the directory turned out to be
+//! rolled back, or to hold entries that the other nodes lost.
 //!
-//! Peers remember the last start that they heard of. A directory that was restored, or that runs on two machines,
-//! continues from an earlier start, so its list has a different number where the peers expect the known one. The record
-//! is written to both slots of its file, because a node that lost it would look like an old copy.
+//! Peers remember the last start that they heard of. A directory that was restored, or that runs on two servers, continues from
+//! an earlier start, so its list has a different id where the peers expect the known one. The record is written to both slots of
+//! its file, because a node that lost it would look rolled back.
 
 use std::fmt;
 use std::path::Path;
@@ -14,8 +14,8 @@ use super::double::DoubleFile;
 use super::fs::FsError;
 use super::identity::NodeIdentity;
 
-/// How many start numbers are kept. Every Raft message carries them, so they are few. A peer that missed more starts
-/// compares only entries and votes.
+/// How many start ids are kept. Every Raft message carries them, so they are few. A peer that missed more starts compares only
+/// entries and votes.
 pub const START_IDS_MAX: usize = 8;
 
 /// The content of the file `starts`.
@@ -24,46 +24,46 @@ pub const START_IDS_MAX: usize = 8;
 pub struct Record {
     cluster: String,
     node: u64,
-    /// Another incarnation begins anew: a quorum recovery drops entries and votes by right.
+    /// A new incarnation resets the record, because a quorum recovery legitimately drops entries and votes.
     incarnation: u32,
     count: u64,
-    /// The newest first.
+    /// The ids of the last starts, newest first.
     ids: Vec<u32>,
     old_copy: Option<OldCopy>,
-    /// A majority went on without entries that are committed here.
+    /// A majority continued without entries that are committed on this node.
     #[serde(default)]
     outvoted: bool,
 }
 
-/// The evidence that a directory is an old copy.
+/// The evidence that a data directory was rolled back to an old copy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OldCopy {
-    /// What it lacks.
     pub lacks: Lacks,
-    /// The node that remembers it.
+    /// The id of the peer that reported the rollback.
     pub told_by: u64,
 }
 
-/// What an old copy lacks, compared with the node that it was copied from.
+/// The data that a rolled-back directory has lost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Lacks {
-    /// A start: the directory ran since it was copied.
+    /// The directory lacks a start: the node ran after the copy was made.
     Start,
-    /// Entries that it had, which were committed.
+    /// The directory lacks committed entries that the node once had.
     Entries {
-        /// Index of the last one that it had.
+        /// The last log index that the node once had.
         had: u64,
-        /// Index of the last one that it has.
+        /// The last log index in the directory.
         has: u64,
     },
-    /// A vote that it gave.
+    /// The directory lacks a vote that the node cast.
     Vote,
 }
 
 impl Lacks {
-    /// Whether it lacks what its node promised. A lacking start alone may only say that another machine was heard before this one.
+    /// Whether entries or a vote were lost. A missing start alone may only mean that the peer heard another copy of the node
+    /// first.
     pub fn is_certain(self) -> bool {
         self != Self::Start
     }
@@ -81,7 +81,7 @@ impl fmt::Display for Lacks {
     }
 }
 
-/// The open record of one directory.
+/// The open `starts` file of one data directory.
 #[derive(Debug)]
 pub struct Starts {
     file: DoubleFile<Record>,
@@ -89,7 +89,7 @@ pub struct Starts {
 }
 
 impl Starts {
-    /// Counts a start, durably, under the random number `id`.
+    /// Durably records a new start with the random `id`.
     ///
     /// # Errors
     /// The file cannot be read or written.
@@ -115,40 +115,39 @@ impl Starts {
         Ok(Self { file, record })
     }
 
-    /// How many there were, this one included.
+    /// The number of starts, including the current one.
     pub fn count(&self) -> u64 {
         self.record.count
     }
 
-    /// Their random numbers, the newest first.
+    /// The random ids of the last starts, newest first.
     pub fn ids(&self) -> &[u32] {
         &self.record.ids
     }
 
-    /// Whether the directory is known to be an old copy.
+    /// Returns the evidence if the directory is known to be rolled back.
     pub fn old_copy(&self) -> Option<OldCopy> {
         self.record.old_copy
     }
 
-    /// Whether a majority went on without entries that are committed here.
+    /// Whether a majority continued without entries that are committed on this node.
     pub fn is_outvoted(&self) -> bool {
         self.record.outvoted
     }
 
-    /// Notes, durably, that a majority went on without entries that are committed here. Nothing takes that back but another
-    /// incarnation.
+    /// Durably records that a majority continued without entries that are committed here. Only a new incarnation clears this.
     ///
     /// # Errors
-    /// The disk refuses.
+    /// The file cannot be written.
     pub fn mark_outvoted(&mut self) -> Result<(), FsError> {
         self.record.outvoted = true;
         self.file.write_twice(self.record.clone())
     }
 
-    /// Notes, durably, that the directory is an old copy. Nothing takes that back but another incarnation.
+    /// Durably records that the directory was rolled back. Only a new incarnation clears this.
     ///
     /// # Errors
-    /// The disk refuses.
+    /// The file cannot be written.
     pub fn mark(&mut self, old_copy: OldCopy) -> Result<(), FsError> {
         self.record.old_copy.get_or_insert(old_copy);
         self.file.write_twice(self.record.clone())

@@ -44,29 +44,26 @@ pub enum EngineKind {
     Sled,
 }
 
-/// Longest value of one row, in bytes. A log entry is at most 64 KiB, so rules stay far below.
+/// The longest value of one row, in bytes. A log entry is at most 64 KiB, so the rules stay far below this limit.
 pub const ROW_BYTES_MAX: usize = 256 * 1024;
 /// Longest encoded membership, in bytes.
 pub const MEMBERSHIP_BYTES_MAX: usize = 64 * 1024;
 
-/// The place of an entry in the Raft log, with the leader that wrote it. Ordered as Raft orders entries.
+/// Identifies a log entry by its term, leader and index. Ordered as Raft orders entries.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct EntryId {
-    /// Raft term.
     pub term: u64,
     /// Id of the node that led that term.
     pub node: u64,
-    /// Place in the log.
     pub index: u64,
 }
 
-/// What is written with every batch, in the same atomic write.
+/// The log position and the digests of the rows. It is written atomically with every batch.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct StateMeta {
     /// The last entry whose changes are in the rows; `None` in a state that applied nothing.
     pub applied: Option<EntryId>,
-    /// The last applied membership as consensus encodes it, at most [`MEMBERSHIP_BYTES_MAX`]; empty when there was
-    /// none.
+    /// The last applied membership as consensus encodes it, at most [`MEMBERSHIP_BYTES_MAX`]. Empty if none was applied.
     pub membership: Vec<u8>,
     /// Chain digest over applied entries, as the domain computes it.
     pub chain: [u8; 32],
@@ -84,7 +81,7 @@ pub struct Batch {
     /// Rows to put and delete. Keys are domain keys ([`super::keyspaces::is_domain_key`]), values at most
     /// [`ROW_BYTES_MAX`].
     pub changes: Changes,
-    /// The last entry of the group; its index is above that of the batch before.
+    /// The last entry of the group. Its index must be above that of the previous batch.
     pub applied: EntryId,
     /// The new membership when the group holds one.
     pub membership: Option<Vec<u8>>,
@@ -94,19 +91,18 @@ pub struct Batch {
     pub last_time: i64,
 }
 
-/// Why the state could not be read or written. After any of the kinds that [`Error::is_fatal`] names, the store answers
-/// only `Poisoned`: the node stops and the next start verifies, or rebuilds, the state.
+/// Why the state could not be read or written. After an error for which [`Error::is_fatal`] holds, the store returns only
+/// `Poisoned`. The node then stops, and the next start verifies or rebuilds the state.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The caller is at fault: entries are applied once, in order.
+    /// A bug in the caller: entries must be applied once, in order.
     #[error("entry {offered} is not above the applied entry {applied}")]
     OutOfOrder {
-        /// Index that the rows are at.
         applied: u64,
         /// Index of the batch or snapshot.
         offered: u64,
     },
-    /// The caller is at fault: such a key belongs to the store, or is too long.
+    /// A bug in the caller: the key is reserved for the store, or is too long.
     #[error("a row key with the first byte {first:#04x} and {length} bytes is not a domain key")]
     Key {
         /// First byte; 0 for an empty key.
@@ -114,13 +110,13 @@ pub enum Error {
         /// Length in bytes.
         length: usize,
     },
-    /// The caller is at fault: see [`ROW_BYTES_MAX`] and [`MEMBERSHIP_BYTES_MAX`].
+    /// A bug in the caller: a value exceeds [`ROW_BYTES_MAX`], or a membership exceeds [`MEMBERSHIP_BYTES_MAX`].
     #[error("a value of {bytes} bytes is longer than the limit of {limit}")]
     TooLong { bytes: usize, limit: usize },
     /// The engine reported a fault.
     #[error("the state engine cannot {operation}")]
     Engine {
-        /// What was tried: `read`, `write`, `sync`, …
+        /// The failed operation, such as `read`, `write` or `sync`.
         operation: &'static str,
         #[source]
         source: Box<dyn std::error::Error + Send + Sync>,
@@ -128,40 +124,37 @@ pub enum Error {
     /// Another process has the engine's directory open. Nothing was touched.
     #[error("the state directory is in use by another process")]
     Busy,
-    /// Another version laid the rows out in another way: they are made again from snapshot and log.
+    /// The rows have the layout of an earlier version, and must be rebuilt from the snapshot and the log.
     #[error("the state directory has the layout of an earlier version")]
     EarlierLayout,
     /// The engine panicked; the directory is marked, and the next start sets it aside.
     #[error("the state engine panicked during {operation}")]
-    Panicked {
-        /// What was tried.
-        operation: &'static str,
-    },
-    /// A row does not open, or its parts do not fit: the state cannot be trusted.
+    Panicked { operation: &'static str },
+    /// A row fails to decrypt, or its parts do not match, so the state cannot be trusted.
     #[error("a state row of kind {prefix:#04x} is damaged")]
     Damaged {
-        /// First byte of its key.
+        /// The first byte of the row's key.
         prefix: u8,
     },
     /// An earlier fault made the store unusable until the next start.
     #[error("the state store stopped after an earlier fault")]
     Poisoned,
-    /// The rows are still being read, and may be others than were written.
+    /// The rows are not verified yet, or have failed verification.
     #[error(transparent)]
     Untrusted(#[from] Untrusted),
     /// A file beside the engine could not be read or written.
     #[error(transparent)]
     File(#[from] FsError),
-    /// The frozen view had to keep more old values than its bound while it was read: freeze again.
+    /// The frozen view's undo buffer exceeded its limit while the view was read. The caller may freeze again.
     #[error("the frozen view ended because too much changed while it was read")]
     FreezeOverflow,
-    /// The rows that were offered do not have the count and digest that came with them; nothing was changed.
+    /// The offered rows do not match the count and digest in their meta. Nothing was changed.
     #[error("the snapshot's rows do not match its count and digest")]
     SnapshotMismatch,
 }
 
 impl Error {
-    /// Whether the store is unusable from here on: the caller stops the node.
+    /// Whether this error makes the store unusable. The caller must then stop the node.
     pub fn is_fatal(&self) -> bool {
         matches!(
             self,
@@ -170,14 +163,14 @@ impl Error {
     }
 }
 
-/// The rows, readable and writable. `get` and `range` each see one index, never half a batch; use [`StateStore::read`]
-/// for several reads at one index. All calls block on disk: never call them on an async worker for long scans.
+/// Reads and writes the rows. `get` and `range` each see one log index, never half a batch; use [`StateStore::read`] for several
+/// reads at one index. All calls block on the disk, so never run a long scan on an async worker.
 pub trait StateStore: View + Send + Sync {
     /// Writes one group atomically: rows, count, content digest and meta. It is durable only after
     /// [`StateStore::checkpoint`]; the log replays what a crash loses.
     fn apply(&self, batch: Batch) -> Result<(), Error>;
 
-    /// What the rows are at.
+    /// Returns the applied log position and the digests of the rows.
     fn meta(&self) -> Arc<StateMeta>;
 
     /// Whether the rows are verified. Until they are, everything but [`StateStore::meta`] and [`StateStore::checkpointed`] is
@@ -186,12 +179,11 @@ pub trait StateStore: View + Send + Sync {
         Trust::given()
     }
 
-    /// Reads the history that the start left for later. Any call that depends on complete history does the same.
+    /// Verifies the history rows that the start skipped. Any call that depends on complete history does so too.
     fn check_history(&self) -> Result<(), Error> {
         Ok(())
     }
 
-    /// How many rows there are.
     fn count(&self) -> u64 {
         self.meta().rows
     }
@@ -200,62 +192,63 @@ pub trait StateStore: View + Send + Sync {
     /// a few milliseconds use [`StateStore::freeze`]. The closure must not call the store itself.
     fn read(&self, reader: &mut dyn FnMut(&dyn View, &StateMeta));
 
-    /// Makes everything applied so far durable, then notes it in CHECKPOINT. Applies go on meanwhile.
+    /// Makes everything applied so far durable, then records it in CHECKPOINT. Applies continue meanwhile.
     fn checkpoint(&self) -> Result<Arc<StateMeta>, Error>;
 
     /// The last durable checkpoint.
     fn checkpointed(&self) -> Option<EntryId>;
 
-    /// All rows as they are now, for as long as the view lives, while applies go on.
+    /// Returns a view of all rows at the current index. The view does not change while applies continue.
     fn freeze(&self) -> Result<Box<dyn Frozen>, Error>;
 
     /// Replaces everything by the rows of a verified snapshot. A crash at any point leaves the old rows or the new.
     /// Refuses (with `OutOfOrder`) a snapshot behind the applied index.
     fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error>;
 
-    /// Copies the rows into a new directory while applies go on, and removes the directories that were set aside. An engine
-    /// keeps overwritten and deleted values for an unknown time, and this ends them. Gives the old directory, which goes
-    /// with its last reader.
+    /// Copies the rows into a new directory while applies continue, and removes set-aside directories. This destroys overwritten
+    /// and deleted values, which an engine keeps for an unknown time. Returns the path of the old directory, which is removed
+    /// when its last reader ends.
     ///
     /// # Errors
-    /// [`Error::FreezeOverflow`] if too much changes meanwhile, or once `is_wanted` says no. The rows are as before then.
+    /// [`Error::FreezeOverflow`] if too many rows change meanwhile, or `is_wanted` returns false. The rows are then unchanged.
     fn rewrite(&self, is_wanted: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
 
-    /// Whether so much has changed that the engine asks for [`StateStore::rewrite`]. It looks at the files.
+    /// Whether so many rows have changed that the engine needs a [`StateStore::rewrite`]. It reads file sizes from the disk.
     fn wants_rewrite(&self) -> bool;
 
     /// `Ok` while the store works; `Poisoned` after a fault, including one in an engine's own threads.
     fn health(&self) -> Result<(), Error>;
 }
 
-/// All rows at one index, read once, from another thread and for as long as it takes.
+/// A view of all rows at one log index. Another thread reads it once, from start to end, and may take any time.
 pub trait Frozen: Send + Sync {
     /// The index and digests of these rows.
     fn meta(&self) -> &Arc<StateMeta>;
 
-    /// The next rows, in key order, until `bytes_max` of keys and values are gathered; at least one row, none at the end.
+    /// Returns the next rows in key order, until they reach `bytes_max` of keys and values. Empty only at the end.
     ///
     /// # Errors
-    /// [`Error::FreezeOverflow`] ends the view alone; any other error stops the store.
+    /// [`Error::FreezeOverflow`] ends only this view. Any other error stops the store.
     fn part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error>;
 
-    /// Whether so much changes meanwhile that the view ends soon, unless it is read as fast as it goes.
+    /// Whether concurrent writes will soon overflow the view's undo buffer, so that the reader should stop throttling.
     fn is_pressed(&self) -> bool;
 
-    /// Reports that all rows together lack the count or the digest of the meta. The store stops, and the next start rebuilds it.
+    /// Reports that the view's rows do not match the count or digest in its meta. The store stops, and the next start rebuilds
+    /// it.
     fn report_mismatch(&self);
 }
 
-/// Rows that come in key order in bounded parts.
+/// Supplies rows in key order, in batches of bounded size.
 pub trait RowSource {
-    /// The next rows; none at the end.
+    /// Returns the next rows, or an empty list at the end.
     fn next_rows(&mut self) -> Result<Vec<Row>, Error>;
 }
 
-/// The content digest: the sum, over all rows, of BLAKE3 of `key length u32 LE | key | value`, as four u64 lanes
-/// (little endian, wrapping). A sum has no order, so a batch updates it from the rows that it changes alone, and two
-/// engines with the same rows agree whatever their layout. It finds lost and rotten rows; it is no defence against a
-/// forger, who is kept out by sealing.
+/// The content digest: the sum, over all rows, of BLAKE3 of `key length u32 LE | key | value`, as four u64 lanes (little endian,
+/// wrapping). A sum has no order, so a batch updates it from its changed rows alone, and two engines with the same rows agree
+/// whatever their layout. The digest detects lost and corrupt rows. It is no defence against forgery, which the authenticated
+/// encryption of each row prevents.
 pub mod digest {
     /// The digest of no rows.
     pub const EMPTY: [u8; 32] = [0; 32];
@@ -295,7 +288,7 @@ pub mod digest {
         combine(sum, other, u64::wrapping_add);
     }
 
-    /// Takes a row away.
+    /// Subtracts a row from the sum.
     pub fn remove(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
         combine(sum, &row(key, value), u64::wrapping_sub);
     }

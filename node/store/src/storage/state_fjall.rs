@@ -1,4 +1,4 @@
-//! The only file that names fjall: the engine of units, and the off-site node's layer. Sealing, counting and trust never live here.
+//! The only file that names fjall: the engine of units, and the off-site node's layer. It does not encrypt, count or verify rows.
 //!
 //! The keys are split into ranges with one tree each (docs/decisions/storage.md). Within each kind, most rows arrive in
 //! key order. A table of one kind therefore follows the earlier tables, and compaction moves it down unchanged. A table
@@ -19,23 +19,23 @@ use std::time::Duration;
 
 /// Block cache; with the memtables it bounds what the engine keeps in memory.
 const CACHE_BYTES: u64 = 16 * 1024 * 1024;
-/// Of one tree; two of these may exist at once, one that is written and one that is being flushed.
+/// The memtable size of one tree. A tree may have two memtables at once: one takes writes while the other is flushed.
 const MEMTABLE_BYTES: u64 = 2 * 1024 * 1024;
-/// One table. The engine's own 64 MiB make merges that keep its one thread from writing memtables out. Tables that come behind
-/// each other overlap a little where programs wrote at once, and a whole table is written again for that.
+/// The target size of a table. With fjall's default of 64 MiB, compactions keep its only thread from flushing memtables. Also,
+/// consecutive tables overlap slightly after concurrent writes, and each overlap rewrites a whole table.
 const TABLE_BYTES: u64 = 4 * 1024 * 1024;
-/// New tables that are merged at once.
+/// The number of level-0 tables that triggers a compaction.
 const NEW_TABLES: u8 = 8;
-/// All memtables together; beyond it the next write waits for the engine's thread, but never longer than `WAITS_MAX` steps.
+/// The limit for all memtables together. Above it, the next write waits for the engine's thread, for at most `WAITS_MAX` steps.
 const MEMTABLES_BYTES_MAX: u64 = 32 * 1024 * 1024;
 const WAIT: Duration = Duration::from_millis(10);
 const WAITS_MAX: usize = 100;
-/// The smallest that the engine takes.
+/// The smallest journal limit that fjall accepts.
 const JOURNAL_BYTES_MAX: u64 = 64 * 1024 * 1024;
-/// Open table files.
+/// The maximum number of open table files.
 const FILES_MAX: usize = 256;
 
-/// Name of the one tree that there was before keys were cut into ranges.
+/// The name of the single tree in the earlier layout, which had no key ranges.
 const EARLIER: &str = "rows";
 
 pub(crate) struct FjallEngine {
@@ -43,7 +43,7 @@ pub(crate) struct FjallEngine {
     database: Database,
 }
 
-/// The trees in the order of their keys, each with the first byte that its keys begin with at least.
+/// The trees in key order, each with the lowest first byte of its keys.
 #[derive(Clone)]
 struct Trees(Arc<[(u8, Keyspace)]>);
 
@@ -69,7 +69,7 @@ impl FjallEngine {
         Self::open_with(dir, MEMTABLE_BYTES)
     }
 
-    /// [`FjallEngine::open`] with another memtable: tests want table files from few rows.
+    /// As [`FjallEngine::open`], with another memtable size, so that tests get table files from few rows.
     pub(crate) fn open_with(dir: &Path, memtable_bytes: u64) -> Result<Self, EngineError> {
         let database = Database::builder(dir)
             .cache_size(memory::scaled(CACHE_BYTES))
@@ -124,7 +124,7 @@ impl FjallEngine {
     }
 }
 
-/// The engine syncs what is in the directory of a tree, and never the one that has its name: a power cut could take the whole tree.
+/// Syncs the parent directories of the trees. fjall syncs only a tree's own directory, so a power cut could lose a whole tree.
 fn sync_trees(dir: &Path) -> Result<(), EngineError> {
     for entry in fs::read_dir(dir).map_err(EngineError::fault)? {
         let path = entry.map_err(EngineError::fault)?.path();
@@ -178,7 +178,7 @@ impl Engine for FjallEngine {
         self.write(rows)
     }
 
-    /// The engine slows writes down by what it has still to merge, not by what it still holds in memory.
+    /// fjall throttles writes by its compaction backlog and not by its memory use, so this call bounds the memtables.
     fn wait_for_room(&self) {
         for _ in 0..WAITS_MAX {
             if self.database.write_buffer_size() <= MEMTABLES_BYTES_MAX {
@@ -193,7 +193,7 @@ impl Engine for FjallEngine {
     }
 
     fn health(&self) -> Result<(), EngineError> {
-        // The only question that a poisoned database answers with an error and that costs no disk write otherwise.
+        // This is the only call that fails on a poisoned database and otherwise costs no disk write.
         self.database.persist(PersistMode::Buffer).map_err(EngineError::fault)
     }
 }
@@ -213,7 +213,7 @@ mod tests {
         seen
     }
 
-    /// A range over the edges of trees must be one range, in both orders, wherever it begins, ends or is cut off.
+    /// A range that spans several trees must behave as one range in both orders, wherever it begins, ends or is stopped.
     #[test]
     fn a_range_over_trees_is_whole_in_both_directions() {
         let dir = tempfile::tempdir().unwrap();
@@ -238,9 +238,9 @@ mod tests {
         }
     }
 
-    /// The engine's thread merges and writes out, one after the other: while it merges, memory must not grow without end.
+    /// The engine's only thread both compacts and flushes. Memory must not grow without limit while it compacts.
     #[test]
-    fn writes_wait_for_memory_that_is_not_written_out_yet() {
+    fn writes_wait_until_memtables_are_flushed() {
         let dir = tempfile::tempdir().unwrap();
         let engine = FjallEngine::open(dir.path()).unwrap();
         for round in 0..64_u64 {
@@ -251,12 +251,12 @@ mod tests {
         }
     }
 
-    /// Loaded rows lie below later writes, also when a start replays the journal.
+    /// Later writes override loaded rows, also when a start replays the journal.
     #[test]
     fn loaded_rows_are_all_there_and_later_writes_replace_them() {
         let dir = tempfile::tempdir().unwrap();
         let key = |kind: u8, n: u32| [&[kind][..], &n.to_be_bytes()].concat();
-        // Two rows at a time: one in order through three trees, and one as the parts of long rows come.
+        // Each batch has two rows: one with ascending keys across three trees, and one out of order, like the parts of long rows.
         let rows = |n: u32| [key(0x30 + (n / 100) as u8, n), key(0x01, !n)].map(|key| (key, Some(vec![1; 2_000])));
         let engine = FjallEngine::open(dir.path()).unwrap();
         engine.load(&mut (0..3_300).map(|n| rows(n).to_vec())).unwrap();
@@ -269,7 +269,7 @@ mod tests {
         assert!((2..3_300).flat_map(rows).all(|(key, value)| engine.get(&key).unwrap() == value));
     }
 
-    /// Rows as they lay in one tree: the caller rebuilds them from its snapshot and log.
+    /// The earlier layout has all rows in one tree. The caller rebuilds them from its snapshot and log.
     #[test]
     fn a_directory_of_the_earlier_layout_is_told_apart() {
         let dir = tempfile::tempdir().unwrap();

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 
 const LAYER: &str = "layer";
 const PRESENT: u8 = 1;
-/// The next base is due when the layer has this share of the base. Each row is then copied about five times in its life.
+/// A rewrite is due when the layer reaches the size of the base divided by this number. Each row is then copied about five times.
 const LAYER_SHARE: u64 = 4;
 /// A smaller layer is not worth a rewrite.
 const LAYER_BYTES_MIN: u64 = 4 << 20;
@@ -35,7 +35,7 @@ impl LayeredEngine {
     }
 }
 
-/// The row that a value of the layer stands for.
+/// Decodes a value of the layer. `None` means that the row is deleted.
 fn row_of(layered: &[u8]) -> Option<&[u8]> {
     layered.split_last().map(|(_, value)| value)
 }
@@ -102,7 +102,7 @@ impl Engine for LayeredEngine {
         layer >= LAYER_BYTES_MIN.max(bytes_below(&self.dir).saturating_sub(layer) / LAYER_SHARE)
     }
 
-    /// sled also moves pages while it is only read.
+    /// Syncs the base too, because sled moves pages even while it is only read.
     fn sync(&self) -> Result<(), EngineError> {
         self.base.sync()?;
         self.layer.sync()
@@ -114,7 +114,7 @@ impl Engine for LayeredEngine {
     }
 }
 
-/// The disk space of a file, or of a directory with all that is in it.
+/// Returns the disk space that a file or a whole directory tree uses.
 pub fn bytes_below(path: &Path) -> u64 {
     let own = path.symlink_metadata().map_or(0, |found| found.blocks() * 512);
     own + std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| bytes_below(&entry.path())).sum::<u64>()
@@ -130,7 +130,7 @@ mod tests {
 
     type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
-    /// sled's threads let a directory go a moment after its engine was dropped.
+    /// Reopens the engine. sled's threads release the directory only a moment after the engine is dropped.
     fn reopened(dir: &Path) -> LayeredEngine {
         for _ in 0..2_000 {
             match LayeredEngine::open(dir) {
@@ -172,7 +172,7 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn base_and_layer_together_are_the_rows(
+        fn base_and_layer_together_match_the_model(
             mut rows in btree_map(key(), value(), 0..200),
             batches in vec_of(btree_map(key(), proptest::option::of(value()), 1..80), 1..8),
             ranges in vec_of((key(), key(), 1_usize..60), 1..24),

@@ -1,6 +1,6 @@
-//! The only file that names sled: the base of the off-site node's engine, which is filled once and then only read. Three things
-//! that sled lacks are added here: a sync that reaches the disk (its flush never calls fsync), room for small rows, which lie
-//! in bundles, and a way backwards that works for every key (docs/decisions/storage.md).
+//! The only file that names sled: the base of the off-site node's engine, which is filled once and then only read. It adds three
+//! things that sled lacks: a sync that reaches the disk (sled's flush never calls fsync), compact storage of small rows in
+//! bundles, and backward iteration that works for every key (docs/decisions/storage.md).
 //!
 //! ```text
 //! SledBase       rows, and a filter that knows most keys which it lacks
@@ -25,20 +25,21 @@ mod filter;
 mod signposts;
 
 const FILTER: &str = "filter";
-/// Name of the tree. Before there were bundles, rows lay in sled's own tree, which has no name.
+/// The name of the tree of bundles. The earlier layout stored rows in sled's default tree.
 const TREE: &str = "bundles";
-/// Page cache, beside one page for each of its 256 lists. Twenty took as much processor time and more memory.
+/// The page cache; sled keeps one more page for each of its 256 lists. 20 MiB used as much CPU time and more memory.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
-/// A walk that goes beyond so many bundles may be a step of one over all rows.
+/// An iteration over more bundles than this may be one step of a scan of all rows.
 const SHORT_WALK: usize = 4;
-/// Bundles whose replaced pages one collection frees with room to spare (docs/decisions/storage.md).
+/// Garbage is collected after this many inserts. One collection easily frees the pages that they replace
+/// (docs/decisions/storage.md).
 const BUNDLES_PER_COLLECTION: usize = 32;
 
 pub(crate) struct SledBase {
     database: sled::Db,
     tree: sled::Tree,
     signposts: Signposts,
-    /// The directory of an earlier version has none.
+    /// Empty in a directory that an earlier version wrote.
     filter: OnceLock<KeyFilter>,
     dir: PathBuf,
 }
@@ -49,11 +50,11 @@ impl SledBase {
         let database = sled::Config::new()
             .path(dir)
             .cache_capacity(memory::scaled(CACHE_BYTES))
-            // No thread of its own that could fail unseen: the checkpoint flushes.
+            // No background flush thread, which could fail unnoticed. The checkpoint flushes instead.
             .flush_every_ms(None)
             .open()
             .map_err(|error| match error {
-                // It has no kind of its own for a lock that is held.
+                // sled has no error kind for a lock that is already held.
                 sled::Error::Io(ref io) if io.to_string().starts_with("could not acquire lock") => EngineError::Busy,
                 other => EngineError::fault(other),
             })?;
@@ -86,7 +87,7 @@ impl SledBase {
             for (key, bundle) in some {
                 self.tree.insert(key.as_slice(), bundle.as_slice()).map_err(EngineError::fault)?;
             }
-            // Replaced pages wait for crossbeam's collector, which by itself works only a little every 128 pins.
+            // Replaced pages wait for crossbeam's collector, which by itself frees only a little every 128 pins.
             crossbeam_epoch::pin().flush();
         }
         Ok(())
@@ -99,19 +100,20 @@ impl SledBase {
 
     pub(crate) fn sync(&self) -> Result<(), EngineError> {
         self.database.flush().map_err(EngineError::fault)?;
-        // Its flush ends in sync_file_range, which writes neither metadata nor the disk's own cache.
+        // sled's flush ends in `sync_file_range`, which flushes neither metadata nor the disk's write cache.
         for name in ["db", "conf"] {
             File::open(self.dir.join(name)).and_then(|file| file.sync_all()).map_err(EngineError::fault)?;
         }
         File::open(&self.dir).and_then(|dir| dir.sync_all()).map_err(EngineError::fault)
     }
 
-    /// A fault in one of its threads comes back from the next flush; this shows that it still reads.
+    /// Checks only that sled can still read. The next flush reports a fault in sled's threads.
     pub(crate) fn health(&self) -> Result<(), EngineError> {
         self.tree.get([]).map(drop).map_err(EngineError::fault)
     }
 
-    /// The bundles with `from <= key < to`. The type hides sled's backward walk, which panics on some keys.
+    /// Iterates over the bundles with `from <= key < to`. The return type hides sled's backward iteration, which panics on some
+    /// keys.
     fn walk(
         &self,
         from: &[u8],
@@ -130,8 +132,8 @@ impl Bundles for SledBase {
     fn visit(&self, from: &[u8], to: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
         for (walked, bundle) in self.walk(from, to).enumerate() {
             let (key, value) = bundle?;
-            // Pages leave the cache when one of its 256 lists of reads is full, which takes 64. A walk reads each page once, so that
-            // 16,384 would stay, many times the cache, until somebody reads as much again.
+            // sled evicts pages only when one of its 256 access lists reaches 64 reads. A scan reads each page once, so 16,384
+            // pages, many times the cache size, would stay in memory until as many reads follow. The extra `get` prevents that.
             if walked >= SHORT_WALK {
                 self.tree.get(&key).map_err(EngineError::fault)?;
             }
@@ -148,7 +150,8 @@ impl RawView for SledBase {
         if self.may_have(key) { self.row(key) } else { Ok(None) }
     }
 
-    /// A damaged filter would hide rows from `get`. A start reads all rows through here, and so checks it.
+    /// Also checks each key against the filter, because a damaged filter would hide rows from `get`. A start scans the rows this
+    /// way.
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError> {
         let mut is_known = true;
         self.rows(from, to, order, &mut |key, value| {
@@ -164,7 +167,7 @@ impl RawView for SledBase {
 mod tests {
     use super::*;
 
-    /// Rows as they lay before there were bundles: the caller rebuilds them from its snapshot and log.
+    /// The earlier layout has no bundles. The caller rebuilds its rows from the snapshot and the log.
     #[test]
     fn a_directory_of_the_earlier_layout_is_told_apart() {
         let dir = tempfile::tempdir().unwrap();

@@ -5,7 +5,7 @@ use std::panic::resume_unwind;
 use std::sync::mpsc::sync_channel;
 use std::thread;
 
-/// Items that wait between two steps. Each is a few megabytes at most.
+/// The capacity of the queue between two steps. Each item is a few megabytes at most.
 const ITEMS_AHEAD: usize = 2;
 
 /// How many threads bulk work may use.
@@ -18,7 +18,7 @@ pub enum Threads {
 }
 
 impl Threads {
-    /// Makes `items` on this thread while `work` uses them. No more items are made once `work` has ended.
+    /// Produces `items` on this thread while `work` consumes them. Production stops when `work` returns.
     pub(crate) fn overlap<T: Send, R: Send>(
         self,
         mut items: impl Iterator<Item = T>,
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn items_come_in_order_and_end_when_the_work_does() {
+    fn items_arrive_in_order_and_stop_when_the_consumer_returns() {
         for threads in [Threads::One, Threads::Several] {
             assert_eq!(threads.overlap(0..100, |items| Vec::from_iter(items)), Vec::from_iter(0..100));
             let mut made = 0;

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 /// work on it, unless concurrent writes are about to overflow the view's buffer.
 pub struct ThrottledScan {
     view: Box<dyn Frozen>,
-    /// When the last part was asked for.
+    /// When the last part was requested.
     begun: Option<Instant>,
     rest: fn(Duration),
 }
 
 impl ThrottledScan {
-    /// `rest` waits for so long.
+    /// `rest` is the function that sleeps between two parts.
     pub fn new(view: Box<dyn Frozen>, rest: fn(Duration)) -> Self {
         Self { view, begun: None, rest }
     }
@@ -53,7 +53,7 @@ mod tests {
 
     thread_local!(static RESTED: Cell<(u32, Duration)> = const { Cell::new((0, Duration::ZERO)) });
 
-    /// Pressed from its third part on.
+    /// A slow view that reports `is_pressed` from its third part on.
     struct Slow(Arc<StateMeta>, u32);
 
     impl Frozen for Slow {
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn it_rests_for_half_as_long_as_it_worked_unless_the_view_is_pressed() {
+    fn scan_sleeps_half_its_work_time_unless_the_undo_buffer_is_filling() {
         let note = |rested| RESTED.set((RESTED.get().0 + 1, RESTED.get().1 + rested));
         let mut view = ThrottledScan::new(Box::new(Slow(Arc::default(), 0)), note);
         for (parts, rests) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 2)] {

@@ -1,5 +1,5 @@
-//! The Raft log and vote of this node, sealed at rest. This module does not interpret entries and does not name
-//! openraft. Only it and its submodules name the log engine.
+//! The Raft log and vote of this node, encrypted at rest. This module does not interpret entries and does not name openraft. Only
+//! it and its submodules name the log engine.
 //!
 //! ```text
 //! Wal (async, many handles) ──► image: state and recent entries, readable at once
@@ -52,21 +52,20 @@ mod writer;
 
 /// The largest payload of an entry, in bytes: an envelope of 64 KiB, or a membership of some hundred nodes.
 pub const PAYLOAD_BYTES_MAX: usize = 128 * 1024;
-/// Calls that wait for the writer. A full queue makes the caller wait.
+/// The capacity of the writer's queue. A full queue makes the caller wait.
 const QUEUE_JOBS_MAX: usize = 1024;
-/// One piece of a read from disk; between two pieces the writer gets its turn.
+/// A read from disk takes at most this many bytes at a time, so that the writer can lock the engine in between.
 const READ_PIECE_BYTES: usize = 1024 * 1024;
-/// How often a read starts anew because the log was cut meanwhile.
+/// How often a read is retried because the log was truncated meanwhile.
 const READ_ATTEMPTS_MAX: usize = 16;
 
-/// The place of an entry, with the leader that wrote it. Later terms order after earlier ones, whatever the index.
+/// Identifies a log entry by its term, leader and index. A later term sorts higher, whatever the index.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct EntryId {
-    /// The leader's term.
     pub term: u64,
-    /// The leader's number.
+    /// The leader's node id.
     pub node: u64,
-    /// The place in the log, 0-based.
+    /// The log index, starting at 0.
     pub index: u64,
 }
 
@@ -76,13 +75,13 @@ impl fmt::Display for EntryId {
     }
 }
 
-/// A vote: whom this node voted for in which term, and whether a quorum did too. It only goes up.
+/// A Raft vote: the term, the candidate, and whether a quorum granted it. The saved vote never decreases.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Ballot {
     pub term: u64,
-    /// The candidate's number.
+    /// The candidate's node id.
     pub node: u64,
-    /// Whether it was granted by a quorum.
+    /// Whether a quorum has granted the vote.
     pub committed: bool,
 }
 
@@ -96,7 +95,6 @@ impl fmt::Display for Ballot {
 /// An entry with its plaintext payload.
 #[derive(Clone, PartialEq, Eq)]
 pub struct LogEntry {
-    /// Its place.
     pub id: EntryId,
     /// At most [`PAYLOAD_BYTES_MAX`].
     pub payload: Bytes,
@@ -108,14 +106,14 @@ impl fmt::Debug for LogEntry {
     }
 }
 
-/// How far the log has come. `last` is the last entry, or `purged` if none is left after it.
+/// The vote and the bounds of the log. `last` is the last entry, or equals `purged` if no entry follows the purged one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct WalState {
     pub vote: Option<Ballot>,
     pub last: Option<EntryId>,
     /// The last entry that was purged.
     pub purged: Option<EntryId>,
-    /// The last entry known to be committed; a hint that may be older than the truth.
+    /// The last entry known to be committed. This is a hint, and may lag behind the real commit index.
     pub committed: Option<EntryId>,
 }
 
@@ -126,17 +124,17 @@ impl WalState {
     }
 }
 
-/// Bounds of the log.
+/// Size and time limits of the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct WalOptions {
-    /// A file of the log is closed beyond this size. A purge frees whole files; the engine keeps the sealed payloads of
-    /// the open one in memory, which is why it is small.
+    /// A log file is closed when it exceeds this size, and a purge frees whole files. The size is small because the engine keeps
+    /// the encrypted payloads of the open file in memory.
     pub chunk_bytes: usize,
-    /// Recent entries kept opened, for replication and apply.
+    /// The size of the cache of recent plaintext entries, for replication and apply.
     pub cache_bytes: usize,
-    /// Payloads that wait for their sync; beyond it an append waits.
+    /// An append waits while this many payload bytes are not yet synced.
     pub unsynced_bytes_max: usize,
-    /// How far the watermark may lie behind a sync.
+    /// The longest delay between a sync of the log and the write of the watermark.
     pub watermark_interval: Duration,
 }
 
@@ -147,17 +145,17 @@ impl Default for WalOptions {
             // Two seconds of full load.
             cache_bytes: memory::scaled(8 << 20) as usize,
             unsynced_bytes_max: memory::scaled(32 << 20) as usize,
-            // Half of the promised second: the write itself may meet a slow disk.
+            // Half of the guaranteed second, because the write itself may be slow.
             watermark_interval: Duration::from_millis(500),
         }
     }
 }
 
-/// A handle of the open log; cheap to clone. The last one dropped closes it, and waits for that.
+/// A handle to the open log. Cheap to clone. Dropping the last handle closes the log and blocks until it is closed.
 #[derive(Clone)]
 pub struct Wal(Arc<Handle>);
 
-/// Fields are dropped in this order: the queue ends, then its thread is awaited.
+/// The field order matters on drop: the queue closes first, and then the writer thread is joined.
 struct Handle {
     jobs: mpsc::Sender<Job>,
     unsynced: Arc<Semaphore>,
@@ -172,7 +170,7 @@ impl Drop for JoinOnDrop {
     fn drop(&mut self) {
         let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {
-            // A callback may hold the last handle; a thread cannot await itself.
+            // A callback may drop the last handle on one of the log's threads, where a join would deadlock.
             let is_own = writer::calls_back() || thread.thread().id() == std::thread::current().id();
             if !is_own && thread.join().is_err() {
                 tracing::error!("the raft log's thread panicked");
@@ -188,8 +186,8 @@ impl fmt::Debug for Wal {
 }
 
 impl Wal {
-    /// Makes the log of a node that has just been given its id, and its watermark, durably. Blocking. May be repeated
-    /// after a crash as long as nothing was written to the log.
+    /// Durably creates the log and the watermark of a node that has just received its id. Blocks. May be repeated after a crash
+    /// as long as nothing was written to the log.
     pub fn create(
         data: &DataDir,
         identity: LogIdentity,
@@ -213,8 +211,8 @@ impl Wal {
         Self::start(directory, engine, watermark, seal, options)
     }
 
-    /// Opens the log that [`create`](Self::create) made. Blocking: reads the whole log. Drops a torn last record, as a
-    /// crash leaves it, and refuses everything else that is not as it was acknowledged.
+    /// Opens the log that [`create`](Self::create) made. Blocks while it reads the whole log. Drops a torn last record, which a
+    /// crash can leave, and refuses any other difference from the acknowledged data.
     pub fn open(
         data: &DataDir,
         identity: LogIdentity,
@@ -223,7 +221,7 @@ impl Wal {
     ) -> Result<Self, OpenWalError> {
         let (engine, watermark) =
             examine(data, identity, seal.as_ref(), &options).map_err(|refusal| match refusal {
-                // What is left of it is looked for only now: a good log is read once.
+                // The survey of intact entries runs only after a failure, so that an intact log is read only once.
                 OpenWalError::Damaged { directory, source, .. } => {
                     let mark = Watermark::open(&data.watermark()).ok().map(|watermark| watermark.mark());
                     let survey = Survey::of(&directory, mark, seal.as_ref()).unwrap_or_default();
@@ -263,22 +261,22 @@ impl Wal {
         })))
     }
 
-    /// Appends `entries`, which must follow the last one. They can be read when this returns; `synced` is called from
-    /// a thread of the log, and must be quick, after the sync, or with the error that kept it from happening. Waits
-    /// while the queue is full. Not cancel safe as a whole, but either all entries are queued or none.
+    /// Appends `entries`, which must follow the last entry, and makes them readable before it returns. A thread of the log calls
+    /// `synced` after the sync, or with the error that prevented it; the callback must be quick. Waits while the queue is full.
+    /// Not cancel safe, but either all entries are queued or none.
     pub async fn append(
         &self,
         entries: Vec<LogEntry>,
         synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) -> Result<(), WalError> {
-        // Made first: whichever way this ends, the callback is called.
+        // `Done` is created first, so that the callback runs on every return path.
         let done = Done::new(synced);
         let mut bytes = 0;
         for LogEntry { id, payload } in &entries {
             if payload.len() > PAYLOAD_BYTES_MAX {
                 return Err(WalError::TooLarge { index: id.index, bytes: payload.len() });
             }
-            // An empty payload takes room too.
+            // An entry with an empty payload uses memory too.
             bytes += payload.len() + size_of::<LogEntry>();
         }
         let permits = u32::try_from(bytes.min(self.0.unsynced_bytes_max)).unwrap_or(u32::MAX);
@@ -301,13 +299,13 @@ impl Wal {
         saved.await.unwrap_or(Err(WalError::Closed))
     }
 
-    /// Notes how far entries are committed. Written with the next sync, or with the watermark when none comes, and wakes nobody for it:
-    /// after a crash an older value only means that entries are applied later.
+    /// Records the commit index without waking the writer. It is written with the next sync, or with the watermark if no sync
+    /// follows. After a crash, an older value only delays applying the entries.
     pub fn save_committed(&self, committed: Option<EntryId>) {
         self.0.shared.image().save_committed(committed);
     }
 
-    /// Forgets the entries after `keep`, all of them for `None`. Queued, in order with the rest.
+    /// Removes the entries after `keep`, or all entries for `None`. The truncation is queued in order with other writes.
     pub async fn truncate_after(&self, keep: Option<EntryId>) -> Result<(), WalError> {
         self.enqueue(|image| {
             image.truncate_after(keep);
@@ -316,8 +314,8 @@ impl Wal {
         .await
     }
 
-    /// Forgets the entries up to and including `upto`, which may lie beyond the last one: the log then goes on after
-    /// it. Queued, in order with the rest; files that hold nothing else are removed after the sync.
+    /// Removes the entries up to and including `upto`. If `upto` is beyond the last entry, the log continues after `upto`. The
+    /// purge is queued in order with other writes, and files with only purged entries are deleted after the sync.
     pub async fn purge(&self, upto: EntryId) -> Result<(), WalError> {
         self.enqueue(|image| {
             image.purge(upto);
@@ -326,20 +324,20 @@ impl Wal {
         .await
     }
 
-    /// Makes later entries begin a new file, so that a purge up to one of them removes all that the log holds now.
+    /// Starts a new log file, so that a purge up to any later entry deletes all current entries from the disk.
     pub async fn close_file(&self) -> Result<(), WalError> {
         let (done, closed) = Done::waiting();
         self.enqueue(|_| Ok(Job::CloseFile { done })).await?;
         closed.await.unwrap_or(Err(WalError::Closed))
     }
 
-    /// How far the log has come, what is queued included.
+    /// Returns the vote and the bounds of the log, including queued writes.
     pub fn state(&self) -> WalState {
         self.0.shared.image().state()
     }
 
-    /// The entries of `range` that the log holds, in order and without a hole. With `bytes_max` it may be the first
-    /// ones only, but one at least if there is any. Recent entries come from memory; others are read and opened on a
+    /// Returns the entries of `range` that the log holds, in order and without a gap. With `bytes_max` it may return only a
+    /// prefix, but at least one entry if there is any. Recent entries come from memory; others are read and decrypted on a
     /// blocking thread of the tokio runtime.
     pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
         let shared = &self.0.shared;
@@ -359,7 +357,7 @@ impl Wal {
                     (self.read_disk(range, piece).await?, Some(epoch))
                 }
             };
-            // What was read from disk counts only if the log was neither cut nor purged there meanwhile.
+            // A read from disk is valid only if no truncation or purge has hit these entries meanwhile.
             let stale = epoch.is_some_and(|epoch| shared.image().epoch() != epoch);
             let first = found.first().map(|entry| entry.id.index);
             let gap = first != Some(next) && !entries.is_empty();
@@ -374,7 +372,7 @@ impl Wal {
                 continue;
             }
             for entry in found {
-                // A piece may reach beyond the bound; the first entry counts in any case.
+                // A piece may exceed `bytes_max`. The first entry is always returned.
                 if bytes.saturating_add(entry.payload.len()) > bytes_max && !entries.is_empty() {
                     return Ok(entries);
                 }
@@ -387,7 +385,7 @@ impl Wal {
         }
     }
 
-    /// Reads one piece from disk, and opens it.
+    /// Reads one piece of the log from disk, and decrypts it.
     async fn read_disk(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<LogEntry>, WalError> {
         let shared = self.0.shared.clone();
         let index = range.start;
@@ -417,7 +415,7 @@ impl Wal {
         engine.as_ref().map_or(0, Engine::disk_bytes)
     }
 
-    /// Waits until the log has failed, and says why. Cancel safe. The node must stop then.
+    /// Waits until the log fails, and returns the error. The node must then stop. Cancel safe.
     pub async fn failed(&self) -> WalError {
         let mut failure = self.0.shared.failure.subscribe();
         match failure.wait_for(Option::is_some).await {
@@ -426,14 +424,14 @@ impl Wal {
         }
     }
 
-    /// Syncs what is queued, writes the watermark, and releases the files. Every later call errs.
+    /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
     pub async fn close(&self) -> Result<(), WalError> {
         let (done, closed) = Done::waiting();
         self.0.jobs.send(Job::Close { done }).await.map_err(|_| self.stopped())?;
         closed.await.unwrap_or(Err(WalError::Closed))
     }
 
-    /// Changes the image and queues the job that brings the disk there, in one step, so that both see one order.
+    /// Updates the image and queues the matching disk job under one lock, so that memory and disk see the same order.
     async fn enqueue(&self, prepare: impl FnOnce(&mut Image) -> Result<Job, WalError>) -> Result<(), WalError> {
         let room = self.0.jobs.reserve().await.map_err(|_| self.stopped())?;
         let mut image = self.0.shared.image();
@@ -448,17 +446,17 @@ impl Wal {
     }
 }
 
-/// For `plantao_node::fuzzing`: where the log ends, a vote and a run of entries.
+/// For `plantao_node::fuzzing`: decodes `bytes` as a `Place`, a `Ballot` and a `Run`, and encodes each again.
 pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     record::reencode(bytes)
 }
 
-/// For `plantao_node::fuzzing`: a sealed run as a record has it; nothing of one that is too long.
+/// For `plantao_node::fuzzing`: encodes ciphertext as a `Run`. The result is empty if the ciphertext is too long.
 pub fn run(sealed: &[u8]) -> Vec<u8> {
     record::run(sealed)
 }
 
-/// Everything that is checked before a log is believed.
+/// Opens the watermark and the engine, and runs every check that the log must pass before the node trusts it.
 fn examine(
     data: &DataDir,
     identity: LogIdentity,
@@ -497,7 +495,7 @@ fn examine(
     Ok((engine, watermark))
 }
 
-/// A storage key that does not fit is noticed now, not when the first peer asks for an old entry.
+/// Decrypts the last entry, so that a wrong storage key is detected at the start and not when a peer requests an old entry.
 fn check_seal(engine: &Engine, seal: &dyn PayloadSeal, directory: &Path) -> Result<(), OpenWalError> {
     let state = engine.state();
     let Some(last) = state.last.filter(|last| Some(*last) != state.purged) else {
@@ -533,7 +531,7 @@ fn damaged(directory: &Path, source: io::Error) -> OpenWalError {
     OpenWalError::Damaged { directory: directory.to_owned(), survey: Box::default(), source }
 }
 
-/// Holds the log to its watermark.
+/// Fails if the log is behind its watermark.
 fn check_mark(engine: &Engine, mark: Mark, identity: LogIdentity, directory: &Path) -> Result<(), OpenWalError> {
     fn shown(value: Option<impl fmt::Display>) -> Option<String> {
         value.map(|value| value.to_string())
@@ -555,7 +553,7 @@ fn check_mark(engine: &Engine, mark: Mark, identity: LogIdentity, directory: &Pa
     if state.last < mark.last {
         return Err(behind(Promise::LastEntry, shown(mark.last), shown(state.last)));
     }
-    // Not only as far: the very entry must be there, unless it was purged since. A cut lowers the mark first.
+    // The log must hold exactly the watermark's last entry, unless it was purged. A truncation lowers the watermark first.
     if let Some(last) = mark.last
         && state.purged.is_none_or(|purged| purged.index < last.index)
     {

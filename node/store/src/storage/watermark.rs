@@ -28,15 +28,14 @@ const FILE_BYTES: usize = 2 * SLOT_STRIDE;
 const CHECKED_BYTES: usize = 105;
 const SLOT_BYTES: usize = CHECKED_BYTES + 4;
 
-/// Whose log it is. A log of another cluster or node is never opened.
+/// The cluster and node that own a log. A log of another cluster or node is never opened.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogIdentity {
     pub cluster: ClusterId,
-    /// The node's number in it.
     pub node: NodeId,
 }
 
-/// What was certainly on disk. The log may be ahead of it, by at most a second of entries, never behind.
+/// The log position and vote that were certainly on disk. The log may be ahead by up to a second of entries, but never behind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Mark {
     /// The last synced entry.
@@ -46,19 +45,15 @@ pub struct Mark {
     pub vote: Option<Ballot>,
 }
 
-/// Why there is no watermark to go by.
+/// Why the watermark could not be created, read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum WatermarkError {
-    /// No such file.
     #[error("there is no watermark at {path}")]
-    Missing {
-        /// Where it should be.
-        path: PathBuf,
-    },
+    Missing { path: PathBuf },
     /// Both slots fail their check.
     #[error("both slots of the watermark {path} are damaged")]
     Damaged { path: PathBuf },
-    /// It exists already, so a log was here before.
+    /// The file exists already, so this directory has had a log before.
     #[error("there is a watermark already at {path}")]
     Exists { path: PathBuf },
     /// The file cannot be read or replaced.
@@ -81,12 +76,12 @@ pub struct Watermark {
     identity: LogIdentity,
     sequence: u64,
     mark: Mark,
-    /// Which slot was damaged when opened, if one was.
+    /// The slot that was damaged when the file was opened, if any.
     damaged_slot: Option<usize>,
 }
 
 impl Watermark {
-    /// Makes the file for a log that has just been created.
+    /// Creates the watermark file for a new log.
     pub fn create(path: &Path, identity: LogIdentity) -> Result<Self, WatermarkError> {
         if path.exists() {
             return Err(WatermarkError::Exists { path: path.to_owned() });
@@ -128,12 +123,12 @@ impl Watermark {
         Ok(Self { file, path: path.to_owned(), identity, sequence, mark, damaged_slot })
     }
 
-    /// Whose log it witnesses.
+    /// Returns the owner of the log.
     pub fn identity(&self) -> LogIdentity {
         self.identity
     }
 
-    /// What it says.
+    /// Returns the last written mark.
     pub fn mark(&self) -> Mark {
         self.mark
     }
@@ -220,7 +215,7 @@ fn decode_slot(file: &[u8], slot: usize) -> Slot {
     }
 }
 
-/// For `plantao_node::fuzzing`: the slots of a whole file that count.
+/// For `plantao_node::fuzzing`: decodes both slots of a file, and encodes the valid ones again.
 pub fn reencode(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     [0, 1].map(|slot| match decode_slot(file, slot) {
         Slot::Valid(content) => Some(encode(content.identity, content.sequence, &content.mark).to_vec()),
@@ -317,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn a_truncated_or_missing_file_is_told_apart_from_a_new_one() {
+    fn a_truncated_or_missing_file_is_distinguished_from_a_new_one() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("watermark");
         assert!(matches!(Watermark::open(&path), Err(WatermarkError::Missing { .. })));
@@ -326,7 +321,7 @@ mod tests {
         for length in 0..bytes.len() {
             fs::write(&path, &bytes[..length]).unwrap();
             match Watermark::open(&path) {
-                // The newer slot is cut; the first one still says what it said.
+                // The newer slot is truncated, so the older slot's mark is used.
                 Ok(read) => assert!(length >= SLOT_STRIDE && read.mark() == Mark::default()),
                 Err(error) => {
                     assert!(length < SLOT_STRIDE && matches!(error, WatermarkError::Damaged { .. }))

@@ -1,4 +1,4 @@
-//! What comes back, compared with the ledger.
+//! Compares the restored data with the ledger.
 
 use super::work::{ON_COMPUTER, SOFTWARE};
 use super::{Disk, HubDisk, Year};
@@ -7,11 +7,11 @@ use plantao_client::Id;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Reads disks, and is no part of any network.
+/// The machine that reads disks. It belongs to no cluster.
 pub(super) const LAPTOP: &str = "laptop";
 
 impl Year {
-    /// Waits for a majority.
+    /// Waits for a majority, and then lists the cluster's patients.
     pub(super) fn found_patients(&self) -> Vec<(String, Id)> {
         let said = self.site.until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
         let found: Value = serde_json::from_str(&said).unwrap();
@@ -20,7 +20,7 @@ impl Year {
         patients.map(|patient| (text(patient, "name"), text(patient, "id").parse().unwrap())).collect()
     }
 
-    /// Nobody is missing, doubled, or back after an erasure.
+    /// Checks that no patient is missing, duplicated, or back after an erasure.
     pub(super) fn check_patients(&mut self) {
         self.found_patients();
         self.note_erasures();
@@ -64,7 +64,7 @@ impl Year {
         assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{said}");
     }
 
-    /// The restore names the time of the disk's last change, so it owes nothing that was confirmed later.
+    /// Loses all nodes and restores a disk. The restore reports the disk's last change, and need not have later writes.
     pub(super) fn lose_all(&mut self, number: usize, hub: HubDisk) {
         let Some(disk) = self.disks[number].clone() else { return };
         self.power_all_off();

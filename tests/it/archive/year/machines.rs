@@ -1,4 +1,4 @@
-//! How the year's machines are installed, and what befalls them.
+//! Installs the servers of the simulated year, and injects their faults.
 
 use super::Year;
 use crate::cluster::machine::FAKETIME;
@@ -35,7 +35,7 @@ impl Year {
         self.people = Some(self.runtime.block_on(People::hire_at(page, &inviter, now)));
     }
 
-    /// The hub, the other units and an off-site machine. Gives what `setup` said.
+    /// Installs the relay, the other units and an off-site server. Returns the output of `setup`.
     pub(super) fn install(&mut self, flags: &str) -> String {
         let (hub, authority) = (self.name("machine"), self.name("/media/authority"));
         let (host, lock) = (self.site.address(&hub), self.lock_flags("centro", &hub));
@@ -94,7 +94,7 @@ impl Year {
         self.client(&format!("{}/web", self.machines["centro"]), "web")
     }
 
-    /// People use the page of the hub's present machine.
+    /// Points the people's clients at the web app on the relay's current server.
     pub(super) fn reach_page(&mut self) {
         let page = self.page();
         self.people.as_mut().unwrap().page = page;
@@ -127,7 +127,7 @@ impl Year {
         self.write();
     }
 
-    /// Switches these nodes on. The hub then delivers its outbox.
+    /// Switches these nodes on. The relay node then delivers its outbox.
     pub(super) fn reconnect(&mut self, nodes: &[&'static str]) {
         let off = Vec::from_iter(nodes.iter().copied().filter(|node| self.off.remove(node)));
         self.power_on(&off);
@@ -187,14 +187,14 @@ impl Year {
         (self.had_blackout, self.overdue) = (true, self.machines.keys().copied().collect());
         self.days_behind -= BLACKOUT_DAYS;
         self.set_clocks();
-        // The faked clocks of the pages read their file once a second.
+        // The web apps' faked clocks read their file once a second.
         std::thread::sleep(Duration::from_millis(1_200));
         self.come_back(&running);
     }
 
     fn come_back(&mut self, nodes: &[&'static str]) {
         self.power_on(nodes);
-        // A client remembers how far the network's clock was from its own, and none outlasts a blackout.
+        // Create new clients: each remembers its offset from the cluster's clock, and no real one survives a blackout.
         self.reach_page();
         self.wait_for_majority();
     }

@@ -5,7 +5,7 @@ use super::{DISKS, Year};
 use std::path::PathBuf;
 use std::process::Command;
 
-/// Acknowledges each write to a file of the archive, and stores zeros.
+/// A preloaded library that acknowledges each write to a file of the archive, but stores zeros.
 const DROP_WRITES: &str = r#"
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -32,7 +32,7 @@ impl Drop for Port {
 }
 
 impl Year {
-    /// Puts a disk where each folder would be. The disks stay plugged in until they are swapped.
+    /// Mounts a real disk in place of each backup folder. The disks stay plugged in until they are swapped.
     pub(super) fn format_disks(&mut self) {
         for disk in 0..DISKS {
             self.ports.push(Port(self.site.path(&format!("media/{disk}"))));
@@ -54,7 +54,7 @@ impl Year {
         }
     }
 
-    /// Afterwards nothing of the disks is in memory.
+    /// Unmounts and mounts the disks, so that the page cache holds nothing of them.
     pub(super) fn mount_anew(&self) {
         self.unplug();
         self.plug_in();
@@ -76,7 +76,7 @@ impl Year {
         self.plug_in();
     }
 
-    /// The newest file of the archive turns to zeros below the mounted file system, while memory still has it.
+    /// Zeroes the archive's newest file underneath the mounted file system, while the page cache still has the good bytes.
     pub(super) fn rot(&mut self, disk: usize) {
         self.write();
         self.attach(disk);
@@ -91,7 +91,7 @@ impl Year {
         assert!(self.attach(disk).contains("danificados que foram substituídos: 1"));
     }
 
-    /// The run that meets such a disk fails, and the disk still restores what it held before.
+    /// Makes a disk drop writes. The backup to it must fail, and the disk must still restore what it held before.
     pub(super) fn drop_writes(&mut self, disk: usize) {
         self.attach(disk);
         self.write();

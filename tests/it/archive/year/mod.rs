@@ -1,8 +1,8 @@
-//! A clinic's year, against a ledger of everything that the network has acknowledged.
+//! Simulates a clinic's year, and checks it against a ledger of everything that the cluster has acknowledged.
 //!
-//! The promises: each entry comes back, or the command that leaves it out names it; nobody who was erased returns; and
-//! whatever a check approves, with any disk and any paper, restores. The variables are those of [`super::model`].
-//! A new capability joins as an [`Event`], and as a part of the [`Ledger`].
+//! The promises: each entry is restored, or the command that omits it says so; no erased patient returns; and any disk and
+//! recovery key that a check approves can be restored. The environment variables are those of [`super::model`].
+//! To cover a new feature, add an [`Event`] and a part of the [`Ledger`].
 
 mod checks;
 mod machines;
@@ -22,43 +22,43 @@ const EVENTS: usize = 14;
 const DISKS: usize = 2;
 const UNITS: [&str; 4] = ["centro", "jardins", "moema", "santos"];
 
-/// Numbers are disks.
+/// One event of the simulated year. A number selects a disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Event {
-    /// A patient with a note, provisional while the hub is cut off.
+    /// Registers a patient with a note. The writes are provisional while the relay node is cut off.
     Write,
-    /// The old program's export, with one more patient.
+    /// Imports the old program's export, with one more patient.
     Import,
     /// The officer opens an incident.
     Incident,
-    /// It ends some events later, when its days have passed.
+    /// Begins an erasure, which finishes some events later, after its waiting period.
     Erase,
     Backup,
-    /// One folder of the computer is unreadable.
+    /// A computer's backup fails because one folder is unreadable.
     FailBackup,
     RestoreComputer,
-    /// The disks are real ones from here on, and no folders.
+    /// From here on, backups go to real file systems instead of folders.
     Format,
     Attach(usize),
-    /// A file is lost on the medium, and memory still has it.
+    /// A file is lost on the medium, while the page cache still has it.
     Rot(usize),
     /// The disk acknowledges the writes of one backup, and does not keep them.
     DropWrites(usize),
     /// The disks are unplugged, and change places.
     Swap,
-    /// Every disk is mounted anew, and checked with every paper.
+    /// Every disk is remounted, and checked with every recovery key.
     Check,
     Rotate,
     /// The second unit is switched off.
     Absence,
-    /// The hub reaches no other node.
+    /// The relay node reaches no other node.
     CutOff,
-    /// The second unit's machine is stolen, and the keys are changed.
+    /// The second unit's server is stolen, and the keys are rotated.
     Theft,
     LoseHub,
-    /// No machine has power for a moment.
+    /// All servers lose power for a moment.
     PowerCut,
-    /// No machine has power for three weeks.
+    /// All servers lose power for three weeks.
     Blackout,
     /// All nodes are lost, and the disk is restored.
     LoseAll(usize, HubDisk),
@@ -70,27 +70,27 @@ enum HubDisk {
     Readable,
 }
 
-/// Where the units of a life keep their keys.
+/// Where the units keep their keys in one simulated year.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Keys {
     OnDisk,
     Locked,
 }
 
-/// Names and texts that are unique in a life.
+/// The acknowledged data, as names and texts that are unique within one simulated year.
 #[derive(Clone, Default, Debug)]
 struct Ledger {
     patients: BTreeSet<String>,
     notes: BTreeSet<String>,
     incidents: BTreeSet<String>,
-    /// Those of the computer's last complete backup.
+    /// The files of the computer's last complete backup.
     files: BTreeSet<String>,
     /// The rows of the old program's export, by their numbers.
     exported: BTreeMap<usize, String>,
     erased: BTreeSet<String>,
 }
 
-/// What the network had acknowledged when `attach` last ended with 0.
+/// The data that the cluster had acknowledged at this disk's last successful `attach`.
 #[derive(Clone)]
 struct Disk {
     ledger: Ledger,
@@ -99,7 +99,7 @@ struct Disk {
 }
 
 struct Year {
-    /// First, so that the disks are unmounted before their directory goes.
+    /// This field comes first, so that the disks are unmounted before their directory is removed.
     ports: Vec<media::Port>,
     site: Site,
     runtime: Runtime,
@@ -111,27 +111,27 @@ struct Year {
     /// The nodes that are switched off.
     off: BTreeSet<&'static str>,
     keys: Keys,
-    /// The units beside the hub.
+    /// The units other than the relay.
     others: &'static [&'static str],
     had_blackout: bool,
-    /// The nodes that have not been opened since a blackout.
+    /// The nodes that have not been unlocked since a blackout.
     overdue: BTreeSet<&'static str>,
     ledger: Ledger,
-    /// Patients that only the hub's outbox has.
+    /// Patients who exist only in the relay node's outbox.
     provisional: BTreeSet<String>,
     /// Patients by the numbers of their unfinished erasures.
     erasing: BTreeMap<u32, String>,
-    /// Every patient whose erasure was ever confirmed. No restore owes them.
+    /// Every patient whose erasure was ever confirmed. A restore need not bring them back.
     doomed: BTreeSet<String>,
     disks: [Option<Disk>; DISKS],
-    /// The number of papers that were made, and the one that opens the network.
+    /// The number of recovery keys that were created, and the number of the one that is current.
     papers: (usize, usize),
-    /// The clocks begin in the past, because restic takes no certificate from the future.
+    /// The clocks begin this many days in the past, because restic rejects a certificate from the future.
     days_behind: usize,
     is_last_backup_failed: bool,
     is_restored: bool,
     names: usize,
-    /// Each event with each condition that stood when it began.
+    /// The covered combinations of an event and a condition that held when the event began.
     pairs: BTreeSet<(&'static str, String)>,
 }
 
@@ -229,7 +229,7 @@ impl Year {
         }
     }
 
-    /// Letters only, and of one length, so that no name contains another.
+    /// Generates a unique name. All names are letters only and of equal length, so that none contains another.
     fn name(&mut self, kind: &str) -> String {
         self.names += 1;
         let letters = format!("{:03}", self.names).into_bytes().into_iter().map(|digit| char::from(b'a' + digit % 16));

@@ -1,4 +1,4 @@
-//! How the year's machines lose their power, and how the locked ones open again.
+//! Power cuts in the simulated year, and how the locked servers are unlocked afterwards.
 
 use super::{Keys, Year};
 use crate::first_day::site::eventually;
@@ -21,7 +21,7 @@ impl Year {
         }
     }
 
-    /// Waits until the off-site node could open every unit.
+    /// Waits until the off-site node could unlock every unit.
     pub(super) fn wait_for_keeper(&self) {
         if self.keys == Keys::OnDisk {
             return;
@@ -58,7 +58,8 @@ impl Year {
         locked.iter().for_each(|node| self.open(node));
     }
 
-    /// A unit opens unattended. It needs its card only without a keeper, or when a keeper has not heard it since a blackout.
+    /// Unlocks a unit, normally unattended. It needs its unlock code only if it has no unlock server, or if that server has not
+    /// heard from it since a blackout.
     fn open(&mut self, node: &str) {
         let is_overdue = self.overdue.remove(node);
         let needs_card = eventually(|| match self.closure(node)? {

@@ -1,4 +1,4 @@
-//! What the clinic does in its year. Whatever is acknowledged goes into the ledger.
+//! The clinic's work in the simulated year. Every acknowledged write goes into the ledger.
 
 use super::{Disk, Year};
 use crate::support::world::id;
@@ -52,7 +52,7 @@ impl Year {
         self.ledger.incidents.insert(title);
     }
 
-    /// An imported patient, because she has no chart to keep, and every later export has her row.
+    /// Erases an imported patient, because she has no chart that must be retained, and every later export still has her row.
     pub(super) fn erase(&mut self) {
         self.import();
         let name = self.ledger.exported.last_key_value().unwrap().1.clone();
@@ -73,7 +73,7 @@ impl Year {
         }
     }
 
-    /// Rotations, restores and a new hub each end the computer's script, so every backup begins with a new one.
+    /// Installs a new script before every backup, because a rotation, a restore or a new relay invalidates the old one.
     fn install_script(&self) {
         let add = "plantao computer add servidor --unit centro --folder /media/pc/exames";
         let script = format!("{{ plantao computer renew servidor || {add}; }} >install.sh && sh install.sh");

@@ -1,4 +1,4 @@
-//! An `Appointment` as the steps that lead to it: book, move, change the service, confirm, change the state, and keep the rest.
+//! Turns an `Appointment` into writes: book, move, change the service, confirm, change the state, and store the other members.
 
 use super::{Change, Planning, REASON, check_same_patient, patient_id};
 use crate::fhir::issue::Issue;
@@ -15,7 +15,7 @@ use plantao_proto::public::v1::selected::Content;
 
 const REASON_CHARS_MAX: usize = 500;
 
-/// A booking, as the writes so far leave it.
+/// The writes planned so far, and the booking that results from them.
 struct Steps {
     booking: v1::Appointment,
     writes: Vec<Write>,
@@ -71,7 +71,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Booking) -> Result<Cha
     if said.service != steps.booking.service {
         steps.amend(Amendment::Service(said.service));
     }
-    // A promise that was only sent back with a new time was given for the former one.
+    // An unchanged confirmation that is sent back with a new time was given for the old time, so it does not confirm the new one.
     if state == AppointmentState::Booked && is_confirmed != was_confirmed && is_confirmed != steps.booking.confirmed {
         steps.amend(Amendment::Confirmed(is_confirmed));
     }
@@ -117,7 +117,7 @@ impl Steps {
         Self { booking, writes: vec![Write::Book(book)] }
     }
 
-    /// The id and the version that the next write names.
+    /// Returns the id and the expected version for the next write, and advances the planned version.
     fn next(&mut self) -> (axum::body::Bytes, u32) {
         self.booking.version += 1;
         (self.booking.id.clone(), self.booking.version - 1)
@@ -144,7 +144,7 @@ impl Steps {
         self.writes.push(Write::AmendAppointment(request));
     }
 
-    /// Replaces the document, unless the booking already reads as it was sent.
+    /// Replaces the booking's document, unless a read would already return the resource that was sent.
     fn keep_other_members(&mut self, planning: &Planning<'_>, before: &Members) {
         let mut sent = Members::parse(&planning.document);
         // A description that only repeats the former service must not contradict the new one.

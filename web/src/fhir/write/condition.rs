@@ -45,7 +45,7 @@ pub(super) async fn target(program: &Program, sent: &Sent, asked: &v1::PatientSe
     Err(Issue::new(422, "too many patients have had this identifier", "create this one with a PUT"))
 }
 
-/// Without a condition, an identifier may be a whole family's. So the id also follows from the person.
+/// Chooses the id for an unconditional POST. A family may share an identifier, so the id also depends on name and birth date.
 pub(super) async fn unconditional(program: &Program, sent: &Sent) -> Result<Target, Issue> {
     let person = person_of(sent)?;
     refuse_copy_of_erased(program, sent).await?;
@@ -54,7 +54,7 @@ pub(super) async fn unconditional(program: &Program, sent: &Sent) -> Result<Targ
     id.map_or_else(Target::fresh, |id| Ok(Target { id, stored: None }))
 }
 
-/// A patient who had no identifier leaves no token, but a program's copy of them still has their id.
+/// Refuses a resource whose `id` is an erased patient's. A patient without identifiers leaves no erasure token to match.
 async fn refuse_copy_of_erased(program: &Program, sent: &Sent) -> Result<(), Issue> {
     let Some(id) = sent.former_id else { return Ok(()) };
     match program.find("Patient", id).await {
@@ -84,14 +84,14 @@ fn label(program: &Program, identifier: &Value, person: Option<&v1::Demographics
     format!("fhir#{}#{holder}", HEXLOWER.encode(&digest[..16]))
 }
 
-/// The id of `own`, unless a patient has it. Refuses a person who was erased, under whatever id.
+/// Returns the id derived from the label `own`, or `None` if a patient has it. Refuses a person who was erased under any id.
 async fn free_id(program: &Program, sent: &Sent, person: &v1::Demographics, own: String) -> Result<Option<Id>, Issue> {
     let document =
         json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
     let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
     program.cluster.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
     let all = identifiers(sent, person);
-    // Any other number may have been a relative's.
+    // Only the first identifier and the CPF count without name and birth date. Any other may have been a relative's.
     let personal =
         all.iter().take(1).chain(all.iter().filter(|one| one[0] == "cpf")).map(|one| label(program, one, None, 0));
     let others = personal.chain(all.iter().map(|one| label(program, one, Some(person), 0)));
@@ -118,7 +118,7 @@ fn own_identifier(sent: &Sent, person: &v1::Demographics, asked: &v1::PatientSel
     Some(json!([found["system"], found["value"]]))
 }
 
-/// A registration that staff have merged leads to the main one.
+/// Finds the patient who matches the condition. A merged registration resolves to the main registration.
 async fn search(
     program: &Program,
     person: &v1::Demographics,

@@ -1,4 +1,4 @@
-//! A `Consent` as a permission or its revocation.
+//! Turns a `Consent` into a grant or a revocation.
 
 use super::{Change, Planning, REASON, check_same_patient, file, patient_id, sent};
 use crate::fhir::issue::Issue;
@@ -40,7 +40,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
     let zone = planning.program.zone(&unit_id);
     let [valid_from_ms, valid_until_ms] =
         [said.valid_from, said.valid_until].map(|at| at.map_or(0, |at| zone.instant(at)));
-    // The node would refuse it only after its signed term is stored.
+    // Check the period here, because the node would refuse it only after the consent form is stored.
     if planning.sent.term.is_some() && valid_until_ms != 0 && valid_until_ms <= valid_from_ms {
         return Err(Issue::new(422, "the consent ends before it begins", "correct provision.period"));
     }
@@ -70,7 +70,7 @@ pub(super) async fn change(planning: &Planning<'_>, said: Consent) -> Result<Cha
     Ok(planning.unless_stored(Write::GrantConsent(grant), after))
 }
 
-/// A file that is unknown may still follow its consent.
+/// Refuses a source file of another patient. An unknown file is accepted, because it may arrive after its consent.
 async fn check_source(planning: &Planning<'_>, patient: Id) -> Result<(), Issue> {
     let (program, sent) = (planning.program, &planning.sent.members);
     for (member, part) in [("sourceReference", "reference"), ("sourceAttachment", "url")] {

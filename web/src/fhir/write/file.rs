@@ -1,5 +1,4 @@
-//! A `DocumentReference` as a document or a photograph, or as the withdrawal of one. Its bytes stay in memory until two sites
-//! have them.
+//! Turns a `DocumentReference` into a document, a photograph or a withdrawal. The file stays in memory until two sites have it.
 //!
 //! The file arrives as one JSON string, so a spool on the disk would save nothing. Each program sends one large file at a time,
 //! and the web app takes two, so no program can block the uploads of the others.
@@ -28,7 +27,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 const FILE_BYTES_MAX: usize = 16 << 20;
-/// The kinds that the page knows. The first is for a file that names none of them.
+/// The document kinds that the web app knows. The first is the default.
 const DOCUMENT_KINDS: [&str; 4] = ["other", "report", "term", "contract"];
 const PHOTO_KINDS: [&str; 3] = ["exam", "before", "after"];
 
@@ -81,7 +80,7 @@ fn take_data(attachment: &mut Value) -> Option<String> {
     if let Value::String(data) = attachment.as_object_mut()?.remove("data")? { Some(data) } else { None }
 }
 
-/// An update may repeat the create, or say what a read says.
+/// Files are immutable, so an update must either repeat the create or match the response to a read.
 fn check_repetition(
     program: &Program,
     sent: &Sent,
@@ -112,7 +111,7 @@ fn check_repetition(
     if is_same && agrees { Ok(()) } else { Err(refusal()) }
 }
 
-/// Staff must see each replaced report as replaced, so it has to be a file of this chart.
+/// Checks that each replaced report is a file of this chart, because staff must see it marked as replaced.
 async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Result<(), Issue> {
     let relations = sent.get("relatesTo");
     let replaced = relations.as_array().into_iter().flatten().filter(|one| one["code"] == "replaces");
@@ -127,7 +126,7 @@ async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Resul
         let id =
             file_named_by(&relation["target"]["reference"]).filter(|_| nth < IDENTIFIERS_MAX).ok_or_else(unknown)?;
         let former = match program.find("DocumentReference", id).await {
-            // No list shows a withdrawn file.
+            // A withdrawn file needs no mark, because no list shows it.
             Err(issue) if issue.status == 410 => continue,
             found => found?.map(|stored| stored.content),
         };
@@ -154,7 +153,7 @@ pub(super) struct Term {
 }
 
 impl Term {
-    /// Leaves the file's address in place of its data. A repeated PUT of `consent` gets the same address.
+    /// Replaces the attachment's data with the URL of a new file. A retried PUT of `consent` gets the same URL.
     pub(super) fn take(members: &mut Members, consent: Option<Id>) -> Result<Option<Self>, Issue> {
         let (mut attachment, mut about) = (members.get("sourceAttachment"), Members::default());
         let Some(data) = take_data(&mut attachment) else { return Ok(None) };
@@ -168,7 +167,7 @@ impl Term {
         Ok(Some(Self { id, file, bytes }))
     }
 
-    /// Before the consent, so that no consent names a term that is not there.
+    /// Stores the consent form. Call this before writing the consent, so that no consent refers to a missing form.
     pub(super) async fn store(&self, program: &Program, consent: &v1::Consent) -> Result<(), Issue> {
         let patient = Id::from_wire(&consent.patient_id).map_err(|_| Issue::unavailable())?;
         let file = v1::Image { taken_ms: consent.valid_from_ms, ..self.file.clone() };
@@ -189,7 +188,7 @@ fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Ima
     }
     let (named, description) = (sent.get("type"), sent.get("description"));
     let named = named["text"].as_str().or(named["coding"][0]["display"].as_str()).unwrap_or_default();
-    // The picture of a paper is a document, and needs no consent.
+    // A scan of paperwork is a document, and needs no consent for images.
     let picture = images::guess(&bytes).filter(|_| !DOCUMENT_KINDS[1..].contains(&named));
     let kinds: &[_] = if picture.is_some() { &PHOTO_KINDS } else { &DOCUMENT_KINDS };
     let (kind, own_kind) = if kinds.contains(&named) { (named, "") } else { (kinds[0], named) };
@@ -262,7 +261,7 @@ async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: 
     Ok(())
 }
 
-/// The newest one that is valid. The node checks it again.
+/// Returns the patient's newest valid consent for images. The node checks the consent again.
 async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue> {
     let consents = v1::ChartSelection { patient_id: patient.to_wire(), r#type: "Consent".into(), ..Default::default() };
     let (consents, now) =

@@ -1,9 +1,9 @@
-//! Creates and updates.
+//! FHIR create and update interactions.
 //!
 //! ```text
 //! Sent ─► Target: which id, and what is stored there ─► Change: the writes, and what they leave ─► version check ─► node
 //! ```
-//! A change without writes is a repetition. It needs no version, so a PUT may be repeated after an unknown outcome.
+//! A change that needs no writes is a retry. It needs no version, so a PUT may be retried after an unknown outcome.
 
 mod booking;
 mod condition;
@@ -33,9 +33,9 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-/// What the history of a chart gives as the reason. FHIR's update has no place for one.
+/// The reason that a chart's history shows for a FHIR update, which cannot carry a reason of its own.
 const REASON: &str = "Alterado pelo programa, via FHIR";
-/// The id or the CPF is taken.
+/// The error codes for an id or a CPF that is already taken.
 const EXISTS: [u32; 2] = [code::ALREADY_EXISTS, code::DUPLICATE_PATIENT];
 
 struct Target {
@@ -48,14 +48,14 @@ struct Change {
     after: Content,
 }
 
-/// What the plan of one resource is made from.
+/// The inputs for planning the writes of one resource.
 struct Planning<'a> {
     program: &'a Program,
     sent: &'a Sent,
     id: Id,
     current: Option<&'a Content>,
     document: Bytes,
-    /// The patients of the same transaction, whom no node knows yet.
+    /// The patients created in the same transaction, whom no node knows yet.
     newcomers: &'a [v1::Patient],
 }
 
@@ -83,7 +83,7 @@ async fn attempt(program: &Program, sent: &Sent) -> Result<Reply, Issue> {
     Ok(target.reply(program, sent, after, &written))
 }
 
-/// All or nothing. A refusal comes with the place of its write, if it has one.
+/// Commits the writes atomically. An error includes the index of the refused write, if there is one.
 async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (Option<usize>, Issue)> {
     let outcomes = match <[Write; 1]>::try_from(writes) {
         Ok([write]) => vec![program.cluster.write_alone(write).await],
@@ -160,7 +160,7 @@ impl Target {
         self.stored.is_none() && written.first().is_some_and(|creation| !creation.changed)
     }
 
-    /// It is made from what was sent. Reading it back would cost a second call and an entry of the trail.
+    /// Builds the response from the request. Reading the resource back would cost a second call and an audit trail entry.
     fn reply(&self, program: &Program, sent: &Sent, after: Content, written: &[Written]) -> Reply {
         let version = written.last().map_or(served::version(&after), |last| last.version);
         let changed_ms = self.stored.as_ref().filter(|_| written.is_empty()).map_or(0, |stored| stored.changed_ms);
@@ -199,7 +199,7 @@ impl Planning<'_> {
     }
 }
 
-/// A name or a number could mean somebody else, so only an id names a patient.
+/// Accepts only an id as a reference to a patient, because a name or a number could match somebody else.
 fn patient_id(who: &Who) -> Result<Id, Issue> {
     who.id.parse().map_err(|_| Issue::new(422, "the resource does not name its patient by id", "refer to Patient/UUID"))
 }

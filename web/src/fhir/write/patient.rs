@@ -1,4 +1,4 @@
-//! A `Patient` as a registration or its correction.
+//! Turns a `Patient` into a registration or a correction.
 
 use super::{Change, Planning};
 use crate::fhir::issue::Issue;
@@ -49,7 +49,7 @@ pub(super) fn change(planning: &Planning<'_>, mut said: Patient) -> Result<Chang
     let recorded = stored.demographics.as_ref().and_then(|who| who.death.clone());
     person.death = recorded.filter(|day| sent.get("deceasedDateTime").as_str().is_none_or(|sent| sent == day));
     let after = Content::Patient(v1::Patient { demographics: Some(person.clone()), ..stored.clone() });
-    // An absent field would keep the stored one.
+    // Set absent fields to empty, because the node would otherwise keep their stored values.
     person.social_name.get_or_insert_default();
     person.death.get_or_insert_default();
     let amend =
@@ -67,7 +67,7 @@ fn list(members: &Members, name: &str) -> Vec<Value> {
     if let Value::Array(items) = members.get(name) { items } else { Vec::new() }
 }
 
-/// Refuses what no search would find again.
+/// Refuses values that no search could find again.
 fn check_values(sent: &Members, said: &Patient) -> Result<(), Issue> {
     let identifiers = list(sent, "identifier");
     let value = |one: &Value| one["value"].as_str().unwrap_or_default().to_owned();

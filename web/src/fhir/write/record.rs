@@ -1,4 +1,4 @@
-//! A clinical resource as a record, its correction or its withdrawal.
+//! Turns a clinical resource into a record, a correction or a withdrawal.
 
 use super::{Change, Planning, REASON, check_same_patient, patient_id};
 use crate::fhir::issue::Issue;

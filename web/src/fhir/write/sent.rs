@@ -1,4 +1,4 @@
-//! A resource that a program wants stored, with its conditions.
+//! A resource that a program has submitted, with the request's preconditions.
 
 use crate::fhir::issue::Issue;
 use crate::fhir::metadata::{Family, Type};
@@ -10,19 +10,19 @@ use plantao_client::import::intake::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BY
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::selected::Content;
 
-/// What the member `id` adds to a resource.
+/// The bytes that the member `id` adds to a resource's JSON.
 const ID_BYTES: usize = 44;
 
 pub(in crate::fhir) struct Sent {
     pub(super) kind: Type,
-    /// Of a PUT.
+    /// The id in the URL of a PUT. `None` for a POST.
     pub(super) id: Option<Id>,
-    /// The member `id`, which names no target in a POST.
+    /// The resource's member `id`. In a POST, it does not select the target.
     pub(super) former_id: Option<Id>,
-    /// Without the id and the server's part of `meta`.
+    /// The resource's members, without `id` and the server's part of `meta`.
     pub(super) members: Members,
     pub(super) condition: Option<v1::PatientSelection>,
-    /// The signed term of a consent that has no room for it.
+    /// The consent form, split off into a file if the consent is too large with it.
     pub(super) term: Option<super::file::Term>,
     if_match: Option<String>,
     version_id: Option<String>,
@@ -73,14 +73,14 @@ impl Sent {
         self.id.is_some() || matches!(self.kind.family, Family::Patient)
     }
 
-    /// As the node stores it.
+    /// Returns the resource's JSON as the node stores it.
     pub(super) fn document(&self, id: Id) -> String {
         let mut members = self.members.clone();
         members.set("id", &id.to_string().into());
         members.json()
     }
 
-    /// A new resource may still carry the version that it had on another server.
+    /// Checks the version that the request expects. A new resource may still carry its version from another server.
     pub(super) fn check_version(&self, current: Option<&Content>) -> Result<(), Issue> {
         let seen = self.if_match.as_ref().or(current.and(self.version_id.as_ref()));
         if seen.is_none() || seen == current.map(|current| served::version(current).to_string()).as_ref() {
@@ -105,7 +105,7 @@ impl Sent {
     }
 }
 
-/// What the import's reader makes of a document. Where an import would set a value aside, a program gets a refusal.
+/// Parses a document with the importer's reader. A value that an import would set aside is refused here.
 pub(super) fn item(document: &[u8]) -> Result<Item, Issue> {
     let (item, set_aside) = read_alone(document).map_err(|fault| refusal(422, fault))?;
     set_aside.first().map_or(Ok(item), |problem| Err(refusal(400, problem.fault)))

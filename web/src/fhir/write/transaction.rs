@@ -10,7 +10,7 @@ use plantao_proto::public::v1::KeptContent;
 use plantao_proto::public::v1::selected::Content;
 use serde_json::json;
 
-/// A resource, after the `fullUrl` by which the others refer to it.
+/// The `fullUrl` by which other entries refer to a resource, and the resource.
 type Entry = (Option<String>, Sent);
 
 pub(in crate::fhir) async fn transaction(program: &Program, entries: &[Entry]) -> Result<Vec<Reply>, Issue> {
@@ -84,7 +84,7 @@ async fn targets(program: &Program, entries: &[Entry]) -> Result<Vec<Target>, Is
     Ok(targets)
 }
 
-/// In the order of writing, each with the index of its entry. Patients come first, and then the updates, which may free a slot.
+/// Returns the changes in write order, each with its entry's index. Patients come first, then updates, which may free a slot.
 async fn changes(program: &Program, entries: &[Entry], targets: &[Target]) -> Result<Vec<(usize, Change)>, Issue> {
     let mut order = Vec::from_iter(0..entries.len());
     order.sort_by_key(|index| (entries[*index].1.kind.family != Family::Patient, targets[*index].stored.is_none()));

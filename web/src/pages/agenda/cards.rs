@@ -23,13 +23,13 @@ pub(super) struct Card {
     pub(super) day: String,
     pub(super) title: String,
     pub(super) service: String,
-    /// Each as it is dialled and as it is read.
+    /// Each phone number in its dialled form and its displayed form.
     pub(super) phones: Vec<(String, String)>,
     /// The names of the professional and the room.
     pub(super) place: String,
     pub(super) room: Bytes,
     pub(super) patient: Bytes,
-    /// Empty for a booking that simply waits for its day.
+    /// The booking's state in words. Empty for a booking that simply waits for its day.
     pub(super) state: &'static str,
     /// When the patient checked in, while they are in the clinic.
     pub(super) arrival: Option<String>,
@@ -38,11 +38,11 @@ pub(super) struct Card {
     pub(super) is_cancelled: bool,
     pub(super) is_held: bool,
     pub(super) is_provisional: bool,
-    /// The version that the card's button checks in, if it has one.
+    /// The booking version that the check-in button submits. `None` if the card has no such button.
     pub(super) check_in: Option<u32>,
-    /// The person attends this patient next.
+    /// The signed-in professional attends this patient next.
     pub(super) is_next: bool,
-    /// The state of a booking that the person attends today.
+    /// The booking's state, if the signed-in professional attends it today.
     own_state: Option<v1::AppointmentState>,
     professional: Bytes,
     is_of_whole_unit: bool,
@@ -54,7 +54,7 @@ pub(super) struct Context<'a> {
     pub(super) view: View,
 }
 
-/// In the order of their start. `closures` are the ids of the blocks of the whole unit, which get one card each.
+/// Returns the cards by start time. `closures` are the ids of the blocks of the whole unit, which get one card each.
 pub(super) fn of(open: v1::OpenAgendaResponse, closures: &BTreeSet<Bytes>, context: &Context<'_>) -> Vec<Card> {
     let mut cards: Vec<Card> = open.items.into_iter().map(|item| Card::of_booking(item, context)).collect();
     let mut shown = BTreeSet::new();
@@ -84,7 +84,7 @@ impl Card {
         self.is_of_whole_unit || [&self.professional, &self.room].contains(&&entry.resource.id)
     }
 
-    /// Its part of that day.
+    /// Returns the minutes of `day` that the card covers.
     pub(super) fn minutes(&self, day: Date, visit: &Visit) -> Range<i64> {
         visit.zone.minute(day, self.during.start)..visit.zone.minute(day, self.during.end)
     }

@@ -1,4 +1,4 @@
-//! A day of all professionals or rooms, or a day or week of one. Screens show a grid; phones and paper show the same as a list.
+//! The agenda: a day of all professionals or rooms, or a day or week of one. Screens show a grid; phones and printouts a list.
 
 mod cards;
 mod sheet;
@@ -24,9 +24,9 @@ use std::sync::Arc;
 
 struct Column<'a> {
     title: String,
-    /// Of this column alone.
+    /// The URL of an agenda that shows only this column.
     href: String,
-    /// The fields of a new booking here, without its time.
+    /// The form fields for a new booking in this column, except its time.
     slot: [(&'static str, String); 4],
     cards: Vec<(&'a Card, Place)>,
     /// The present minute, if the column shows today.
@@ -52,7 +52,7 @@ struct Agenda<'a> {
     has_more: bool,
     undecided: Vec<super::pending::Undecided>,
     receipt: Option<Arc<Receipt>>,
-    /// Id and patient of the receipt's booking.
+    /// The id and the patient of the booking that the receipt is about.
     changed: (String, String),
 }
 
@@ -77,7 +77,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
         view = View { day: visit.zone.today(), is_week: false, ..view };
     }
     let mut open = open(&visit, view).await?;
-    // The banner says that already, and paper has the age of the data.
+    // The banner already says that the unit is cut off, and a printout shows the age of the data.
     open.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
     visit.agenda_gaps = crate::gaps::for_staff(&visit, &open.gaps);
     let days = visit.zone.days(view.first(), view.length())?;
@@ -126,7 +126,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page("Agenda", &agenda)
 }
 
-/// The button *Desfazer* of a receipt.
+/// Handles the button *Desfazer* of a receipt.
 pub(super) async fn take_back(visit: Visit) -> Answer {
     match visit.change(undo::last_change(&visit)).await {
         Err(problem) => show(visit.with(problem)).await,
@@ -134,7 +134,7 @@ pub(super) async fn take_back(visit: Visit) -> Answer {
     }
 }
 
-/// One audited read.
+/// Reads the view's days from the node in one audited read.
 async fn open(visit: &Visit, view: View) -> Result<v1::OpenAgendaResponse, Problem> {
     let Range { start: from_ms, end: to_ms } = visit.zone.days(view.first(), view.length())?;
     let request = v1::OpenAgendaRequest { read: Some(LOCAL), unit_id: visit.unit.id.clone(), from_ms, to_ms };
@@ -160,7 +160,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// The title leaves this year out, and paper outlives it.
+    /// Returns the year for a printout. The title omits the current year, but a printout outlives that year.
     fn year_for_paper(&self) -> Option<i16> {
         Some(self.view.first().year()).filter(|year| *year == self.visit.zone.today().year())
     }
@@ -181,7 +181,7 @@ impl<'a> Agenda<'a> {
         self.cards.iter().filter(|card| card.is_cancelled).collect()
     }
 
-    /// Where the search for the patient of a new booking begins.
+    /// Returns the URL of the patient search that starts a new booking.
     fn new_booking(&self) -> String {
         match self.columns.as_slice() {
             [column] => column.href_of_slot(),
@@ -206,7 +206,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// The cards, and between them the free times if the list is of one professional or room.
+    /// Returns the list's rows: the cards and, if the list shows one professional or room, the free times between them.
     fn rows(&self) -> Vec<Row<'a>> {
         let minute = |card: &Card| self.visit.zone.minute(self.view.day, card.during.start);
         let mut rows: Vec<(i64, Row<'a>)> = self.cards.iter().map(|card| (minute(card), Row::Card(card))).collect();
@@ -252,7 +252,7 @@ impl<'a> Column<'a> {
         let day: Date = view.day;
         let is_shown = |card: &&Card| card.is_of(entry) && !card.is_cancelled && !card.minutes(day, visit).is_empty();
         let cards: Vec<&Card> = all.iter().filter(is_shown).collect();
-        // For a professional, the booking finds a room. For a room, the form asks who attends.
+        // In a professional's column, a room is chosen automatically. In a room's column, the form asks for the professional.
         let (professional, room) =
             if view.by_room { (String::new(), entry.id.clone()) } else { (entry.id.clone(), String::new()) };
         Self {

@@ -1,4 +1,4 @@
-//! What is left after the deadline of provisional work: today's bookings on one sheet, for clinicians with the allergies.
+//! The only page left after the deadline of provisional work: a sheet of today's bookings, with allergies for clinicians.
 
 use super::cards::Card;
 use crate::call::Answer;

@@ -1,6 +1,6 @@
-//! Blocking time of a professional, a room or the whole unit, and giving it back.
+//! Blocks and releases the time of a professional, a room or the whole unit.
 //!
-//! The network knows only single blocks of one professional or room, and their ids hold a group together:
+//! The cluster stores only single blocks of one professional or room. Related ids mark the blocks of one group:
 //! ```text
 //! the whole unit    the same id in every room; each booking needs a room, and the professionals stay free for other units
 //! each day          ids that differ in their last byte
@@ -31,9 +31,9 @@ use std::collections::BTreeSet;
 
 /// The value of the field `de` for the whole unit.
 const WHOLE_UNIT: &str = "unidade";
-/// Half a year of lunches in ten rooms.
+/// Enough for half a year of lunch breaks in ten rooms.
 const BLOCKS_MAX: usize = 2_000;
-/// Each name is an audited read.
+/// At most this many conflicting bookings show their patient's name, because each name is an audited read.
 const NAMES_MAX: usize = 100;
 const WEEKDAYS: [&str; 7] = ["seg", "ter", "qua", "qui", "sex", "sáb", "dom"];
 
@@ -46,9 +46,9 @@ struct Form<'a> {
     existing: Option<Existing>,
     odd_day: Option<OddDay>,
     in_the_way: Vec<InTheWay>,
-    /// Those in units where this person does not work.
+    /// The number of conflicting bookings in units where this person does not work.
     unseen: usize,
-    /// Bookings have refused the block, also some that this person cannot see.
+    /// Bookings conflict with the block, perhaps ones that this person cannot see, so the form offers to keep them.
     offers_to_keep: bool,
     back: String,
 }
@@ -56,7 +56,7 @@ struct Form<'a> {
 struct Existing {
     reason: String,
     summary: String,
-    /// Of its series.
+    /// The number of days in the block's series.
     days: usize,
 }
 
@@ -156,13 +156,13 @@ async fn release(visit: &Visit) -> Result<String, Problem> {
     View::of(fields, fields.parsed("dia")?).confirm(visit, receipt)
 }
 
-/// The first or the last day, if it is probably a slip.
+/// Returns the form's first or last day if it is probably a typo.
 fn odd_day_of(visit: &Visit) -> Option<Date> {
     let (first, last) = periods::days(&visit.call.fields).ok()?;
     [first, last].into_iter().find(|day| odd_day::of(visit, *day).is_some() || odd_day::check(visit, *day).is_err())
 }
 
-/// The blocks that the form asks for, in the order of time. There is at least one.
+/// Returns the blocks that the form asks for, in time order. There is at least one.
 fn typed(visit: &Visit, directory: &Directory) -> Result<Vec<v1::Block>, Problem> {
     let fields = &visit.call.fields;
     let entries = match fields.get("de") {
@@ -186,7 +186,7 @@ fn typed(visit: &Visit, directory: &Directory) -> Result<Vec<v1::Block>, Problem
     Ok(blocks)
 }
 
-/// The blocks with the id that the address names, of which there is at least one, and those of their whole series.
+/// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
 async fn find(visit: &Visit) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
     let (id, day) = (visit.call.fields.id("id")?, visit.zone.days(visit.call.fields.parsed("dia")?, 1)?);
     // The address may name any day of the week in which the block was shown.
@@ -199,7 +199,7 @@ async fn find(visit: &Visit) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem
     Ok((blocks, series))
 }
 
-/// The bookings in this person's units, and the number of those in all units.
+/// Returns the bookings that overlap `blocks` in this person's units, and the number of overlapping bookings in all units.
 async fn bookings_under(visit: &Visit, blocks: &[v1::Block]) -> Result<(Vec<v1::Appointment>, usize), Problem> {
     let request = |unit: &v1::SessionUnit| v1::ListBlockedBookingsRequest {
         read: Some(LOCAL),
@@ -267,13 +267,13 @@ fn bookings_text(count: usize) -> String {
 }
 
 impl Form<'_> {
-    /// Value, name, and whether it is ticked.
+    /// Returns each weekday's form value, its name, and whether it is ticked.
     fn weekdays(&self) -> Vec<(usize, &'static str, bool)> {
         let is_ticked = |nth: usize| self.fields.all("semana").any(|chosen| chosen.parse() == Ok(nth));
         WEEKDAYS.into_iter().enumerate().map(|(nth, name)| (nth, name, is_ticked(nth))).collect()
     }
 
-    /// Value, caption, and whether it is chosen.
+    /// Returns each mode's form value, its caption, and whether it is selected.
     fn modes(&self) -> [(&'static str, &'static str, bool); 3] {
         let modes = [
             ("horas", "Algumas horas, em cada dia"),

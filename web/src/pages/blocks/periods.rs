@@ -1,4 +1,4 @@
-//! The times that the form of a block asks for.
+//! Computes the time periods that the form for a block asks for.
 
 use crate::fields::Fields;
 use crate::problem::Problem;
@@ -7,10 +7,10 @@ use jiff::Span;
 use jiff::civil::Date;
 use std::ops::Range;
 
-/// Half a year. A professional has room for 400 blocks, so lunch leaves room for others.
+/// Half a year. A professional can have 400 blocks, so a daily lunch block leaves room for others.
 pub(super) const DAYS_MAX: usize = 184;
 
-/// The first and the last day.
+/// Returns the form's first and last day.
 pub(super) fn days(fields: &Fields) -> Result<(Date, Date), Problem> {
     let first = fields.parsed("dia")?;
     let last = if fields.has("ultimo") { fields.parsed("ultimo")? } else { first };
@@ -20,7 +20,7 @@ pub(super) fn days(fields: &Fields) -> Result<(Date, Date), Problem> {
     Ok((first, last))
 }
 
-/// In order, and at least one. Without `modo`, the block runs without a break from its start to its end.
+/// Returns at least one period, in time order. Without `modo`, the block runs without a break from its start to its end.
 pub(super) fn typed(fields: &Fields, zone: &Zone) -> Result<Vec<Range<i64>>, Problem> {
     let (first, last) = days(fields)?;
     let between = |first, last| -> Result<Range<i64>, Problem> {
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn lunch_blocks_an_hour_of_each_chosen_day_and_a_holiday_all_of_them() {
+    fn lunch_blocks_one_hour_per_chosen_day_and_a_holiday_blocks_whole_days() {
         assert_eq!(hours("modo=horas&semana=0&semana=4"), Some(vec![1, 1, 1]));
         assert_eq!(hours("modo=inteiro"), Some(vec![8 * 24]));
         assert_eq!(hours(""), Some(vec![7 * 24 + 1]));

@@ -1,4 +1,4 @@
-//! Adds and removes several blocks as one change. The network takes them one by one.
+//! Adds and removes several blocks as one change. The cluster accepts them only one by one.
 
 use crate::pages::occupancy;
 use crate::problem::Problem;
@@ -11,14 +11,14 @@ use std::ops::Range;
 
 const WRITES_AT_ONCE: usize = 16;
 
-/// What bookings in the time of a new block mean.
+/// How to treat existing bookings that overlap a new block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::pages) enum Bookings {
     Refuse,
     Keep,
 }
 
-/// After a refusal, it removes the blocks that it has added.
+/// Adds the blocks. After a refusal, removes the blocks that were already added.
 pub(in crate::pages) async fn add(visit: &Visit, blocks: &[v1::Block], bookings: Bookings) -> Result<(), Problem> {
     let request = v1::BlockTimeRequest { keep_bookings: bookings == Bookings::Keep, ..Default::default() };
     let (added, failure) = send(visit, blocks, &request).await;

@@ -13,7 +13,7 @@ use askama::Template;
 use axum::http::StatusCode;
 use plantao_proto::public::v1::{self, AppointmentState};
 
-/// Two series of a year.
+/// Enough for two weekly series of a year each.
 const SHOWN_MAX: usize = 104;
 
 #[derive(Template)]
@@ -23,12 +23,12 @@ struct Page<'a> {
     fields: &'a Fields,
     patient: patients::Found,
     rows: Vec<Row>,
-    /// Bookings that are in other units, or too far ahead.
+    /// The number of unlisted bookings, which are in other units or too far ahead.
     left_out: usize,
 }
 
 impl Page<'_> {
-    /// From a booking's page, that one and the later ones with its professional, service and weekday begin ticked.
+    /// The booking that led here starts ticked, as do later bookings with the same professional, service and weekday.
     fn is_ticked(&self, row: &Row) -> bool {
         if self.visit.call.problem.is_some() {
             return is_chosen(self.fields, &row.booking);
@@ -43,7 +43,7 @@ impl Page<'_> {
     }
 }
 
-/// It has the start, so that a booking which a colleague has moved meanwhile is not cancelled unseen.
+/// The form's key includes the start time, so that a booking which a colleague has moved meanwhile is not cancelled unseen.
 fn key(booking: &v1::Appointment) -> String {
     format!("{}@{}", id_text(&booking.id), booking.slot.as_ref().map_or(0, |slot| slot.start_ms))
 }
@@ -64,7 +64,7 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
 }
 
 pub(in crate::pages) async fn save(visit: Visit) -> Answer {
-    // The page of a booking posts its reason here, to keep it out of the address.
+    // A booking's page opens this form with a POST, which keeps the reason out of the URL.
     if visit.call.fields.has("abrir") {
         return form(visit).await;
     }
@@ -74,7 +74,7 @@ pub(in crate::pages) async fn save(visit: Visit) -> Answer {
     }
 }
 
-/// A repeated form finds some of them cancelled, and goes on with the others.
+/// Cancels the chosen bookings. A resubmitted form skips the bookings that are already cancelled.
 async fn cancel(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let mut chosen = in_unit(visit, &visit.unit, &fields.id("paciente")?).await?;

@@ -1,4 +1,4 @@
-//! What the form of a booking offers beyond the unit's own directory: visiting professionals, a room, and free times.
+//! The choices that a booking's form offers beyond the unit's directory: guest professionals, a room, and free times.
 
 use super::vacancy::{Vacancy, Whom, is_free, nearest};
 use crate::fields::id_text;
@@ -27,7 +27,7 @@ pub(in crate::pages) struct Choices {
 }
 
 impl Choices {
-    /// Also suggests the fields `profissional` and `sala`. It never picks one of several professionals.
+    /// Computes the choices, and prefills the fields `profissional` and `sala`. Never picks one of several professionals.
     pub(in crate::pages) async fn suggest(
         visit: &mut Visit,
         directory: &Directory,
@@ -43,7 +43,7 @@ impl Choices {
         let fields = &visit.call.fields;
         let mut everybody = directory.professionals.iter().chain(&choices.guests);
         let professional = everybody.find(|one| one.has_id(fields.get("profissional")));
-        // A year that the node refuses must not cost the person the form.
+        // An invalid year must not fail the page, or the person would lose the form.
         let (Some(professional), Ok(start_ms)) =
             (professional, visit.zone.instant(day, fields.parsed("hora").unwrap_or(Time::MIN)))
         else {
@@ -59,7 +59,7 @@ impl Choices {
         };
         let Ok(vacancy) = Vacancy::of(visit, &wanted, whom).await else { return Ok(choices) };
         let is_taken = vacancy.rooms.iter().any(|room| room.room_id == wanted.room_id && !is_free(room));
-        // Nobody has chosen the room of a booking that is moved, so a full one does not hide the others.
+        // When a booking is moved, nobody has chosen its room, so a fully booked room must not hide the other rooms' free times.
         if fields.has("id") && vacancy.starts_ms(&wanted.room_id).is_empty() {
             wanted.room_id.clear();
             visit.call.fields.replace("sala", "");

@@ -32,7 +32,7 @@ use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancell
 use series::Series;
 use vacancy::Whom;
 
-/// What a form says about a booking. After a colleague's change, none of it may be sent again.
+/// The fields that describe a booking. They are dropped after a colleague's change, so that stale values are not resubmitted.
 const TYPED: [&str; 8] = ["dia", "hora", "minutos", "profissional", "sala", "servico", "encaixe", "livre"];
 
 #[derive(Template)]
@@ -47,12 +47,12 @@ struct Page<'a> {
     series: Option<Series>,
     odd_day: Option<OddDay>,
     silent: Option<Warning>,
-    /// The way here led through the registration of the patient.
+    /// The person came here from registering the patient.
     is_new_patient: bool,
     back: String,
 }
 
-/// One that exists.
+/// An existing booking, as the page shows it.
 struct Booking {
     now: v1::AppointmentVersion,
     time: String,
@@ -89,7 +89,7 @@ async fn show(mut visit: Visit, series: Option<Series>) -> Answer {
     let choices = Choices::suggest(&mut visit, &directory, day, &whom).await?;
     let silent = Warning::about_form(&visit).await;
     let patient = patients::get(&visit, whom.patient).await?;
-    // The browser's Back leads here again after the booking.
+    // The browser's Back button returns here after the booking, so a patient who has a booking no longer counts as new.
     let is_new_patient =
         follows_registration && patient_visits::in_unit(&visit, &visit.unit, &patient.stored.id).await?.is_empty();
 
@@ -123,7 +123,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     if let Err(problem) = Box::pin(super::separation::check_form(&visit)).await {
         return form(visit.with(problem)).await;
     }
-    // The buttons about free times only change the form, and so does a warning.
+    // The buttons for free times only redisplay the form, and so does a warning about a silent unit.
     if visit.call.fields.has("livre") || visit.call.fields.has("consultar") || silent_units::must_ask(&visit).await {
         return form(visit).await;
     }
@@ -150,7 +150,7 @@ pub(super) async fn save(mut visit: Visit) -> Answer {
     }
 }
 
-/// The booking's unit, if it is another one of this person's.
+/// Returns the booking's unit, if that is another of this person's units.
 async fn other_unit(visit: &Visit, id: &Bytes) -> Option<String> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let mut answer = visit.cluster.get_appointment(request.clone()).await;
@@ -172,7 +172,7 @@ fn suggest_booking(found: &History, visit: &mut Visit) {
         TYPED.iter().for_each(|name| fields.remove(name));
         let what = format!("{} mudou este agendamento depois que você abriu", history::author(&found.now));
         let fix = "Veja abaixo como ele está agora, e repita a sua mudança se ela ainda fizer sentido.";
-        // An outcome that is unknown must stay so: the new version may be this person's own.
+        // Do not replace an error with an unknown outcome: the new version may be this person's own write.
         if visit.call.problem.as_ref().is_none_or(|problem| problem.status.is_client_error()) {
             let code = visit.call.problem.as_ref().and_then(|problem| problem.code);
             visit.call.problem = Some(Problem { code, ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix) });
@@ -227,7 +227,7 @@ impl Booking {
         self.now.state() == Booked
     }
 
-    /// The usual one first. Cancelling has a form of its own, for its reason.
+    /// Returns the possible state changes, the usual one first. Cancelling has its own form, because it needs a reason.
     fn steps(&self) -> Vec<(i32, &'static str)> {
         match self.now.state() {
             Booked => vec![(Arrived.into(), "Chegou"), (NoShow.into(), "Faltou")],
@@ -243,13 +243,13 @@ impl Booking {
 }
 
 impl Page<'_> {
-    /// A form that was sent while the unit could not write comes back with what was typed.
+    /// Whether to show the form. A form that was submitted while the unit could not write is shown again with its input.
     fn shows_form(&self) -> bool {
         let was_refused = self.visit.call.problem.as_ref().is_some_and(|problem| problem.status.is_server_error());
         (self.visit.can_book() || was_refused) && self.booking.as_ref().is_none_or(|one| is_open(one.now.state()))
     }
 
-    /// The cursor begins in the first field that still needs the person.
+    /// Returns a field's HTML attributes. The first field that still needs input gets the focus.
     fn attributes(&self, name: &str, attributes: &str) -> String {
         let first = if self.fields.has("hora") { "servico" } else { "hora" };
         let has_focus =

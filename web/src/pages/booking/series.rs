@@ -19,7 +19,7 @@ const WEEKS_APART_MAX: u8 = 26;
 
 pub(super) struct Series {
     pub(super) sessions: Vec<Session>,
-    /// Stands for what the preview shows. Its form sends it back, so a change by anybody brings a new preview.
+    /// A digest of the preview. The form sends it back, so a change by anybody leads to a new preview.
     pub(super) digest: String,
 }
 
@@ -33,9 +33,9 @@ pub(super) struct Session {
     /// Why the form's time is taken on this day; empty if it is free.
     pub(super) conflict: String,
     pub(super) substitutes: Vec<String>,
-    /// It has a conflict, and the person has chosen no substitute.
+    /// The session is skipped, because it has a conflict and the person has chosen no substitute time.
     pub(super) stays_out: bool,
-    /// This form has booked it before.
+    /// An earlier submission of this form has already booked the session.
     pub(super) exists: bool,
     pub(super) is_encaixe: bool,
 }
@@ -107,7 +107,7 @@ impl Session {
         }
         self.slot.room_id = vacancy.room(&chosen)?.room_id.clone();
         self.exists = vacancy.own.is_some();
-        // A session that is sent again stays as it was booked. Only the first one shows whether the form was changed since.
+        // On a resubmission, a session stays as it was booked. Only the first session reveals whether the form was changed since.
         match vacancy.own {
             Some(own) if nth > 0 => (self.slot, self.stays_out) = (own, false),
             Some(own) => self.slot.room_id = own.room_id,

@@ -1,4 +1,4 @@
-//! Asks the node what one day has free. It answers by the rule that books, and knows all units.
+//! Asks the node for one day's free times and rooms. The node applies the same rule as for booking, across all units.
 
 use crate::pages::grid;
 use crate::problem::Problem;
@@ -8,22 +8,22 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 
-/// Whose time is looked for.
+/// The patient and the booking for which a free time is sought.
 pub(in crate::pages) struct Whom {
     pub(in crate::pages) patient: Bytes,
-    /// A booking that is being moved, or sent again, does not stand in its own way. Empty for none.
+    /// The booking that is being moved or resubmitted, and must not conflict with itself. Empty for none.
     pub(in crate::pages) moved: Bytes,
 }
 
 pub(in crate::pages) struct Vacancy {
-    /// The best first.
+    /// The rooms, best first.
     pub(super) rooms: Vec<v1::FreeRoom>,
     /// The slot of [`Whom::moved`], if that booking exists.
     pub(super) own: Option<v1::Slot>,
 }
 
 impl Vacancy {
-    /// Of the day of `wanted`, whose room does not count.
+    /// Reads the free times on the day of `wanted`. The room in `wanted` is ignored.
     pub(in crate::pages) async fn of(visit: &Visit, wanted: &v1::Slot, whom: &Whom) -> Result<Self, Problem> {
         let day = visit.zone.day(wanted.start_ms);
         let (midnight_ms, hours) = (visit.zone.days(day, 1)?.start, grid::hours_left(&visit.zone, day));
@@ -40,7 +40,7 @@ impl Vacancy {
         Ok(Self { rooms, own })
     }
 
-    /// When a booking can begin in this room, or in any if the id is empty.
+    /// Returns the possible start times in this room, or in any room if the id is empty.
     pub(in crate::pages) fn starts_ms(&self, room: &Bytes) -> Vec<i64> {
         let rooms = self.rooms.iter().filter(|one| room.is_empty() || one.room_id == room);
         BTreeSet::from_iter(rooms.flat_map(|one| &one.starts_ms)).into_iter().copied().collect()
@@ -67,7 +67,7 @@ pub(in crate::pages) async fn with_room(visit: &Visit, slot: v1::Slot, whom: &Wh
     Ok(v1::Slot { room_id: vacancy.room(&own)?.room_id.clone(), ..slot })
 }
 
-/// Those of `starts_ms` that are nearest to the wanted time, in their order.
+/// Returns the `count` start times that are nearest to the wanted time, in time order.
 pub(in crate::pages) fn nearest(mut starts_ms: Vec<i64>, wanted_ms: i64, count: usize) -> Vec<i64> {
     starts_ms.sort_by_key(|start| start.abs_diff(wanted_ms));
     starts_ms.truncate(count);

@@ -17,7 +17,7 @@ use plantao_message::code;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 
-/// The button that was pressed decides what is done.
+/// Makes the change that the pressed button asks for, and returns the next URL.
 pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let (appointment_id, seen_version) = (fields.id("id")?, fields.parsed("versao")?);
@@ -66,7 +66,7 @@ pub(super) async fn change(visit: &Visit) -> Result<String, Problem> {
     View::of(fields, visit.zone.day(slot.start_ms)).confirm(visit, receipt)
 }
 
-/// Whether the one change since the form was shown is the move or the step that it asks for. That happens when its answer was lost.
+/// Whether the only change since the form was shown is the one that the form asks for, as after a lost response.
 async fn is_done(visit: &Visit, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
     visit.catch_up().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
@@ -91,7 +91,7 @@ fn amendment(visit: &Visit) -> Option<(&'static str, Amendment)> {
     }
 }
 
-/// Books each session whose time is free. The ids follow from the form's, so sending it again books nothing twice.
+/// Books each session whose time is free. Ids derive from the form's id, so a resubmission books nothing twice.
 pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     crate::pages::death::check_booking(visit).await?;
@@ -156,7 +156,7 @@ pub(super) async fn book(visit: &Visit, series: &Series) -> Result<String, Probl
     View::of(fields, visit.zone.day(first.start_ms)).confirm(visit, receipt)
 }
 
-/// The rules cannot read a sealed service, so they take a form with another one for a repetition.
+/// Checks that a resubmitted form has the same service. The service is encrypted, so the rules would treat any form as a retry.
 async fn check_repetition(visit: &Visit, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
     visit.catch_up().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: true };

@@ -12,7 +12,7 @@ use plantao_text::Lang;
 use plantao_text::import::{Medium, Problem};
 use std::collections::BTreeMap;
 
-/// Of each cause, and of duplicates. The file of refused rows has all lines.
+/// Limits on the listed locations of each cause, and on the listed duplicates. The file of refused rows has all lines.
 const PLACES_MAX: usize = 10;
 const DUPLICATES_MAX: usize = 100;
 
@@ -24,7 +24,7 @@ pub(super) struct Findings<'a> {
     is_clinician: bool,
 }
 
-/// All that has one cause.
+/// All issues that have the same cause.
 struct Group {
     count: u64,
     what: String,
@@ -44,7 +44,7 @@ struct Duplicate {
 }
 
 enum Other {
-    /// Of the network.
+    /// A patient who is already in the cluster.
     Patient(Id),
     Line(String),
 }
@@ -70,7 +70,7 @@ impl<'a> Findings<'a> {
         all.into_iter().filter(|(_, tally)| tally.read > 0).map(|(label, tally)| (label, cells(tally))).collect()
     }
 
-    /// What the counts do not show.
+    /// Returns remarks on findings that the counts do not show.
     fn remarks(&self) -> Vec<String> {
         let all = [
             ("Pacientes que só aparecem na agenda, com cadastro novo", self.report.patients_from_agenda),
@@ -92,13 +92,13 @@ impl<'a> Findings<'a> {
         present.map(|(label, count)| format!("{label}: {}.", words::number(count))).chain(places).chain(zone).collect()
     }
 
-    /// The items that this person may not import.
+    /// Counts the items that this person may not import.
     fn denied(&self) -> u64 {
         let causes = self.report.causes.iter().filter(|cause| cause.code == Some(Fault::Denied.number()));
         causes.map(|cause| cause.count).sum::<u64>().saturating_sub(self.report.awaiting_clinician)
     }
 
-    /// What a person should glance at: a wrong guess shows as a strange name.
+    /// Returns the importer's guesses, for the person to glance at: a wrong guess shows as a strange name.
     fn guesses(&self) -> Vec<(&'static str, &'a [String])> {
         let all = [
             ("Nomes que ganham um cadastro", &self.report.new_names),
@@ -108,7 +108,7 @@ impl<'a> Findings<'a> {
         all.into_iter().filter(|(_, texts)| !texts.is_empty()).map(|(title, texts)| (title, texts.as_slice())).collect()
     }
 
-    /// The place, the reason and the patient of each.
+    /// Returns the location, the reason and the patient of each item that was stored despite a doubt.
     fn stored_in_doubt(&self) -> Vec<(String, String, Id)> {
         let why = |code| Problem { code: Some(code), ..Problem::default() }.cause(Lang::PtBr);
         let shown = self.report.stored_in_doubt.iter().take(DUPLICATES_MAX);

@@ -1,4 +1,4 @@
-//! The form of a preview: what it offers, and how its fields become [`Choices`].
+//! The form of an import's preview: its options, and how its fields become [`Choices`].
 //!
 //! Fields are named by position (`coluna-2-5`), never by a title or a file name. The form's revision makes sure that a
 //! position still means what the person saw.
@@ -14,19 +14,19 @@ use plantao_message::Text;
 use plantao_text::Lang;
 use plantao_text::import::{self, Medium};
 
-/// These three keep the form below the size that the page accepts, and the page small.
+/// This limit and the next two keep the form below the size that the web app accepts, and keep the page small.
 const COLUMNS_MAX: usize = 400;
 const UNDECIDED_MAX: usize = 50;
 const DOUBTS_MAX: usize = 500;
-/// An archive may have thousands of photographs.
+/// The most files that the form lists. An archive may have thousands of photographs.
 const PARTS_MAX: usize = 100;
-/// As the node allows.
+/// The node's limit on the name of a source.
 const SOURCE_CHARS_MAX: usize = 32;
 
 /// The value of a select whose question is still open.
 const UNANSWERED: &str = "?";
 const IGNORED: &str = "ignorar";
-/// Value, caption and meaning, like the next two.
+/// Each option's form value, caption and meaning. The next two tables have the same layout.
 pub(super) const MISSING: [(&str, &str, MissingBookings); 3] = [
     ("", "Listar", MissingBookings::Report),
     ("cancelar", "Cancelar: foram apagados no outro programa", MissingBookings::Cancel),
@@ -47,7 +47,7 @@ fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
     all.iter().find(|(value, ..)| Some(*value) == sent).map(|(.., meaning)| *meaning)
 }
 
-/// With a first entry that asks for a choice, unless there is one.
+/// Returns the options of a select. If nothing is chosen yet, the first option asks for a choice.
 fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option<&T>) -> Vec<Offer> {
     let all = all.iter().map(|(value, caption, meaning)| Offer {
         value,
@@ -61,7 +61,7 @@ fn offers<T: PartialEq>(all: &[(&'static str, &'static str, T)], present: Option
 pub(super) struct Part<'a> {
     pub(super) index: usize,
     pub(super) file: &'a FileReport,
-    /// Only of a table whose columns fit into the form.
+    /// The table's layout. `None` unless the part is a table whose columns fit into the form.
     pub(super) layout: Option<&'a Layout>,
 }
 
@@ -78,13 +78,13 @@ impl Offer {
     }
 }
 
-/// A patient of the file beside one of the network.
+/// A patient in the file, and the patient in the cluster who may be the same person.
 pub(super) struct Doubt<'a> {
     pub(super) held: &'a HeldPatient,
     pub(super) decision: Option<Decision>,
 }
 
-/// The tables come first, and within each group what needs attention.
+/// Returns the parts with the tables first. Within each group, the parts that need attention come first.
 pub(super) fn parts(report: &ImportReport) -> Vec<Part<'_>> {
     let mut files: Vec<(usize, &FileReport)> = listed(report).collect();
     files.sort_by_key(|(_, file)| (file.table.is_none(), !file.needs_attention));
@@ -97,12 +97,12 @@ pub(super) fn parts(report: &ImportReport) -> Vec<Part<'_>> {
     parts
 }
 
-/// With their indexes. An archive that was read says nothing that its members do not.
+/// Returns the files to list, with their indexes. An archive that was read is omitted, because its members are listed.
 pub(super) fn listed(report: &ImportReport) -> impl Iterator<Item = (usize, &FileReport)> {
     report.files.iter().enumerate().filter(|(_, file)| !(file.is_read && file.format == Format::Archive))
 }
 
-/// The decided ones come first, in the order of `choices`.
+/// Returns the doubtful patients. The decided patients come first, in the order of `choices`.
 pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<Doubt<'a>> {
     let decided = choices.decided.iter().map(|(held, decision)| Doubt { held, decision: Some(*decision) });
     let is_open = |held: &&HeldPatient| choices.decided.iter().all(|(other, _)| other.key != held.key);
@@ -110,7 +110,7 @@ pub(super) fn doubts<'a>(choices: &'a Choices, report: &'a ImportReport) -> Vec<
     decided.chain(open).take(DOUBTS_MAX).collect()
 }
 
-/// `before` and `report` are those from which the form was made.
+/// Parses the submitted form. `before` and `report` must be the values from which the form was rendered.
 pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportReport>) -> Result<Choices, Problem> {
     let mut choices = Choices {
         unit: fields.get("destino").to_owned(),
@@ -133,14 +133,14 @@ pub(super) fn read(fields: &Fields, before: &Choices, report: Option<&ImportRepo
         });
         choices.decided = decided.collect();
     }
-    // The same line may now be compared with another patient.
+    // Drop the decisions, because with other choices the same line may be compared with another patient.
     if !choices.reads_like(before) {
         choices.decided.clear();
     }
     Ok(choices)
 }
 
-/// Only what the person changed becomes a correction. So after another kind, the other columns are matched anew.
+/// Records only the person's changes as corrections, so after a change of kind, the other columns are matched again.
 fn read_table(fields: &Fields, part: &Part<'_>, choices: &mut Choices) {
     let (Some(layout), name) = (part.layout, &part.file.file) else { return };
     let sent = fields.find(&format!("tabela-{}", part.index));
@@ -186,7 +186,7 @@ impl Part<'_> {
         !self.file.is_read && !self.file.needs_attention
     }
 
-    /// The kind that the form shows. Choosing one for a table that was not read confirms it.
+    /// Returns the table kind that the form shows. Choosing a kind for a table that was not read confirms that kind.
     fn kind(&self) -> Option<TableKind> {
         self.layout
             .filter(|layout| !layout.questions.is_kind_in_doubt)
@@ -206,7 +206,7 @@ impl Part<'_> {
         unknown.into_iter().chain(TableKind::ALL.into_iter().map(offer)).chain([ignored]).collect()
     }
 
-    /// Each word of the source for a status, with what it can become.
+    /// Returns each of the source's status words, with the statuses that it can map to.
     pub(super) fn statuses(&self) -> Vec<(String, Vec<Offer>)> {
         let all = self.layout.iter().flat_map(|layout| &layout.questions.statuses);
         all.map(|it| (format!("{} ({})", it.word, words::number(it.rows)), offers(&STATUSES, it.status.as_ref())))
@@ -225,7 +225,7 @@ impl Part<'_> {
         asked.map(|(_, field, label, answers)| (field, label, offers(&MARKS, answers.get(&self.file.file)))).collect()
     }
 
-    /// Each column's title, some of its values, and what it can mean.
+    /// Returns each column's title, some of its values, and its possible meanings.
     pub(super) fn columns(&self) -> Vec<(String, String, Vec<Offer>)> {
         let Some(layout) = self.layout else { return Vec::new() };
         let possible: &[Meaning] = layout.kind.map_or(&Meaning::ALL[..], Meaning::of);
@@ -238,7 +238,7 @@ impl Part<'_> {
             };
             let kept =
                 Offer { value: "", caption: "(só guardar)".into(), is_chosen: !is_asked && column.meaning.is_none() };
-            // A select that lacked the present meaning would send another one.
+            // Always offer the current meaning, because a select without it would submit a different one.
             let present = column.meaning.filter(|meaning| !possible.contains(meaning));
             let offers = is_asked
                 .then(Offer::unanswered)
@@ -251,7 +251,7 @@ impl Part<'_> {
         columns.collect()
     }
 
-    /// Word and tone.
+    /// Returns the label and CSS class of the part's state.
     pub(super) const fn state(&self) -> (&'static str, &'static str) {
         match (self.file.is_read, self.file.needs_attention) {
             (true, _) => ("Lido", "good"),
@@ -260,7 +260,7 @@ impl Part<'_> {
         }
     }
 
-    /// How much it has, or why it is not read.
+    /// Describes how much data the part has, or why it is not read.
     pub(super) fn about(&self) -> String {
         let why = Text::Literal(self.file.why.clone().unwrap_or_default());
         let problem = import::Problem { code: self.file.code, why, ..Default::default() };
@@ -277,7 +277,7 @@ impl Doubt<'_> {
         words::place_of_key(&self.held.key)
     }
 
-    /// The label, and the value in the file and in the network.
+    /// Returns each field's label, its value in the file and its value in the cluster.
     pub(super) fn rows(&self) -> Vec<(&'static str, String, String)> {
         let values = |who: &Person| {
             let born = who.birth_date.rsplit('-').collect::<Vec<_>>().join("/");

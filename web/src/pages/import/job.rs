@@ -18,9 +18,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Most files are done within this time, and need no page of progress.
+/// Most files are done within this time, and need no progress page.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// An estimate from the first moments would be far off.
+/// The remaining time is estimated only after this long, because an earlier estimate would be far off.
 const MEASURED_MIN: Duration = Duration::from_secs(2);
 /// Bounds the memory of one download. The next preview lists the rest.
 pub(super) const DOWNLOADED_ROWS_MAX: usize = 20_000;
@@ -45,9 +45,9 @@ struct Preview<'a> {
     parts: Vec<Part<'a>>,
     doubts: Vec<Doubt<'a>>,
     has_changed: bool,
-    /// Without its earlier name, a program's patients would go in a second time.
+    /// The source names of earlier imports. Under a new name, the same program's patients would be imported a second time.
     earlier_sources: Vec<String>,
-    /// It is part of the content, because `live.js` refreshes nothing else.
+    /// The error is rendered inside the page's content, because `live.js` refreshes nothing else.
     failure: Option<Problem>,
 }
 
@@ -97,7 +97,7 @@ pub(crate) async fn act(visit: Visit) -> Answer {
     }
 }
 
-/// The rows of one table that did not go in, each with its reason.
+/// Downloads the refused rows of one table, each with its reason.
 pub(crate) async fn download(visit: Visit) -> Answer {
     let (job, part): (_, u32) = (find(&visit)?, visit.call.fields.parsed("parte")?);
     let (Stage::Previewed { report, .. } | Stage::Done(report)) = job.state().stage else {
@@ -117,7 +117,7 @@ pub(crate) async fn download(visit: Visit) -> Answer {
     Ok(([("content-type", "text/csv; charset=utf-8"), ("content-disposition", name.as_str())], table).into_response())
 }
 
-/// Another person's file gets the same answer as one that never existed.
+/// Finds this session's job. Another person's job gets the same error as a job that never existed.
 fn find(visit: &Visit) -> Result<Arc<Job>, Problem> {
     check_role(visit)?;
     let id = visit.call.fields.parsed("id").ok();
@@ -205,12 +205,12 @@ impl<'a> Preview<'a> {
         }
     }
 
-    /// What the button confirms; 0 if there is nothing to confirm.
+    /// Counts the changes that the button confirms; 0 if there is nothing to confirm.
     fn changes(&self) -> u64 {
         self.findings.as_ref().map_or(0, |findings| findings.report.changes() + findings.report.awaiting_clinician)
     }
 
-    /// Whether a file without changes is still worth confirming: the network then keeps its answers and its warnings.
+    /// Whether a file without changes is still worth confirming, so that the cluster stores its answers and its warnings.
     fn has_answers(&self) -> bool {
         let Choices { kinds, meanings, notes, struck, statuses, decided, .. } = self.choices;
         let answers = kinds.len() + meanings.len() + notes.len() + struck.len() + statuses.len() + decided.len();
@@ -233,7 +233,7 @@ impl<'a> Preview<'a> {
         self.findings.as_ref().map_or(0, |findings| form::listed(findings.report).count() - self.parts.len())
     }
 
-    /// The held patients for whom this page has no room.
+    /// Counts the held patients that do not fit on this page.
     fn unlisted_doubts(&self) -> usize {
         let held = self.findings.as_ref().map_or(0, |findings| findings.report.held.len());
         held.saturating_sub(self.doubts.iter().filter(|doubt| doubt.decision.is_none()).count())
@@ -249,7 +249,7 @@ impl Working<'_> {
         }
     }
 
-    /// The items that are done, and all of them.
+    /// Returns the number of finished items and the total.
     const fn rows(&self) -> Option<(u64, u64)> {
         match self.advance {
             Advance::Rows { done, total, .. } => Some((done, total)),

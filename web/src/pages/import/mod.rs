@@ -1,7 +1,7 @@
-//! *Importar*: a person sends a file of another program, reads what it would do, and confirms.
+//! *Importar*: a person uploads a file from another program, reads a preview of its import, and confirms.
 //!
-//! `/importar` takes the file and lists the network's imports. `/importacao` follows one file from its preview to its
-//! result, and `/importar/desfazer` undoes an import.
+//! `/importar` takes the file and lists the cluster's imports. `/importacao` follows one file from its preview to its result, and
+//! `/importar/desfazer` undoes an import.
 
 mod findings;
 mod form;
@@ -92,7 +92,7 @@ async fn list(visit: &Visit, size: u32, token: Bytes) -> Result<v1::ListImportsR
     Ok(visit.importing_in(&visit.unit)?.list_imports(request).await?)
 }
 
-/// The names that the listed imports gave to their sources. The preview is also of use without them.
+/// Returns the source names of recent imports. Errors are ignored, because the preview is useful without the names.
 async fn recent_sources(visit: &Visit) -> Vec<String> {
     let imports = list(visit, LISTED, Bytes::new()).await.unwrap_or_default().imports;
     let names = imports.into_iter().filter(|import| import.undone_ms == 0).map(|import| import.source);

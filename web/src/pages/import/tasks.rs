@@ -13,9 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 const COUNTED_PAGES: usize = 20;
-/// Each name is an audited read.
+/// Only this many patients are named, because each name is an audited read.
 const PATIENTS_SHOWN: usize = 10;
-/// One click approves for this long. The page then shows what is left.
+/// One click approves records for at most this long. The page then shows the remaining records.
 const APPROVING_TIME: Duration = Duration::from_secs(15);
 
 #[derive(Template, Default)]
@@ -26,7 +26,7 @@ pub(super) struct Tasks {
     has_more: bool,
     /// Id and name of the first patients whose chart has a question, and how many there are.
     questions: (Vec<(String, String)>, usize),
-    /// Patients whose consents or files need a clinician's own import.
+    /// The number of patients whose consents or files need a clinician's own import.
     with_files: usize,
 }
 

@@ -1,4 +1,4 @@
-//! *Desfazer uma importação*: what the undo would do, and afterwards what it left.
+//! *Desfazer uma importação*: previews the undo of an import, and afterwards lists the items that remain.
 
 use super::{TITLE, check_role, list, words};
 use crate::call::Answer;
@@ -15,10 +15,10 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, ItemKind, UndoStep};
 use std::time::Duration;
 
-/// A longer undo goes on by itself, and the next page says how much is left.
+/// A request waits this long for the undo. A longer undo continues in the background, and the next page says how much is left.
 const PATIENCE: Duration = Duration::from_secs(20);
 const PAGE_SIZE: u32 = 100;
-/// Several years of nightly imports.
+/// Enough pages for several years of nightly imports.
 const PAGES_MAX: usize = 50;
 
 #[derive(Template)]
@@ -26,17 +26,17 @@ const PAGES_MAX: usize = 50;
 struct Page<'a> {
     visit: &'a Visit,
     import: v1::Import,
-    /// What the undo changes.
+    /// The items that the undo changes.
     steps: Vec<Line>,
-    /// What it leaves.
+    /// The items that the undo leaves in place.
     left: Vec<Line>,
 }
 
 struct Line {
     text: String,
-    /// Caption and address of the first things that stay.
+    /// The caption and URL of the first few items that remain.
     links: Vec<(String, String)>,
-    /// How many more there are.
+    /// The number of further items, which have no link.
     unnamed: u64,
 }
 
@@ -69,9 +69,9 @@ async fn undo(visit: &Visit) -> Result<String, Problem> {
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Espere que ela termine, ou pare-a."));
     }
     let (turn, cluster) = (imports.try_turn()?, visit.importing_in(&visit.unit)?);
-    // Its result would go on saying that the rows are there.
+    // Drop the job, because its result page would keep saying that the rows are imported.
     imports.discard_result(id);
-    // A task of its own outlasts a tab that is closed.
+    // The undo runs in its own task, so that it continues if the tab is closed.
     let undoing = tokio::spawn(async move {
         let _turn = turn;
         undo_import(&cluster, id, UndoMode::Apply, &|_| {}).await
@@ -122,7 +122,7 @@ async fn booking_links(visit: &Visit, ids: &[Bytes]) -> Result<Vec<(String, Stri
     let (cluster, mut bookings) = (visit.in_whole_network()?, Vec::new());
     for id in ids {
         let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
-        // One that the person may not read counts among the unnamed.
+        // A booking that the person may not read is counted in `unnamed`.
         bookings.extend(cluster.get_appointment(request).await.ok().and_then(|found| found.appointment));
     }
     let patients = PatientList::read(visit, bookings.iter().map(|one| one.patient_id.clone()).collect()).await?;

@@ -1,4 +1,4 @@
-//! The words of the import's pages. Those that the tool says too come from the catalogue.
+//! The wording of the import pages. Texts that the CLI also uses come from the catalogue.
 
 use plantao_client::import::intake::{Layout, Meaning, TableKind};
 use plantao_client::import::{Issue, RefusedRow};
@@ -42,7 +42,7 @@ pub(super) fn place_of_key(key: &str) -> String {
     parts.map_or_else(|| key.to_owned(), |(file, line)| place(file, line))
 }
 
-/// For the file of refused rows. A report lists only its first issues, and the other rows have no more than their code.
+/// Returns a row's reason for the file of refused rows. A report lists only its first issues; other rows have only a code.
 pub(super) fn reason(row: &RefusedRow, layout: &Layout, issue: Option<&Issue>) -> String {
     let column = row.column.and_then(|at| layout.columns.get(usize::from(at))).map(|column| column.title.as_str());
     match (issue, row.code) {
@@ -64,7 +64,7 @@ pub(super) fn undo_count(count: &v1::UndoCount) -> String {
     )
 }
 
-/// Word and tone.
+/// Returns the label and CSS class of the import's state.
 pub(super) const fn state(import: &v1::Import) -> (&'static str, &'static str) {
     match import {
         v1::Import { undone_ms: 1.., .. } => ("Desfeita", "mute"),

@@ -13,14 +13,14 @@ use plantao_message::code;
 use plantao_proto::public::v1::AppointmentState::{Booked, Cancelled, NoShow};
 use plantao_proto::public::v1::{self, ResourceKind};
 
-/// So many times are suggested on the wanted day, and one more on the next working day.
+/// This many times are suggested on the wanted day, and one more on the next working day.
 const SAME_DAY_MAX: usize = 2;
 const KEEPS_THE_OTHER: &str = "O que foi feito aqui é descartado, e isso não pode ser desfeito. O paciente continua com o agendamento confirmado.";
 
 pub(super) struct Rebooking {
     /// The hidden fields of the suggested times.
     pub(super) fields: [(&'static str, String); 3],
-    /// Each with its start in milliseconds and its caption.
+    /// The suggested times, each with its start in milliseconds and its caption.
     pub(super) times: Vec<(i64, String)>,
     pub(super) offers_time: bool,
     pub(super) offers_encaixe: bool,
@@ -34,12 +34,12 @@ pub(super) async fn card(case: &Case<'_>) -> Result<Card, Problem> {
     let current_slot = content.current.as_ref().and_then(|current| current.slot.as_ref());
     names.add_guests(visit, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
 
-    // A booking that the unit cancelled needs no time, whoever has that time now.
+    // A booking that the unit cancelled needs no slot, so the slot's current holder is irrelevant.
     let needs_time = !matches!(wanted.state(), Cancelled | NoShow);
     let holder = content.holder.as_ref().filter(|_| needs_time);
     let is_booked_twice =
         holder.and_then(|it| it.resource.as_ref()).is_some_and(|it| it.kind() == ResourceKind::Patient);
-    // Another time or an encaixe would give a patient who has this booking a second one.
+    // If the patient already has this booking, another time or an overbooking (*encaixe*) would create a second one.
     let is_taken = holder.is_some() && !is_booked_twice;
     // Another time would turn a visit that has taken place into one that is still to come.
     let is_over = wanted.state() == v1::AppointmentState::Closed;
@@ -212,7 +212,7 @@ const fn discard(content: &v1::PendingContent) -> Discard {
     }
 }
 
-/// The free times nearest to the wanted one.
+/// Returns the free times nearest to the wanted time.
 async fn suggested_times(visit: &Visit, slot: &v1::Slot, whom: &Whom) -> Result<Vec<(i64, String)>, Problem> {
     let wanted_day = visit.zone.day(slot.start_ms);
     let (first, mut times) = (wanted_day.max(visit.zone.today()), Vec::new());
@@ -243,7 +243,7 @@ mod tests {
     use super::{Booked, Cancelled, NoShow, given_up, v1};
 
     #[test]
-    fn a_no_show_on_the_old_day_costs_the_time_that_the_other_side_booked() {
+    fn applying_a_no_show_for_the_old_day_drops_the_rebooked_time() {
         let booking = |state: v1::AppointmentState, start_ms| v1::Appointment {
             state: state.into(),
             slot: Some(v1::Slot { start_ms, ..Default::default() }),

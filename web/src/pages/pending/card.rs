@@ -1,4 +1,4 @@
-//! One pending item as the page shows it: its sides, and the ways out that this person has.
+//! One pending item as the page shows it: the conflicting versions, and the resolutions that this person can choose.
 
 use super::{booking, topics};
 use crate::fields::id_text;
@@ -24,7 +24,7 @@ pub(super) struct Card {
     pub(super) title: String,
     pub(super) subtitle: String,
     pub(super) sides: Vec<Side>,
-    /// What to do, as a sentence above the buttons.
+    /// The advice that is shown above the buttons.
     pub(super) advice: String,
     /// The value of `ver` and the caption of the button that applies the item as it is.
     pub(super) apply: Option<(&'static str, &'static str)>,
@@ -32,21 +32,21 @@ pub(super) struct Card {
     pub(super) discard: Option<Discard>,
     /// The address and caption of a page that helps to decide.
     pub(super) link: Option<(String, &'static str)>,
-    /// Who can do what this person cannot.
+    /// A hint that names who can take the steps that this person cannot.
     pub(super) hint: &'static str,
 }
 
 pub(super) struct Discard {
     pub(super) caption: &'static str,
-    /// What the person reads before confirming.
+    /// The warning that the person reads before confirming.
     pub(super) consequence: &'static str,
 }
 
-/// What the unit wanted, or what the network has.
+/// One side of a conflict: the unit's provisional version, or the cluster's version.
 #[derive(Default)]
 pub(super) struct Side {
     pub(super) is_confirmed: bool,
-    /// Replaces "Confirmado" or "Não confirmado".
+    /// A label that replaces the default "Confirmado" or "Não confirmado".
     pub(super) label: Option<&'static str>,
     pub(super) name: String,
     pub(super) href: String,
@@ -54,7 +54,7 @@ pub(super) struct Side {
     /// The address of a preview.
     pub(super) picture: String,
     pub(super) download: String,
-    /// What people wrote, with its line breaks.
+    /// The texts that people wrote, with their line breaks.
     pub(super) texts: Vec<String>,
     pub(super) details: Vec<String>,
 }
@@ -141,7 +141,7 @@ impl Case<'_> {
         self.item.code == code::NEEDS_APPROVAL
     }
 
-    /// Why the network did not apply it, as a sentence; empty if it gave no reason.
+    /// Returns why the cluster did not apply the item, as a sentence. Empty if the cluster gave no reason.
     pub(super) fn reason(&self) -> String {
         if self.needs_approval() {
             return format!("{} perdeu o acesso enquanto a unidade estava sem internet.", self.author());

@@ -1,4 +1,4 @@
-//! *Pendências*: what a unit did while it was cut off and the network could not apply. A person decides about each item.
+//! *Pendências*: changes that a unit made while cut off and that the cluster could not apply. A person resolves each item.
 //!
 //! `/pendencias` lists the cards. `/pendencia` has one card with the form for another time, an encaixe or discarding it.
 
@@ -40,11 +40,11 @@ struct List<'a> {
     visit: &'a Visit,
     receipt: Option<Arc<Receipt>>,
     cards: Vec<Card>,
-    /// The bookings under a block.
+    /// The bookings that overlap a block.
     in_the_way: Vec<blocks::InTheWay>,
-    /// Items that this person cannot decide.
+    /// The number of items that this person cannot decide.
     for_others: usize,
-    /// Some of those are about a chart that is closed to this professional.
+    /// Some of the items in `for_others` concern a chart that is closed to this professional.
     has_closed_charts: bool,
     /// The person's other units that have items.
     elsewhere: Vec<&'a v1::SessionUnit>,
@@ -66,7 +66,7 @@ struct Item<'a> {
     silent: Option<Warning>,
 }
 
-/// A booking that waits in an item, and so is in no agenda.
+/// A booking that waits in a pending item, and so appears in no agenda.
 pub(super) struct Undecided {
     pub(super) address: String,
     pub(super) patient: String,
@@ -74,7 +74,7 @@ pub(super) struct Undecided {
     pub(super) state: &'static str,
 }
 
-/// Those of this unit whose patient and slot are wanted. The menu counts them too, so a failure here does not fail a page.
+/// Returns this unit's pending bookings that match `is_wanted`. Errors are ignored, because the menu counts these items too.
 pub(super) async fn bookings(visit: &Visit, is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool) -> Vec<Undecided> {
     if visit.unit.pending == 0 {
         return Vec::new();
@@ -114,13 +114,13 @@ pub(super) async fn list(visit: Visit) -> Answer {
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
-    // A refused decision shows the list at this address, and the list loads itself again.
+    // After a refused decision, the list is shown at this URL, and later reloads itself from here without an id.
     if !visit.call.fields.has("id") {
         return list(visit).await;
     }
     let found = read(&visit, visit.call.fields.id("id")?, Bytes::new()).await?;
     let Some(item) = found.items.first() else {
-        // After an unknown outcome, the person must still hear that it is unknown.
+        // Keep an existing error: after an unknown outcome, the person must still be told that the outcome is unknown.
         visit.call.problem.get_or_insert_with(closed);
         return list(visit).await;
     };
@@ -162,7 +162,7 @@ pub(super) async fn resolve(mut visit: Visit) -> Answer {
     }
 }
 
-/// One audited read.
+/// Reads pending items in one audited read.
 async fn read(visit: &Visit, pending_id: Bytes, token: Bytes) -> Result<v1::ListPendingResponse, Problem> {
     if !visit.has_any_role(&[Reception, Clinician, Manager, Dpo, Operator]) {
         return Err(Problem::denied());
@@ -223,7 +223,7 @@ fn closed() -> Problem {
 }
 
 impl Item<'_> {
-    /// No field of this form takes the cursor: the person reads the card first.
+    /// Gives no field the focus, because the person should read the card first.
     #[expect(clippy::unused_self, reason = "the fields of a slot call it, also on the page of a booking")]
     const fn attributes<'a>(&self, _name: &str, attributes: &'a str) -> &'a str {
         attributes

@@ -1,6 +1,6 @@
-//! The cards of the pending items that are no bookings.
+//! The cards of all pending items other than bookings.
 //!
-//! What the network has is read in the person's name. If they may not read it, the card shows only the unit's side.
+//! The cluster's version is read with the person's rights. If they may not read it, the card shows only the unit's version.
 
 use super::card::{APPLY, Card, Case, Discard, MERGE, Side};
 use crate::fields::id_text;
@@ -134,10 +134,10 @@ pub(super) async fn chart(case: &Case<'_>) -> Card {
     Card { title, sides, advice, apply: Some((APPLY, apply)), discard: Some(discard), ..Card::default() }
 }
 
-/// Says what applying does to a record that both sides changed. `is_withdrawn` is how the network has it.
+/// Explains the effect of applying an item to a record that both sides changed. `is_withdrawn` is the cluster's state.
 fn question_about_record(steps: &[v1::PendingStep], is_withdrawn: bool) -> &'static str {
     let is_turn = |step: &v1::PendingStep| step.action() == PendingAction::WithdrawRecord;
-    // A withdrawal or a return that is alone in its item contradicts the network, or it would have counted as done.
+    // An item with only a withdrawal or a reinstatement must contradict the cluster, or it would have counted as done.
     let is_only_turn = matches!(steps, [only] if is_turn(only));
     match is_withdrawn {
         true if is_only_turn || !steps.iter().any(is_turn) => {
@@ -238,7 +238,7 @@ pub(super) fn lost(case: &Case<'_>) -> Card {
     }
 }
 
-/// A topic of a later version.
+/// Returns the card for a topic that only a newer release knows.
 pub(super) fn unknown(case: &Case<'_>) -> Card {
     let advice = "Peça à TI que atualize esta página.".to_owned();
     Card { title: "Uma pendência de um tipo novo".to_owned(), subtitle: period(case), advice, ..Card::default() }
@@ -262,7 +262,7 @@ fn side_of(who: &v1::Demographics) -> Side {
     Side { name: called(who).to_owned(), phones: who.phones.clone(), texts: vec![about], ..Side::default() }
 }
 
-/// `None` for an empty id too.
+/// Returns a registration as a side of the card, or `None` if the id is empty or the read fails.
 async fn registered(case: &Case<'_>, id: &Bytes) -> Option<Side> {
     if id.is_empty() {
         return None;
@@ -285,8 +285,8 @@ fn record_side(case: &Case<'_>, found: v1::GetRecordResponse) -> Option<Side> {
     })
 }
 
-/// What one request wrote, or did. The text leaves out the record's own time, `authored_ms`, as the other side does.
-/// `turn` describes a withdrawal or a return.
+/// Describes one request's text or action. Like the other side, the text omits the record's own time, `authored_ms`.
+/// `turn` is the description of a withdrawal or a reinstatement.
 fn written(case: &Case<'_>, step: &v1::PendingStep, authored_ms: i64, turn: &str) -> String {
     let text = match step.action() {
         PendingAction::WithdrawRecord => turn.to_owned(),

@@ -13,14 +13,14 @@ use plantao_client::words::fold;
 use plantao_client::{Error, Id};
 use plantao_proto::public::v1;
 
-/// Values of the field `coluna`, beside the id of a professional.
+/// The special values of the field `coluna`, which otherwise holds a professional's id.
 pub(super) const BY_NAME: &str = "nome";
 pub(super) const NONE: &str = "nenhuma";
 
 #[derive(Template)]
 #[template(path = "columns.html")]
 pub(super) struct Columns {
-    /// Value, caption, and whether it is chosen.
+    /// Each option's form value, its caption, and whether it is selected.
     choices: Vec<(String, String, bool)>,
 }
 
@@ -53,7 +53,7 @@ pub(super) async fn link_invited(visit: &Visit, person: &v1::Person) -> Result<(
     Ok(())
 }
 
-/// The professional whom the field `coluna` means. That may be a new one, called `name`.
+/// Returns the professional that the field `coluna` selects. This may create a new professional called `name`.
 pub(super) async fn chosen(visit: &Visit, person: &v1::Person, name: &str) -> Result<Option<Bytes>, Problem> {
     match visit.call.fields.get("coluna") {
         NONE => Ok(None),

@@ -1,4 +1,4 @@
-//! One person: their name, column, roles and units, and the question before their access ends.
+//! The page of one person: their name, agenda column, roles and units, and the confirmation before their access ends.
 
 use super::column::{self, Columns};
 use super::duties::{self, DutiesForm};
@@ -19,7 +19,7 @@ struct Form<'a> {
     person: &'a v1::Person,
     id: String,
     name: &'a str,
-    /// `None` for those who can only look.
+    /// The editable choices. `None` if the viewer may only read.
     choices: Option<(DutiesForm, Columns)>,
     is_own: bool,
     may_end: bool,
@@ -43,7 +43,7 @@ pub(in crate::pages) async fn form(visit: Visit) -> Answer {
     }
     let mut choices = None;
     if may_change {
-        // A link must not prepare what a button then saves.
+        // Prefill from the request only after a refusal, because a crafted link must not choose the values that a button saves.
         let was_refused = visit.call.problem.is_some();
         let ticked = duties::typed(fields).ok().filter(|_| was_refused).unwrap_or_else(|| duties::of(person));
         let linked = id_text(&person.practitioner_id);
@@ -87,7 +87,7 @@ async fn amend(visit: &Visit) -> Answer {
     if let Some(token) = token {
         return visit.page("Pessoas", &Link { is_promotion: true, ..Link::new(visit, &person, &token) });
     }
-    // "Saved" would be untrue of duties that still wait.
+    // Do not say "saved" while the new roles await a second person's confirmation.
     let waits = fields.get("acao") == "perfis" && person.proposed.is_some();
     let next = format!("/pessoa?id={}{}", id_text(&person.id), if waits { "" } else { "&salvo=1" });
     visit.catch_up().await;

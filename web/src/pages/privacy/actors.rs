@@ -19,7 +19,7 @@ const UNUSED_CERTIFICATES: Phrase = Phrase("privacy-unused-certificates");
 #[derive(Template)]
 #[template(path = "privacy/actors.html")]
 pub(super) struct Actors {
-    /// Each with its heading.
+    /// The groups of actors, each with its heading.
     groups: Vec<(String, Vec<Line>)>,
     pub(super) is_partial: bool,
 }
@@ -27,12 +27,12 @@ pub(super) struct Actors {
 struct Line {
     name: String,
     about: String,
-    /// Word and class.
+    /// The label and CSS class of the actor's state.
     state: (String, &'static str),
     is_unreviewed: bool,
 }
 
-/// Also the former ones.
+/// Returns all actors, including those whose access has ended.
 pub(super) async fn all(visit: &Visit) -> Result<Vec<v1::KnownActor>, Problem> {
     Ok(visit.cluster.list_actors(v1::ListActorsRequest { read: Some(LOCAL) }).await.map_err(problem)?.actors)
 }
@@ -67,7 +67,7 @@ fn line(actor: &v1::KnownActor) -> Line {
             if days > IDLE_DAYS_MAX { "warn" } else { "booked" },
         ),
     };
-    // An officer who does not recognise the page's own certificate would ask to have it revoked.
+    // Label the web app's own certificate, because an officer who does not recognise it would ask to have it revoked.
     let roles = if actor.roles == ["web"] { "página do próprio Plantão".to_owned() } else { roles(&actor.roles) };
     let country =
         if actor.country.is_empty() { String::new() } else { format!(" · país dos dados: {}", actor.country) };

@@ -11,11 +11,11 @@ use plantao_message::code;
 use plantao_proto::public::v1::{self, AlertKind};
 
 pub(super) const PATH: &str = "/privacidade/alertas";
-/// With those that were reviewed.
+/// The path of the list that includes reviewed alerts.
 pub(super) const ALL_PATH: &str = "/privacidade/alertas/todos";
 const NAMELESS: &str = "alguém sem nome na rede";
 const LISTED: u32 = 20;
-/// Pages of 100 that are searched for one alert.
+/// The search for one alert reads at most this many pages of 100.
 const SEARCHED_PAGES: usize = 20;
 
 #[derive(Template)]
@@ -65,7 +65,7 @@ fn refused(error: plantao_client::Error) -> Problem {
     }
 }
 
-/// `None` also for one that is too old to be searched.
+/// Returns `None` if the alert does not exist, or is too old for the search to reach.
 pub(super) async fn find(visit: &Visit, number: u32) -> Result<Option<v1::Alert>, Problem> {
     let mut page = v1::Page { size: 100, ..Default::default() };
     for _ in 0..SEARCHED_PAGES {
@@ -95,7 +95,7 @@ pub(super) fn title(alert: &v1::Alert) -> String {
     }
 }
 
-/// Without the count, which may still grow while a title cannot change.
+/// Returns an incident's title for an alert. It omits the count, which may still grow, while a title cannot change.
 pub(super) fn incident_title(alert: &v1::Alert) -> String {
     let who = if alert.actor.is_empty() { NAMELESS } else { &alert.actor };
     match alert.kind() {
@@ -106,7 +106,7 @@ pub(super) fn incident_title(alert: &v1::Alert) -> String {
     }
 }
 
-/// What to find out before the review.
+/// Returns advice on what to investigate before reviewing the alert.
 fn advice(alert: &v1::Alert) -> &'static str {
     match alert.kind() {
         AlertKind::ManyCharts => "Pergunte se houve um mutirão, uma auditoria ou uma importação.",
@@ -124,7 +124,7 @@ impl Alerts<'_> {
         if self.only_waiting { PATH } else { ALL_PATH }
     }
 
-    /// What was typed for this alert before a refusal.
+    /// Returns the text that was typed for this alert in a refused form.
     fn typed(&self, alert: &v1::Alert) -> &str {
         let fields = &self.visit.call.fields;
         if fields.get("alerta") == alert.number.to_string() { fields.get("explicacao") } else { "" }

@@ -21,7 +21,7 @@ const LISTED: u32 = 50;
 #[derive(Template)]
 #[template(path = "privacy/copies.html")]
 struct Copies {
-    /// The open ones first.
+    /// The requests, with the open ones first.
     lines: Vec<Line>,
     is_officer: bool,
     next: String,
@@ -34,7 +34,7 @@ pub(super) struct Line {
     pub(super) about: String,
     pub(super) dates: String,
     pub(super) progress: String,
-    /// Word and class.
+    /// The label and CSS class of the request's state.
     pub(super) state: (String, &'static str),
     pub(super) is_open: bool,
     pub(super) is_exported: bool,
@@ -71,7 +71,7 @@ async fn end(visit: &Visit) -> Result<String, Problem> {
     Ok(format!("{PATH}?salvo=1"))
 }
 
-/// Id and name of the people whom a request can name. A certificate cannot use the page, so only the CLI names one.
+/// Returns the id and name of each person whom a request can name. Only the CLI names certificates: they cannot use the web app.
 pub(super) async fn clinicians(visit: &Visit) -> Result<Vec<(String, String)>, Problem> {
     let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == Kind::Clinician.as_str());
     let all = actors::all(visit).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));

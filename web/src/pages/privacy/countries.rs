@@ -1,4 +1,4 @@
-//! *Países*: where each computer and backup is, and the basis for each country other than Brazil (LGPD art. 33).
+//! *Países*: where each server and backup is, and the legal basis for each country other than Brazil (LGPD art. 33).
 
 use super::{acts_as_officer, change_as_officer, check_role, page, problem, words};
 use crate::call::Answer;
@@ -30,7 +30,7 @@ struct Countries<'a> {
 pub(super) struct Line {
     pub(super) name: String,
     pub(super) about: String,
-    /// Word and class.
+    /// The label and CSS class of the location's state.
     pub(super) state: (String, &'static str),
     /// The value of the field `lugar`.
     key: String,
@@ -129,8 +129,8 @@ impl Countries<'_> {
         self.lines.iter().filter(|line| line.state.1 != "good").count()
     }
 
-    /// What was typed for this place before a refusal, or else its country. Nothing is suggested for a copy, because the
-    /// officer has to ask where it is.
+    /// Returns the value typed for this location in a refused form, or else its country. Nothing is suggested for a copy, because
+    /// the officer has to ask where it is.
     fn value<'a>(&'a self, line: &'a Line) -> &'a str {
         if self.fields.get("lugar") == line.key { self.fields.get("pais") } else { &line.country }
     }

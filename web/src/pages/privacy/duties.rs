@@ -1,4 +1,4 @@
-//! The duties of the desk as *Resumo* words them, each with the screen on which it is done.
+//! The data protection officer's duties as *Resumo* words them, each with the screen on which it is done.
 
 use super::{HOME, alerts, copies, countries, incident, incidents, review, statement, words};
 use crate::when::Zone;
@@ -60,7 +60,7 @@ pub(super) fn told(zone: &Zone, duty: &v1::Duty) -> Told {
     Told { href, title, detail: format!("{detail}{until}") }
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the duty's state.
 pub(super) fn state(duty: &v1::Duty) -> (String, &'static str) {
     match (duty.due_day.is_empty(), duty.due) {
         (true, true) => ("A fazer".to_owned(), "warn"),

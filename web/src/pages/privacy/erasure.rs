@@ -43,9 +43,9 @@ struct Line {
     name: String,
     about: String,
     term: String,
-    /// This and the next are known only in a doubted erasure. No other can have them.
+    /// Whether the patient is under a legal hold. Only a doubted erasure can have this field or `keep_until_ms` set.
     is_held: bool,
-    /// The end of a chart's term, if that is still to come.
+    /// The end of the chart's retention period, if that is in the future.
     keep_until_ms: Option<i64>,
 }
 
@@ -76,7 +76,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
     }
 }
 
-/// The node lists the newest first, so the search ends at the first lower number.
+/// Finds an erasure by number. The node lists the newest first, so the search ends at the first lower number.
 pub(super) async fn find(visit: &Visit, number: u32) -> Result<v1::Erasure, Problem> {
     let mut all = Box::pin(visit.cluster.erasures(v1::ListErasuresRequest { read: Some(LOCAL), page: None }));
     while let Some(one) = all.try_next().await.map_err(problem)?.filter(|one| one.number >= number) {
@@ -87,7 +87,7 @@ pub(super) async fn find(visit: &Visit, number: u32) -> Result<v1::Erasure, Prob
     Err(Problem::not_found())
 }
 
-/// The basis, and who did what when.
+/// Returns the erasure's basis, and the person and time of each step.
 pub(super) fn facts(visit: &Visit, staff: &Staff, erasure: &v1::Erasure) -> Vec<(&'static str, String)> {
     let mut facts =
         vec![("Motivo", words::basis(erasure.basis()).to_owned()), ("Aberta em", visit.zone.moment(erasure.opened_ms))];
@@ -134,7 +134,7 @@ async fn lines(visit: &Visit, erasure: &v1::Erasure) -> Result<Vec<Line>, Proble
     Ok(lines)
 }
 
-/// A form that is sent twice finds its work done.
+/// Confirms or cancels the erasure. A resubmitted form succeeds without repeating the step.
 async fn write(visit: &Visit) -> Result<String, Problem> {
     let number = visit.call.fields.parsed("id")?;
     let (before, me) = (find(visit, number).await?, &visit.person.id);
@@ -185,7 +185,7 @@ impl Detail<'_> {
         self.staff.name(&self.erasure.cancelled_by)
     }
 
-    /// What the stage means, and what happens next.
+    /// Explains the erasure's stage and its next step.
     fn meaning(&self) -> String {
         let erasure = self.erasure;
         match erasure.stage() {

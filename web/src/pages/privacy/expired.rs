@@ -1,4 +1,4 @@
-//! *Prazos vencidos*: the people whose term is over. The officer chooses among them, and `request` goes on from there.
+//! *Prazos vencidos*: the patients whose retention period is over. The officer selects some, and `request` continues from there.
 
 use super::{acts_as_officer, asked_page, check_role, page, problem, request, words};
 use crate::call::Answer;
@@ -25,11 +25,11 @@ struct Expired {
     is_first_page: bool,
 }
 
-/// One person and their term.
+/// One patient and their retention period.
 pub(super) struct Line {
     pub(super) id: String,
     pub(super) name: String,
-    /// What tells namesakes apart.
+    /// The details that tell namesakes apart.
     pub(super) about: String,
     pub(super) term: String,
     pub(super) on_hold: bool,
@@ -75,7 +75,7 @@ pub(super) async fn lines(visit: &Visit, terms: &[v1::Retention]) -> Result<Vec<
     Ok(terms.iter().map(line).collect())
 }
 
-/// Nobody can read the name of a patient whom a doubted erasure hides.
+/// Returns a patient's name and details, or a placeholder: nobody can read the name of a patient whom a doubted erasure hides.
 pub(super) fn name_and_birth(patients: &PatientList, id: &axum::body::Bytes) -> (String, String) {
     match patients.get(id) {
         Some(found) => (found.name.clone(), crate::pages::words::about(&found.who)),

@@ -3,8 +3,8 @@
 //! ```text
 //! node ─► desk::copy::export ─► Pipe (a blocking thread) ─► a few pieces in a channel ─► browser
 //! ```
-//! The body ends in order only after the export has succeeded. Any other end breaks the connection, so that the browser
-//! reports a failed download instead of saving half a ZIP.
+//! The body ends cleanly only after the export has succeeded. Any other end breaks the connection, so that the browser reports a
+//! failed download instead of saving half a ZIP.
 
 use super::copies::{self, Line};
 use super::{export_turn, problem};
@@ -28,7 +28,7 @@ use tokio::task::JoinHandle;
 pub(super) const PATH: &str = "/copias";
 const PIECE_BYTES_MAX: usize = 256 << 10;
 const PIECES_MAX: usize = 8;
-/// A browser that takes nothing for this long loses its turn.
+/// A browser that reads nothing for this long loses its download and its permit.
 const STALL_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Template)]
@@ -55,7 +55,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     visit.page("Cópias", &Requests { visit: &visit, lines })
 }
 
-/// It is a `POST`, because the network notes the export.
+/// The download is a `POST`, because the cluster records the export.
 pub(super) async fn download(visit: Visit) -> Answer {
     match begin(&visit).await {
         Err(problem) => show(visit.with(problem)).await,
@@ -81,7 +81,7 @@ async fn begin(visit: &Visit) -> Answer {
         drop(turn);
         outcome.map(drop).map_err(explain)
     });
-    // A failure before the first byte still gets a page.
+    // A failure before the first byte can still be shown as an error page.
     let Some(first) = received.recv().await else {
         return Err(task.await.ok().and_then(Result::err).unwrap_or_else(Problem::unavailable));
     };
@@ -101,7 +101,7 @@ fn rest(
     stream::poll_fn(move |context| received.poll_recv(context)).map(Ok).chain(end)
 }
 
-/// The log has the reason, because a download that has begun can show none.
+/// Converts the error and logs its reason, because a download that has begun cannot show one.
 fn explain(error: ExportError) -> Problem {
     match error {
         ExportError::Write(_) => Problem::unavailable(),
@@ -129,7 +129,7 @@ impl Write for Pipe {
 mod tests {
     use super::*;
 
-    /// Whether each item of the body is a piece.
+    /// Returns, for each item of the response body, whether it is data and not an error.
     async fn body_of(outcome: Result<(), Problem>) -> Vec<bool> {
         let (pieces, received) = mpsc::channel(1);
         let mut pipe = Pipe { pieces, runtime: Handle::current() };
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_complete_export_ends_its_download_in_order() {
+    async fn download_ends_cleanly_only_after_a_complete_export() {
         assert_eq!(body_of(Ok(())).await, [true, true]);
         assert_eq!(body_of(Err(Problem::unavailable())).await, [true, true, false]);
     }

@@ -18,7 +18,7 @@ const LISTED: u32 = 50;
 #[derive(Template)]
 #[template(path = "privacy/holds.html")]
 struct Holds {
-    /// Each with the patient's name.
+    /// The holds, each with the patient's name.
     lines: Vec<(String, Line)>,
     next: String,
 }
@@ -29,7 +29,7 @@ pub(super) struct Line {
     pub(super) reason: String,
     /// "Desde 22/12/2026, por Denise Alves"
     pub(super) origin: String,
-    /// The first of the two people who lift it.
+    /// The first of the two people who must agree to lift the hold.
     pub(super) first_lifter: Option<String>,
     pub(super) may_lift: bool,
 }

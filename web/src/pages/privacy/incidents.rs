@@ -14,7 +14,7 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 
 pub(super) const PATH: &str = "/privacidade/incidentes";
-/// Its field `id` names the alert that the incident begins with.
+/// The form for a new incident. Its field `id` names the alert that the incident begins with.
 pub(super) const NEW_PATH: &str = "/privacidade/incidentes/novo";
 pub(super) const PRACTICE_HREF: &str = "/privacidade/incidentes/novo?simulado=1";
 const LISTED: u32 = 50;
@@ -44,7 +44,7 @@ pub(super) async fn list(visit: Visit) -> Answer {
 }
 
 pub(super) async fn form(mut visit: Visit) -> Answer {
-    // A manager follows the same link from Resumo.
+    // A manager follows the same link from Resumo, and gets the list because only an officer opens incidents.
     if !visit.has_role(Kind::Dpo) {
         return list(visit).await;
     }
@@ -82,7 +82,7 @@ pub(super) fn name(incident: &v1::Incident) -> String {
     format!("{} nº {}", if incident.practice { "Simulado" } else { "Incidente" }, incident.number)
 }
 
-/// Whom the clinic still has to tell. Empty if nobody.
+/// Names the parties that the clinic still has to notify. Empty if there are none.
 pub(super) fn untold(incident: &v1::Incident) -> &'static str {
     match (incident.authority_told_ms, incident.patients_told_ms) {
         _ if incident.no_notice || incident.closed_ms != 0 => "",
@@ -93,7 +93,7 @@ pub(super) fn untold(incident: &v1::Incident) -> &'static str {
     }
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the incident's state.
 pub(super) fn state(zone: &Zone, incident: &v1::Incident) -> (String, &'static str) {
     let until = |verb: &str, day: &str| match words::deadline(zone, day) {
         (word, "bad") => (format!("{verb}: {}", word.to_lowercase()), "bad"),

@@ -19,7 +19,7 @@ pub(super) const PATH: &str = "/privacidade/inventario";
 struct Inventory {
     missing: usize,
     issued: String,
-    /// An empty value is missing, here and in `Class`.
+    /// The labels and values about the clinic. An empty value, here and in `Class`, is shown as missing.
     clinic: [(&'static str, String); 3],
     classes: Vec<Class>,
     places: Vec<countries::Line>,
@@ -58,7 +58,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     page(&visit, PATH, &inventory)
 }
 
-/// Tone, name and meaning.
+/// Returns the CSS class, the name and the explanation of a server's lock.
 fn lock_of(computer: &v1::ComputerLock) -> (&'static str, String, String) {
     let (word, meaning) = state_words(Lang::PtBr, computer.state());
     (if computer.state() == LockState::Locked { "good" } else { "warn" }, word, meaning)
@@ -87,7 +87,7 @@ fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
     }
 }
 
-/// Its name, and what it counts: one and many.
+/// Returns the data class's name, and the singular and plural of the things that it counts.
 pub(super) const fn names(class: DataClass) -> (&'static str, &'static str, &'static str) {
     match class {
         DataClass::Patients => ("Cadastros de pacientes", "cadastro", "cadastros"),

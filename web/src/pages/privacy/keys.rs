@@ -31,7 +31,7 @@ pub(super) async fn show(visit: Visit) -> Answer {
     };
     match reading.await {
         Ok((keys, staff)) => page(&visit, PATH, &Keys { visit: &visit, keys, staff }),
-        // The switch ends every session, often while this page loads after the confirmation.
+        // The switch to the new keys ends every session, often while this page loads after the confirmation.
         Err(problem) if problem.code == Some(code::NO_SESSION) => Ok(Redirect::to("/entrar").into_response()),
         Err(problem) => Err(problem),
     }
@@ -60,7 +60,7 @@ async fn write(visit: &Visit) -> Result<String, Problem> {
     Ok(PATH.to_owned())
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the rotation's stage.
 pub(super) fn stage(rotation: &v1::Rotation) -> (String, &'static str) {
     match rotation.stage() {
         RotationStage::AwaitsPaper => ("Aguarda a TI".into(), "booked"),
@@ -80,7 +80,7 @@ fn id(rotation: &v1::Rotation) -> String {
     HEXLOWER.encode(&rotation.id)
 }
 
-/// What the manager compares with the operator.
+/// Returns the code that the manager compares with the operator's.
 fn code(rotation: &v1::Rotation) -> String {
     id(rotation).chars().take(8).collect()
 }

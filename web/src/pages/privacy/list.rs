@@ -14,7 +14,7 @@ use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_proto::public::v1;
 
 pub(super) const PATH: &str = "/privacidade/lista";
-/// As much as the node takes.
+/// The largest erasure list that the node accepts.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
 #[derive(Template)]
@@ -22,7 +22,7 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 struct List<'a> {
     visit: &'a Visit,
     privacy: v1::GetPrivacyResponse,
-    /// What the list that was just sent has done.
+    /// The result of loading the list that was just uploaded.
     loaded: Option<v1::LoadErasureListResponse>,
     is_officer: bool,
 }
@@ -57,7 +57,7 @@ pub(super) async fn confirm_none_is_newer(visit: Visit) -> Answer {
     }
 }
 
-/// The result is the answer to the form itself, so that no link can make the page report one.
+/// Loads an uploaded list. The result is shown in the POST's own response, so that no link can fake a result.
 pub(super) async fn receive(Upload(mut visit, unread): Upload) -> Answer {
     match Box::pin(load(&mut visit, unread)).await {
         Ok(loaded) => show_with(visit, Some(loaded)).await,
@@ -83,7 +83,7 @@ async fn load(visit: &mut Visit, unread: Unread) -> Result<v1::LoadErasureListRe
     let files = unread.read(visit).await?;
     check_tick(visit)?;
     let source = match files.of("arquivo")[..] {
-        // To the node, an empty list says that no newer one exists.
+        // Refuse an empty file, because the node takes an empty list to mean that no newer list exists.
         [file] if (1..=FILE_BYTES_MAX).contains(&file.source.bytes()) => std::sync::Arc::clone(&file.source),
         _ => return Err(not_a_list()),
     };

@@ -7,7 +7,7 @@
 //!         ├─► alerts ─► incidents ─► incident;  settings
 //!         └─► inventory ─► statement;  countries, statistics, review
 //! ```
-//! Every change here needs the network. No answer of `PrivacyService` holds a name, so names come from audited reads.
+//! No change here can be provisional. No response of `PrivacyService` holds a name, so names come from audited reads.
 
 mod actors;
 mod alerts;
@@ -58,7 +58,7 @@ use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 
 const HOME: &str = "/privacidade";
-/// Address and name.
+/// A tab's URL and caption.
 type Tab = (&'static str, &'static str);
 /// A group opens at its first tab.
 const GROUPS: [(&str, &[Tab]); 5] = [
@@ -92,7 +92,7 @@ const GROUPS: [(&str, &[Tab]); 5] = [
         ],
     ),
 ];
-/// For the turn of a large download. A second click finds the first one ended within this time.
+/// The longest wait for the permit of a large download. After a double click, the first download ends within this time.
 const TURN_WAIT: Duration = Duration::from_secs(5);
 
 #[derive(Template)]
@@ -101,7 +101,7 @@ struct Frame<'a> {
     visit: &'a Visit,
     /// The address of the current tab.
     tab: &'static str,
-    /// The name of its group, and the tabs of that group.
+    /// The name of the current tab's group. The next field has the group's tabs.
     group: &'static str,
     tabs: &'static [Tab],
     content: String,
@@ -151,7 +151,7 @@ fn acts_as_officer(visit: &Visit) -> bool {
     visit.has_role(Kind::Dpo) && visit.works_fully()
 }
 
-/// As [`Visit::change_in_network`]. The menu of the next page counts anew.
+/// Like [`Visit::change_in_network`], and also clears the menu's cached count.
 async fn change(visit: &Visit, change: impl Future<Output = Result<String, Problem>>) -> Answer {
     check_role(visit)?;
     let answer = visit.change_in_network(change).await;
@@ -160,7 +160,7 @@ async fn change(visit: &Visit, change: impl Future<Output = Result<String, Probl
     answer
 }
 
-/// As [`change`], for what only an officer does.
+/// Like [`change`], for changes that only an officer may make.
 async fn change_as_officer(visit: &Visit, write: impl Future<Output = Result<String, Problem>>) -> Answer {
     if !visit.has_role(Kind::Dpo) {
         return Err(Problem::denied());
@@ -168,7 +168,7 @@ async fn change_as_officer(visit: &Visit, write: impl Future<Output = Result<Str
     change(visit, write).await
 }
 
-/// Evidence comes from the network. A unit that is cut off shows its own copy, and [`proof`] offers no signed files there.
+/// Evidence needs a linearizable read. A unit that is cut off reads locally, and [`proof`] then offers no signed files.
 fn freshest(visit: &Visit) -> Option<v1::ReadOptions> {
     Some(if visit.works_fully() { LINEARIZABLE } else { LOCAL })
 }
@@ -179,7 +179,7 @@ fn typed_moment(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
     visit.zone.instant(typed.date(), typed.time())
 }
 
-/// As [`typed_moment`], for something that has happened.
+/// Like [`typed_moment`], for a time that must not be in the future.
 fn typed_past(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
     match typed_moment(visit, name)? {
         ..=0 => Err(Problem::field(name)),
@@ -188,7 +188,7 @@ fn typed_past(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
     }
 }
 
-/// The text of a field that the node bounds, or a refusal that names the field as the page does.
+/// Checks a text against the node's length limits. The error names the field by its caption on the page.
 fn typed_text(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Result<String, Problem> {
     match text.chars().count() {
         length if lengths.contains(&length) => Ok(text.to_owned()),
@@ -200,7 +200,7 @@ fn typed_text(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Resu
     }
 }
 
-/// A download that takes much memory holds this until it ends.
+/// Waits for the permit that a memory-hungry download holds until it ends.
 async fn export_turn(visit: &Visit) -> Result<OwnedSemaphorePermit, Problem> {
     let turn = tokio::time::timeout(TURN_WAIT, Arc::clone(&visit.call.app.exports).acquire_owned()).await;
     turn.ok().and_then(Result::ok).ok_or_else(|| {
@@ -220,7 +220,7 @@ fn spreadsheet(visit: &Visit, name: &str, mut csv: String) -> Response {
         .into_response()
 }
 
-/// A step that cannot be undone needs the box `ciente`.
+/// Checks that the checkbox `ciente` is ticked, which every irreversible step requires.
 pub(super) fn check_tick(visit: &Visit) -> Result<(), Problem> {
     if visit.call.fields.has("ciente") {
         return Ok(());
@@ -232,7 +232,7 @@ fn refusal(what: &str, fix: &str) -> Problem {
     Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix)
 }
 
-/// The page that shows this problem also shows the current state.
+/// Words an error of the privacy service. The page that shows the error also shows the current state.
 pub(super) fn problem(error: Error) -> Problem {
     let code = error.code();
     let (what, fix) = match code {

@@ -1,4 +1,4 @@
-//! *Resumo*: is anything due? Below that, what is under way, the next dates, and the term of charts.
+//! *Resumo*: the duties that are due, then the work in progress, the next deadlines, and the retention period of charts.
 
 use super::{HOME, acts_as_officer, change, check_role, duties, holds, keys, list, page, patient, problem, words};
 use crate::call::Answer;
@@ -12,7 +12,7 @@ use plantao_client::services::LOCAL;
 use plantao_proto::public::v1::{self, RotationStage};
 use std::ops::RangeInclusive;
 
-/// The holds that are searched for one that awaits its second person. *Bloqueios legais* has all.
+/// At most this many holds are searched for a half-confirmed lifting. *Bloqueios legais* lists all holds.
 const HOLDS_MAX: usize = 500;
 const CHART_YEARS: RangeInclusive<u32> = 20..=100;
 const DECIDE: &str = "Ver e decidir";
@@ -21,13 +21,13 @@ const DECIDE: &str = "Ver e decidir";
 #[template(path = "privacy/overview.html")]
 struct Overview<'a> {
     visit: &'a Visit,
-    /// What this person can do now.
+    /// The tasks that this person can do now.
     tasks: Vec<Item>,
-    /// What waits for somebody else, or for time to pass.
+    /// The items that wait for somebody else, or for time to pass.
     others: Vec<Item>,
     /// The recurring duties that are not due yet.
     later: Vec<Item>,
-    /// Duties past their deadline that only an officer can do.
+    /// The number of overdue duties that only an officer can do.
     late_for_others: usize,
     lacks_mail: bool,
     chart_years: u32,
@@ -37,7 +37,7 @@ struct Item {
     href: String,
     title: String,
     detail: String,
-    /// Word and class.
+    /// The label and CSS class of the item's state.
     state: (String, &'static str),
     is_task: bool,
     /// The caption of a task's button.

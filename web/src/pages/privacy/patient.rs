@@ -1,4 +1,4 @@
-//! *Um paciente*: finding one person, their copy, their term and their legal hold, and the release of an erased patient's label.
+//! *Um paciente*: one patient's search, copy, retention period and legal hold, and the release of an erased patient's label.
 
 use super::holds::{self, Line};
 use super::staff::Staff;
@@ -38,11 +38,11 @@ struct Term<'a> {
     about: String,
     term: v1::Retention,
     holds: Vec<Line>,
-    /// What the officer typed before a refusal.
+    /// The reason that the officer typed in a refused form.
     reason: &'a str,
     is_officer: bool,
     fields: &'a Fields,
-    /// Id and name. `None` if this person cannot open a request for a copy.
+    /// The id and name of each clinician. `None` if this person cannot open a request for a copy.
     clinicians: Option<Vec<(String, String)>>,
 }
 
@@ -81,7 +81,7 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     let staff = Staff::read(&visit).await?;
     let holds = answer.holds.iter().map(|hold| holds::line(&visit, &staff, hold)).collect();
     let reason = if visit.call.problem.is_some() { visit.call.fields.get("razao") } else { "" };
-    // The rest of this page is also of use without the clinicians.
+    // Errors are ignored, because the rest of this page is useful without the clinicians.
     let clinicians = if is_officer { copies::clinicians(&visit).await.ok() } else { None };
     let (id, fields) = (id_text(&main), &visit.call.fields);
     page(&visit, PATH, &Term { visit: &visit, id, name, about, term, holds, reason, is_officer, fields, clinicians })
@@ -149,7 +149,7 @@ async fn release_label(visit: &Visit) -> Result<String, Problem> {
     }
 }
 
-/// A form that is sent twice finds its work done.
+/// Lifts a legal hold. A resubmitted form succeeds without repeating the step.
 async fn lift(visit: &Visit, patient_id: Bytes) -> Result<(), Problem> {
     let holds = retention(visit, patient_id.clone()).await?.holds;
     if holds.iter().any(|hold| hold.patient_id == patient_id && hold.lifted_by == visit.person.id) {
@@ -166,7 +166,7 @@ impl Term<'_> {
         self.term.until_ms <= when::now_ms()
     }
 
-    /// A patient's request shortens only the term of people without a chart.
+    /// Whether the patient can be erased. A patient's request shortens the retention period only if there is no chart.
     fn may_be_erased(&self) -> bool {
         (self.is_over() || !self.term.has_chart) && !self.term.on_hold && self.term.erasure == 0
     }

@@ -11,11 +11,11 @@ use plantao_proto::public::v1;
 #[derive(Template)]
 #[template(path = "privacy/proof.html")]
 pub(super) struct Proof {
-    /// The files' name without its ending.
+    /// The common name of the three files, without extension.
     stem: String,
-    /// Caption, ending and content in base64.
+    /// Each file's caption, extension and content in base64.
     files: [(&'static str, &'static str, String); 3],
-    /// These tie a printout to the files.
+    /// The digest and the signature tie a printout to the files.
     sha256: String,
     signature: String,
 }
@@ -31,7 +31,7 @@ impl Proof {
         Self { stem, files, sha256, signature: BASE64.encode(signature) }
     }
 
-    /// `None` in a unit that is cut off, whose report may lack something.
+    /// Returns `None` in a unit that is cut off, because its report may be incomplete.
     pub(super) fn of(visit: &Visit, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
         let report = report.filter(|_| visit.works_fully())?;
         Some(Self::new(stem, &report.json, &report.signature, &report.public_key_pem))

@@ -56,7 +56,7 @@ impl Report<'_> {
         }
     }
 
-    /// Each id with its last entry.
+    /// Returns each patient's id with the description of their last chart entry.
     fn patients(&self) -> Vec<(String, String)> {
         let term = |one: &v1::ErasurePatient| words::last_entry(&self.visit.zone, one.has_chart, one.last_entry_ms);
         self.erasure.patients.iter().map(|one| (id_text(&one.patient_id), term(one))).collect()
@@ -75,7 +75,7 @@ fn kind(place: &v1::ErasurePlace) -> &'static str {
     }
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the location's state.
 fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
     match place.state() {
         PlaceState::Clean => ("Limpo", "good"),
@@ -86,7 +86,7 @@ fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
     }
 }
 
-/// Since when the place is in order, or else what to do.
+/// Says since when the location has been clean, or else what to do.
 fn advice(visit: &Visit, place: &v1::ErasurePlace) -> String {
     let since = visit.zone.moment(place.since_ms);
     match (place.state(), place.kind()) {

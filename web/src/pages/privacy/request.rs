@@ -16,7 +16,7 @@ use plantao_message::code;
 use plantao_proto::public::v1::{self, ErasureBasis};
 use std::collections::BTreeSet;
 
-/// As many as the node takes in one erasure.
+/// The most patients that the node accepts in one erasure.
 pub(super) const PEOPLE_MAX: usize = 100;
 
 #[derive(Template)]
@@ -92,7 +92,7 @@ async fn request(visit: &Visit, ids: &[Bytes]) -> Result<String, Problem> {
     Err(explain(visit, error).await)
 }
 
-/// A form that is sent twice leads to the erasure that it opened the first time.
+/// Finds the erasure that an earlier submission of this form opened.
 async fn same_request(visit: &Visit, ids: &[Bytes]) -> Option<u32> {
     visit.catch_up().await;
     let number = patient::retention(visit, ids.first()?.clone()).await.ok()?.retention?.erasure;
@@ -101,7 +101,7 @@ async fn same_request(visit: &Visit, ids: &[Bytes]) -> Option<u32> {
     (has_all && open.requested_by == visit.person.id).then_some(number)
 }
 
-/// Names the person whom the refusal concerns.
+/// Words a refusal, naming the patient whom it concerns.
 async fn explain(visit: &Visit, error: Error) -> Problem {
     let (what, fix) = match error.code() {
         Some(code::STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),

@@ -1,4 +1,4 @@
-//! *Revisão de acessos*: who has access today, signing that, and the records of earlier quarters.
+//! *Revisão de acessos*: lists who has access, lets the reviewer sign that list, and shows the reviews of earlier quarters.
 
 use super::actors::Actors;
 use super::proof::Proof;
@@ -18,7 +18,7 @@ struct Today<'a> {
     visit: &'a Visit,
     fields: &'a Fields,
     actors: Actors,
-    /// The people whose own review on *Pessoas* is due.
+    /// The number of people whose individual review on *Pessoas* is due.
     unreviewed: usize,
     reviews: Vec<v1::AccessReview>,
 }

@@ -12,7 +12,7 @@ use plantao_proto::public::v1;
 
 pub(super) const PATH: &str = "/privacidade/ajustes";
 const HOLIDAYS_MAX: usize = 50;
-/// It has every day that a yearly holiday can have.
+/// Yearly holidays are validated in a leap year, which has every possible day.
 const LEAP_YEAR: i16 = 2024;
 
 #[derive(Template)]
@@ -81,7 +81,7 @@ fn holidays(text: &str) -> Result<Vec<String>, Problem> {
     Ok(days)
 }
 
-/// From "25/01" or "09/02/2027", as the node takes it.
+/// Converts "25/01" or "09/02/2027" to the node's format.
 fn holiday(typed: &str) -> Option<String> {
     let date = |year, month: &str, day: &str| Date::new(year, month.parse().ok()?, day.parse().ok()?).ok();
     match typed.split('/').collect::<Vec<_>>()[..] {

@@ -17,8 +17,8 @@ impl Staff {
         self.0.iter().find(|one| one.id == id).map(|one| one.name.as_str())
     }
 
-    /// The list lacks operators' certificates, and for the reader of one unit also the people of other units or of
-    /// the whole network.
+    /// Returns an actor's name, or a fallback. The list lacks operators' certificates and, for a reader limited to one unit, the
+    /// people of other units or of the whole cluster.
     pub(super) fn name(&self, id: &[u8]) -> String {
         self.find(id)
             .map_or_else(|| format!("a TI ou alguém de fora da sua unidade (código {})", id_text(id)), str::to_owned)

@@ -16,12 +16,12 @@ const TEXT_MAX: usize = 500;
 #[template(path = "privacy/statement.html")]
 struct Form<'a> {
     fields: &'a Fields,
-    /// The number of each class, which ends the names of its fields, and its name.
+    /// Each data class's number, which is the suffix of its field names, and its name.
     classes: Vec<(i32, &'static str)>,
 }
 
 pub(super) async fn show(mut visit: Visit) -> Answer {
-    // A manager follows the same link from Resumo.
+    // A manager follows the same link from Resumo, and gets the inventory because only an officer edits the statement.
     if !visit.has_role(Kind::Dpo) {
         return inventory::show(visit).await;
     }
@@ -51,7 +51,7 @@ async fn current(visit: &Visit) -> Result<v1::Statement, Problem> {
     Ok(visit.cluster.get_inventory(request).await.map_err(problem)?.statement.unwrap_or_default())
 }
 
-/// A field that the form lacks keeps its text.
+/// Saves the statement. A field that the form lacks keeps its stored text.
 async fn write(visit: &Visit) -> Result<String, Problem> {
     let take = |text: &mut String, name: &str, caption: &str| -> Result<(), Problem> {
         if let Some(typed) = visit.call.fields.find(name) {

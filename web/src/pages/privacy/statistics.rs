@@ -24,7 +24,7 @@ struct Statistics {
 pub(super) async fn show(mut visit: Visit) -> Answer {
     check_role(&visit)?;
     let this_year = u32::from(visit.zone.today().year().unsigned_abs());
-    // The next year already has bookings.
+    // Allow the next year too, because it already has bookings.
     let (year_max, mut is_empty) = (this_year + 1, false);
     if visit.call.fields.has("ano") {
         match read(&visit, year_max).await {

@@ -1,4 +1,4 @@
-//! Terms, erasures and waits in the words of the officer.
+//! The wording of retention periods, erasures and waiting times on the officer's pages.
 
 use crate::when::Zone;
 use jiff::civil::Date;
@@ -12,7 +12,7 @@ pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-/// "faltam 7 dias". A part of a day or an hour counts as a whole one, except for the minutes that the network adds to a wait.
+/// Formats a wait, such as "faltam 7 dias". Days and hours round up, except for the minutes that the cluster adds to a wait.
 pub(super) fn time_left(minutes: u64) -> String {
     match (minutes.saturating_sub(ADDED_MINUTES).div_ceil(DAY_MINUTES), minutes.div_ceil(60)) {
         (days @ 2.., _) => format!("faltam {days} dias"),
@@ -21,7 +21,7 @@ pub(super) fn time_left(minutes: u64) -> String {
     }
 }
 
-/// The distance of a deadline in calendar days, as word and class.
+/// Returns the label and CSS class for a deadline that is `days` calendar days away.
 pub(super) fn days_left(days: i32) -> (String, &'static str) {
     match days {
         ..-1 => (format!("Venceu há {} dias", days.unsigned_abs()), "bad"),
@@ -32,13 +32,13 @@ pub(super) fn days_left(days: i32) -> (String, &'static str) {
     }
 }
 
-/// As [`days_left`], for a day as the node writes it.
+/// Like [`days_left`], for a date in the node's format.
 pub(super) fn deadline(zone: &Zone, day: &str) -> (String, &'static str) {
     let days = day.parse::<Date>().ok().and_then(|day| day.since(zone.today()).ok());
     days.map_or_else(|| ("Sem informação".to_owned(), "mute"), |span| days_left(span.get_days()))
 }
 
-/// "sexta, 23 de abril" for a day as the node writes it.
+/// Formats a date from the node as "sexta, 23 de abril".
 pub(super) fn day(zone: &Zone, day: &str) -> String {
     day.parse().map_or_else(|_| day.to_owned(), |day| zone.spoken(day))
 }
@@ -71,7 +71,7 @@ pub(super) const fn basis(basis: ErasureBasis) -> &'static str {
     }
 }
 
-/// Word and class.
+/// Returns the label and CSS class of the erasure's stage.
 pub(super) fn stage(erasure: &v1::Erasure) -> (String, &'static str) {
     match erasure.stage() {
         ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => {
@@ -98,7 +98,7 @@ pub(super) fn summary(zone: &Zone, erasure: &v1::Erasure) -> String {
     format!("{patients} · {} · aberta em {}", basis(erasure.basis()), zone.date(erasure.opened_ms))
 }
 
-/// `person` is the one who cancelled it, if a person did.
+/// Explains why an erasure was cancelled. `person` is who cancelled it, if a person did.
 pub(super) fn why_cancelled(cause: ErasureInterruption, person: &str) -> String {
     match cause {
         ErasureInterruption::Person => return format!("Quem cancelou foi {person}."),

@@ -11,7 +11,7 @@ pub(super) struct Card {
     pub(super) word: &'static str,
     pub(super) tone: &'static str,
     pub(super) facts: Vec<String>,
-    /// Empty if nobody has to act.
+    /// The next step. Empty if nobody has to act.
     pub(super) advice: String,
     pub(super) handover: Option<v1::Handover>,
 }
@@ -31,7 +31,7 @@ impl Card {
     }
 }
 
-/// Phrase, class and advice. A cause with its own remedy explains a late backup.
+/// Returns the state's label, CSS class and advice. A late backup is explained by its cause, if that has its own remedy.
 fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
     match computer.state() {
         BackupState::Removed => ("Retirado", "mute", "Se foi engano, avise a TI antes dessa data.".to_owned()),

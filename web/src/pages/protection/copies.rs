@@ -1,9 +1,9 @@
-//! What each computer, disk and bucket holds of the records and the images.
+//! The state of the copies of records and images on each server, disk and bucket.
 
 use crate::when::{self, Zone};
 use plantao_proto::public::v1::{self, protection_place::State};
 
-/// Class and text.
+/// A table cell's CSS class and text.
 pub(super) type Cell = (&'static str, String);
 
 pub(super) struct Row<'a> {
@@ -17,14 +17,14 @@ pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Ve
     report.backups.iter().map(|backup| of_backup(zone, backup, report.now_ms)).collect()
 }
 
-/// A bucket takes the place of a disk, and a folder does not.
+/// Whether the clinic lacks a backup disk. A bucket counts as a disk, and a folder does not.
 pub(super) fn lacks_disk(report: &v1::GetProtectionResponse) -> bool {
     report.backups.iter().all(|backup| backup.folder)
 }
 
 pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
     let unknown = || ("mute", "não se sabe".to_owned());
-    // The proof may be from before the node fell silent.
+    // Ignore a silent node's proof of its copy, because the proof may predate the silence.
     let copy = place.copy.filter(|_| !matches!(place.state(), State::Silent | State::Unspecified));
     let records = match copy {
         _ if place.since_ms != 0 && place.state() != State::Unspecified => {

@@ -1,4 +1,4 @@
-//! The last 30 days of one place, as a bar and as a sentence. Pure.
+//! The last 30 days of one server's availability, as a bar and as a sentence. This module does no I/O.
 
 use crate::when::{self, Zone};
 use plantao_proto::public::v1;
@@ -6,17 +6,17 @@ use plantao_text::protection::duration;
 use std::ops::Range;
 
 const DAYS: i8 = 30;
-/// Less in one day is an election or a restart.
+/// Less downtime than this in one day is ignored as an election or a restart.
 const NOTICED_MS: i64 = 10_000;
 const LONG_MS: i64 = 3_600_000;
 
 pub(super) struct Bar {
-    /// Class and caption, the oldest first.
+    /// Each day's CSS class and caption, oldest first.
     pub(super) days: Vec<(&'static str, String)>,
     pub(super) summary: String,
 }
 
-/// The oldest first. Today ends now.
+/// Returns the time range of each day, oldest first. Today's range ends at `now_ms`.
 fn periods(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
     let days = (1 - DAYS..=0).filter_map(move |back| zone.days(when::add_days(zone.day(now_ms), back), 1).ok());
     days.map(move |day| day.start..day.end.min(now_ms))

@@ -1,4 +1,4 @@
-//! The part of *Proteção* about a computer that stops: whether each unit's staff could go on, and with which browsers.
+//! The gateway section of *Proteção*: whether each unit's staff could keep working if its server stopped, and in which browsers.
 
 use crate::door::short_code;
 use crate::problem::Problem;
@@ -15,13 +15,13 @@ use plantao_text::door::UNPROVED;
 pub(super) struct Section<'a> {
     visit: &'a Visit,
     units: Vec<v1::StaffedUnit>,
-    /// The suspended ones first.
+    /// The known browsers, with the suspended ones first.
     browsers: Vec<v1::Browser>,
     devices: Vec<v1::Device>,
 }
 
 impl<'a> Section<'a> {
-    /// `None` if the node does not answer.
+    /// Returns `None` if the node does not answer.
     pub(super) async fn of(visit: &'a Visit) -> Option<Self> {
         let v1::ListBrowsersResponse { units, mut browsers, devices } =
             visit.cluster.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
@@ -32,7 +32,7 @@ impl<'a> Section<'a> {
         Some(Self { visit, units, browsers, devices })
     }
 
-    /// The browsers in use at this computer that an outage needs.
+    /// Returns the browsers that use this server and must keep working in an outage.
     pub(super) fn needed_at(&self, node: &str) -> impl Iterator<Item = &v1::Device> {
         self.devices.iter().filter(move |device| device.node_name == node && !device.excused)
     }
@@ -41,7 +41,7 @@ impl<'a> Section<'a> {
         self.visit.has_role(Kind::Manager)
     }
 
-    /// A rehearsal begins at the page of the unit that it is about.
+    /// A rehearsal can be started only from the web app of the unit that rehearses.
     fn can_rehearse(&self) -> bool {
         let call = &self.visit.call;
         let is_ready = self.units.iter().any(|unit| {
@@ -59,7 +59,7 @@ fn hexadecimal(id: &[u8]) -> String {
     HEXLOWER.encode(id)
 }
 
-/// `None` if the form is about something else.
+/// Handles this section's forms. Returns `None` if the form belongs to another section.
 pub(super) async fn change(visit: &Visit) -> Option<Result<String, Problem>> {
     Some(match visit.call.fields.get("acao") {
         "ensaiar" => rehearse(visit).await,

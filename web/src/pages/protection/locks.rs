@@ -1,4 +1,4 @@
-//! The part of *Proteção* about a computer that is stolen: each unit's lock, and the manager's two buttons.
+//! The section of *Proteção* about a stolen server: each unit's lock, and the manager's two buttons.
 
 use crate::call::Answer;
 use crate::fields::Fields;
@@ -16,7 +16,7 @@ use plantao_text::{Lang, say};
 #[derive(Template)]
 #[template(path = "protection_locks.html")]
 pub(super) struct Section {
-    /// `None` if the node did not say.
+    /// One tile for each server. `None` if the node did not answer.
     tiles: Option<Vec<Tile>>,
     is_through_door: bool,
 }
@@ -29,11 +29,11 @@ struct Tile {
     facts: Vec<String>,
     can_block: bool,
     can_allow: bool,
-    /// This page runs on it, and can check its card.
+    /// This web app runs on the tile's server, and so can check its unlock code.
     takes_card: bool,
 }
 
-/// The section without the report, which may take long while a computer is missing.
+/// The section as its own page, without the protection report, which may take long while a server is missing.
 #[derive(Template)]
 #[template(path = "protection_order.html")]
 struct Alone {
@@ -62,7 +62,7 @@ impl Section {
         Self { tiles: answer.ok().map(tiles), is_through_door: visit.call.through().is_some() }
     }
 
-    /// For the row of this computer.
+    /// Returns the CSS class and label of a server's lock, for that server's row.
     pub(super) fn of_node(&self, node_id: u64) -> Option<(&'static str, String)> {
         let tile = self.tiles.iter().flatten().find(|tile| tile.node_id == node_id)?;
         Some((tile.tone, tile.word.to_lowercase()))
@@ -109,7 +109,7 @@ impl Tile {
     }
 }
 
-/// How a computer with a lock is now.
+/// Describes the current state of a server that has a lock.
 fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
     let mut facts = vec![match computer.last_open_ms {
         _ if computer.is_running => "Está ligado e funcionando.".to_owned(),
@@ -137,7 +137,7 @@ fn condition(visit: &Visit, computer: &v1::ComputerLock) -> Vec<String> {
 }
 
 impl Order {
-    /// `None` if the form is about something else.
+    /// Parses this section's forms. Returns `None` if the form belongs to another section.
     pub(super) fn of(fields: &Fields) -> Option<Self> {
         match fields.get("acao") {
             "bloquear" => Some(Self::Block),
@@ -146,7 +146,7 @@ impl Order {
         }
     }
 
-    /// It needs no majority. The answer is no redirect, because only the node's reply says who has the order.
+    /// Sends the order, which needs no majority. There is no redirect, because only the node's reply says who received the order.
     pub(super) async fn give(self, visit: Visit) -> Answer {
         match self.send(&visit).await {
             Ok(answer) => {
@@ -233,7 +233,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_block_is_complete_only_when_every_keeper_and_the_log_have_it() {
+    fn block_is_complete_only_when_every_unlock_server_and_the_log_have_it() {
         let outcome = |is_blocked, answers, is_logged| {
             let keepers = vec![v1::LockKeeper { node_id: 3, name: "cofre".into(), answers }];
             let computer = Some(v1::ComputerLock { is_blocked, keepers, ..Default::default() });

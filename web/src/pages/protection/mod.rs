@@ -1,5 +1,5 @@
-//! *Proteção*: one verdict, the network with a row for each computer, what to do, and the backups. Then come the locks, the door and the
-//! clinic's other computers. The manager reads it, so it names no command.
+//! *Proteção*: one verdict, the cluster with a row for each server, the tasks, and the backups. Then come the locks, the gateway
+//! and the clinic's other computers. A manager reads this page, so it names no CLI command.
 
 mod computers;
 mod copies;
@@ -27,9 +27,9 @@ use plantao_text::claims::Claim;
 use plantao_text::protection::duration;
 use std::time::Duration;
 
-/// The node asks every other node for its copies, and one may be silent.
+/// The timeout is long, because the node asks every other node for its copies, and one may be silent.
 const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
-/// This line counts only the stoppages that have ended.
+/// The report line with this topic counts only the write outages that have ended.
 const STOPPAGES: &str = "Minutos sem gravar";
 /// The lines of the monthly report that no other part of the page shows.
 const CHECKS: [&str; 6] = [
@@ -48,7 +48,7 @@ struct Protection<'a> {
     report: &'a v1::GetProtectionResponse,
     rows: Vec<rows::Row<'a>>,
     tasks: tasks::Tasks,
-    /// The problems first.
+    /// The backup clients, those with problems first.
     computers: Vec<Card>,
     decides: bool,
     locks: locks::Section,
@@ -66,11 +66,11 @@ pub(super) async fn show(mut visit: Visit) -> Answer {
     let (report, locks) = tokio::join!(report, locks::Section::of(&visit));
     let (report, all) = match report {
         Ok(report) => report,
-        // The theft may have cost the majority, and a block needs none.
+        // Show the locks even without the report: a theft may have cost the majority, and blocking a server needs none.
         Err(problem) if locks.has_buttons() => return locks.alone(&visit.with(problem), None),
         Err(problem) => return Err(problem),
     };
-    // The report can take seconds, and the header must not contradict it.
+    // Reload the cluster's state, because the report can take seconds, and the header must not contradict it.
     visit.call.sight = visit.call.app.sight.borrow().clone();
     visit.handover_tasks = handover_tasks::count_among(&visit, &all);
     let mut computers: Vec<Card> = all.iter().map(|one| Card::of(one, unit_name(&visit, one), &visit.zone)).collect();
@@ -103,7 +103,7 @@ impl Protection<'_> {
             )
             .chain(self.checks().into_iter().map(|line| !line.advice.is_empty()))
             .chain(self.computers.iter().map(|card| is_amber(card.tone)));
-        // Most amber parts have a task, and count once.
+        // Most warnings also have a task, and must be counted only once.
         let has_task = |name: &String| {
             self.tasks.open.iter().any(|task| task.nodes.contains(name) || task.title.starts_with(name))
         };
@@ -185,7 +185,7 @@ fn unit_name<'a>(visit: &'a Visit, computer: &'a v1::Computer) -> &'a str {
     visit.units.iter().find(|unit| unit.id == computer.unit_id).map_or(&computer.unit, |unit| &unit.name)
 }
 
-/// As `plantao audit list` shows the actor. No call of a manager gives the name in an operator's certificate.
+/// Formats the requester as `plantao audit list` does. A manager cannot look up the name in an operator's certificate.
 fn asker(handover: &v1::Handover) -> String {
     id_text(&handover.asked_by)
 }

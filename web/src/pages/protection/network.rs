@@ -1,4 +1,4 @@
-//! The picture of the network, and the same in words. Pure.
+//! The diagram of the cluster, and its description in words. This module does no I/O.
 //!
 //! ```text
 //!       [off-site]
@@ -12,12 +12,12 @@ use plantao_proto::public::v1::{self, protection_place::State};
 const WIDTH: usize = 400;
 const BOX_WIDTH: usize = 168;
 const BOX_HEIGHT: usize = 76;
-/// From the top of the off-site node to the first row, and from each row to the next.
+/// The vertical distance from the top of the off-site node to the first row. `ROW` is the distance between rows.
 const FIRST_ROW: usize = 116;
 const ROW: usize = 88;
-/// A longer name would leave its box.
+/// A longer name would overflow its box.
 const NAME_CHARS_MAX: usize = 14;
-/// A larger network shows only the links of its first place, and those that are cut between running nodes.
+/// A cluster with more nodes shows only the links of its first node, and the links that are cut between running nodes.
 const FULLY_LINKED_MAX: usize = 5;
 
 #[derive(Template)]
@@ -25,7 +25,7 @@ const FULLY_LINKED_MAX: usize = 5;
 pub(super) struct Picture<'a> {
     height: usize,
     boxes: Vec<Placed<'a>>,
-    /// Class and path.
+    /// Each link's CSS class and SVG path.
     links: Vec<(&'static str, String)>,
     sentences: Vec<String>,
 }
@@ -37,7 +37,7 @@ struct Placed<'a> {
     is_on_top: bool,
 }
 
-/// Class, sign and word.
+/// Returns the CSS class, the symbol and the label of a node's state.
 pub(super) fn state(place: &v1::ProtectionPlace) -> (&'static str, &'static str, &'static str) {
     match place.state() {
         State::Works => ("good", "✓", "Funcionando"),
@@ -79,7 +79,7 @@ impl<'a> Picture<'a> {
         Self { height: boxes.last().map_or(0, |last| last.y + BOX_HEIGHT), boxes, links, sentences }
     }
 
-    /// Of the links that are drawn.
+    /// Returns the legend for the kinds of link that are drawn.
     fn legend(&self) -> Vec<(&'static str, &'static str)> {
         let all = [("direct", "conexão"), ("relayed", "por meio de outro computador"), ("cut", "sem conexão")];
         all.into_iter().filter(|(class, _)| self.links.iter().any(|(drawn, _)| drawn == class)).collect()
@@ -101,7 +101,7 @@ impl Placed<'_> {
         }
     }
 
-    /// The boxes are drawn over the ends of a link.
+    /// Returns a link's SVG path. It runs between the centres of the boxes, which are drawn over its ends.
     fn path_to(&self, other: &Self) -> String {
         let [(x1, y1), (x2, y2)] = [self, other].map(|end| (end.x + BOX_WIDTH / 2, end.y + BOX_HEIGHT / 2));
         if y1 == y2 || (self.is_on_top && other.y == FIRST_ROW) {
@@ -112,7 +112,7 @@ impl Placed<'_> {
     }
 }
 
-/// What happens if one more computer stops.
+/// Describes the consequences if one more server stops.
 fn succession(places: &[v1::ProtectionPlace]) -> Vec<String> {
     let names = |holds: fn(&v1::ProtectionPlace) -> bool| {
         Vec::from_iter(places.iter().filter(|place| holds(place)).map(|place| place.name.as_str())).join(" ou ")

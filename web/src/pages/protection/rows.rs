@@ -1,4 +1,4 @@
-//! One row for each computer of the network: its claims, its last 30 days, its copies, its lock and its browsers. Pure.
+//! One row for each server of the cluster: its claims, last 30 days, copies, lock and browsers. This module does no I/O.
 
 use super::{copies, days, door, locks};
 use crate::pages::claims::Shown;
@@ -8,10 +8,10 @@ use plantao_text::claims::Claim;
 
 pub(super) struct Row<'a> {
     pub(super) place: &'a v1::ProtectionPlace,
-    /// Those that the off-site node has too come first.
+    /// The row's cells. The cells that the off-site node also has come first.
     pub(super) cells: Vec<Shown>,
     pub(super) days: days::Bar,
-    /// What the cells have no room for.
+    /// Details that do not fit into the cells.
     pub(super) remarks: Vec<String>,
 }
 

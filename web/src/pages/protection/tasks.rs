@@ -1,20 +1,20 @@
-//! The list of `plantao todo` in the manager's words. Pure.
+//! The list of `plantao todo`, worded for a manager. This module does no I/O.
 
 use crate::standing::Standing;
 use plantao_proto::public::v1::{self, ProtectionUrgency as Urgency};
 use plantao_text::warnings::tasks::{AS_LISTED, CALL_IT, TELL_IT};
 use plantao_text::warnings::{HUB_LOST, Kind};
 
-/// Caption and address.
+/// A button's caption and URL.
 pub(super) type Button = (&'static str, &'static str);
-/// Title and next step. [`AS_LISTED`] takes the title of the list, where that is plain already.
+/// A task's title and next step. [`AS_LISTED`] reuses the title from `plantao todo`, where that is already plain.
 type Words = (&'static str, &'static str);
 
 #[derive(Default)]
 pub(super) struct Tasks {
-    /// The most urgent first.
+    /// The open tasks, most urgent first.
     pub(super) open: Vec<Task>,
-    /// Known and accepted ones.
+    /// The risks that are known and accepted.
     pub(super) risks: Vec<Task>,
 }
 
@@ -74,7 +74,7 @@ impl Task {
         }
     }
 
-    /// Staff go on, and the fault is most likely in this unit's own line.
+    /// Rewords a task for a unit that is cut off: staff keep working, and the fault is most likely in this unit's internet link.
     fn without_internet(self, item: &v1::ProtectionLine) -> Self {
         if item.id == "no-majority" || item.code == HUB_LOST.code {
             let step = "Confira a internet desta unidade e ligue para a TI. A equipe continua, em modo provisório.";

@@ -1,8 +1,8 @@
-//! The one answer at the top of *Proteção*. Pure.
+//! The overall verdict at the top of *Proteção*. This module does no I/O.
 
 use plantao_proto::public::v1::{self, protection_place::State};
 
-/// The topic of the proof among the lines.
+/// The topic of the report line that holds the proof of the copies.
 pub(super) const COPIES: &str = "Cópias (regra 3-2-1)";
 
 pub(super) struct Verdict {
@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_empty_list_is_no_proof_of_the_copies() {
+    fn empty_task_list_does_not_count_as_proof_of_copies() {
         let tone = |state: State, advice: &str, amber| {
             let topic = plantao_text::protection::Facts::default().lines()[0].topic.to_owned();
             let report = v1::GetProtectionResponse {

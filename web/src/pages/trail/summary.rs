@@ -14,12 +14,12 @@ pub(super) enum Weight {
     Emergency,
     Chart,
     Refused,
-    /// The term, a legal hold or an erasure.
+    /// An access to the retention period, a legal hold or an erasure.
     Privacy,
     Registration,
     /// The patient's name was on an open agenda.
     Agenda,
-    /// A node noted its copies of the patient's files.
+    /// A node recorded its copies of the patient's files.
     Copies,
 }
 
@@ -31,7 +31,7 @@ pub(super) struct Day {
 pub(super) struct Line {
     pub(super) actor: String,
     pub(super) name: String,
-    /// That of the weightiest access.
+    /// The weight of the line's most significant access.
     pub(super) weight: Weight,
     is_program: bool,
     roles: BTreeSet<String>,
@@ -42,7 +42,7 @@ pub(super) struct Line {
     time: String,
 }
 
-/// Newest day first. Within a day, those who opened the chart come first.
+/// Groups the accesses by day, newest first. Within a day, the people who opened the chart come first.
 pub(super) fn by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<Day> {
     let mut days: BTreeMap<Date, BTreeMap<&[u8], Line>> = BTreeMap::new();
     for access in accesses {
@@ -74,12 +74,12 @@ impl Weight {
             Module::Consents if entry.action == "revoke" => Self::Registration,
             // Only professionals open the pending items of a chart.
             Module::Pending if entry.role != "clinician" => Self::Registration,
-            // Every other area that names a patient holds clinical content, and so will the next one.
+            // Every other module that names a patient holds clinical content, and a future module is assumed to as well.
             _ => Self::Chart,
         }
     }
 
-    /// Word and class.
+    /// Returns the label and CSS class.
     pub(super) const fn label(self) -> (&'static str, &'static str) {
         match self {
             Self::Emergency => ("Emergência", "bad"),
@@ -118,7 +118,7 @@ impl Line {
     fn add(&mut self, access: &v1::Access, entry: &v1::AuditEntry) {
         let weight = Weight::of(entry);
         self.weight = self.weight.min(weight);
-        // Reads enter the trail in batches, so its order is not quite that of time.
+        // Reads enter the audit trail in batches, so the trail is not strictly in time order.
         (self.first_ms, self.last_ms) = (self.first_ms.min(done_ms(entry)), self.last_ms.max(done_ms(entry)));
         if access.repetitions > 0 {
             self.first_ms = self.first_ms.min(access.first_ms);

@@ -20,7 +20,7 @@ use plantao_proto::public::v1::{self, AppointmentState, EntryKind};
 
 /// The end of the year 9999.
 const END_OF_TIME_MS: i64 = 253_402_300_799_000;
-/// So many bookings are named when they stand in the way of a retirement.
+/// At most this many bookings are named when they prevent retiring a professional or a room.
 const BOOKINGS_SHOWN_MAX: usize = 5;
 
 pub(in crate::pages) async fn change(visit: Visit) -> Answer {
@@ -76,7 +76,7 @@ async fn add(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Returns the short name. The id follows from it as in an import, so a later import finds the unit.
+/// Adds a unit and returns its short name. The id derives from that name as in an import, so a later import finds the unit.
 async fn add_unit(visit: &Visit) -> Result<String, Problem> {
     let fields = &visit.call.fields;
     let slug = fields.get("sigla").to_lowercase();
@@ -126,7 +126,7 @@ async fn retire(visit: &Visit, kind: EntryKind) -> Result<(), Problem> {
     Err(problem)
 }
 
-/// The times of the bookings in the way, as far as this person may see them.
+/// Lists the times of the bookings that prevent a retirement, as far as this person may see them.
 async fn coming_bookings(visit: &Visit, kind: EntryKind, id: Bytes) -> Option<String> {
     let of = match kind {
         EntryKind::Practitioner => Of::PractitionerId(id),
@@ -150,7 +150,7 @@ async fn coming_bookings(visit: &Visit, kind: EntryKind, id: Bytes) -> Option<St
     (!times.is_empty()).then(|| times.join(", "))
 }
 
-/// The typed name, unless another entry of the kind has it: reception could not tell the two apart.
+/// Returns the typed name. Refuses a name that another entry of the kind has, because reception could not tell the two apart.
 async fn free_name(visit: &Visit, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
     let name = visit.call.fields.get("nome");
     if name.is_empty() {

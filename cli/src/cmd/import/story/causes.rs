@@ -1,4 +1,4 @@
-//! All problems of one cause: what is wrong, the first places, and what to do.
+//! Describes all problems that share a cause: what is wrong, the first occurrences, and what to do.
 
 use super::EXAMPLES;
 use crate::cmd::import::words::{problem, some_of};
@@ -8,7 +8,7 @@ use plantao_text::import::{Medium, Problem};
 use plantao_text::{Lang, say};
 use std::collections::HashMap;
 
-/// Every other file that was not read is named, but a folder of photographs can have thousands.
+/// Limits the unread media files that are named, because a folder of photographs can have thousands. Other files are all named.
 const UNREAD_MEDIA_SHOWN: usize = 20;
 const TITLES_SHOWN: usize = 15;
 
@@ -43,12 +43,12 @@ pub(super) fn lines(cause: &Cause, report: &ImportReport, lang: Lang) -> Vec<Str
 
 fn place(problem: &Problem<'_>, lang: Lang) -> String {
     let place = problem.place(Medium::Terminal(lang));
-    // Problems without a code have nothing in common but that.
+    // Problems without a code have nothing else in common, so each line says what went wrong.
     let detail = if problem.code.is_some() { problem.detail(lang) } else { Some(problem.what(lang)) };
     detail.map_or_else(|| place.clone(), |detail| format!("{place}: {detail}"))
 }
 
-/// From the list of files, which unlike that of issues is complete.
+/// Names the unread files of a cause. Uses the report's list of files, which is complete, unlike its list of issues.
 fn unread_files(cause: &Cause, issues: &[&Issue], report: &ImportReport, lang: Lang) -> Vec<String> {
     let by_file: HashMap<&str, &Issue> = issues.iter().map(|issue| (issue.file.as_str(), *issue)).collect();
     let files = report.files.iter().filter(|file| file.needs_attention && file.code == cause.code);
@@ -61,7 +61,7 @@ fn unread_files(cause: &Cause, issues: &[&Issue], report: &ImportReport, lang: L
     others.into_iter().chain(media.into_iter().take(UNREAD_MEDIA_SHOWN)).map(line).collect()
 }
 
-/// The titles of a table whose kind is not known.
+/// Lists the column titles of a table whose kind was not recognised.
 fn columns_found(file: &FileReport, lang: Lang) -> Option<String> {
     let layout = file.table.as_ref().filter(|layout| layout.kind.is_none())?;
     let titles: Vec<&str> = layout.columns.iter().map(|column| column.title.as_str()).collect();

@@ -1,4 +1,4 @@
-//! Which files an import read, and how it matched their columns. Files that need attention stand with the problems.
+//! Lists the files that an import read, and how it matched their columns. Files that need attention appear with the problems.
 
 use crate::cmd::import::words::{key, some_of};
 use crate::escape::shown;
@@ -6,14 +6,14 @@ use plantao_client::import::intake::{Format, Layout};
 use plantao_client::import::{FileReport, ImportReport};
 use plantao_text::{Lang, codes, say};
 
-/// More files of one format are only counted.
+/// Further files of one format are counted but not named.
 const FILES_SHOWN: usize = 10;
 const NAMES_SHOWN: usize = 5;
 const KEPT_COLUMNS_SHOWN: usize = 20;
 /// A list of columns is wrapped to fit a usual terminal.
 const LINE_CHARS: usize = 100;
 
-/// The lines above the table of counts, with an empty one at the end.
+/// Returns the lines above the table of counts, with an empty line at the end.
 pub(in crate::cmd::import) fn files(report: &ImportReport, lang: Lang) -> Vec<String> {
     let read = report.files.iter().filter(|file| file.is_read);
     let (tables, others): (Vec<&FileReport>, Vec<&FileReport>) = read.partition(|file| file.table.is_some());
@@ -85,7 +85,7 @@ fn titles(Layout { columns, .. }: &Layout, lang: Lang) -> Vec<String> {
     explained
 }
 
-/// One line for each column: what it becomes, and some of its values.
+/// Returns one line for each column: the field that it maps to, and sample values.
 fn with_samples(Layout { columns, questions, .. }: &Layout, lang: Lang) -> Vec<String> {
     let heads = Vec::from_iter(columns.iter().enumerate().map(|(at, column)| {
         let title = if column.title.is_empty() { format!("#{}", at + 1) } else { column.title.clone() };
@@ -117,7 +117,7 @@ fn names(files: &[&FileReport], lang: Lang) -> String {
     some_of(&files.iter().map(|file| file.file.as_str()).collect::<Vec<_>>(), NAMES_SHOWN, lang)
 }
 
-/// Groups that are never empty, in the order of their first files.
+/// Groups files by key, in the order of each group's first file. No group is empty.
 fn grouped<K: PartialEq>(files: Vec<&FileReport>, key_of: impl Fn(&FileReport) -> K) -> Vec<Vec<&FileReport>> {
     let mut groups: Vec<(K, Vec<&FileReport>)> = Vec::new();
     for file in files {

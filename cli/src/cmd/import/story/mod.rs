@@ -1,5 +1,5 @@
-//! What an import tells a person on the standard error. [`files`] stands above the table of counts, and [`Outcome`] below it.
-//! Names of files and titles of columns are foreign text, so each line is escaped as a whole, line breaks included.
+//! The text that an import prints on standard error. [`files`] goes above the table of counts, and [`Outcome`] below it.
+//! File names and column titles are untrusted, so each line is escaped as a whole, line breaks included.
 
 mod causes;
 mod files;
@@ -20,18 +20,18 @@ const EXAMPLES: usize = 5;
 const PROOF_ISSUES_SHOWN: usize = 20;
 const ERASED_SHOWN: usize = 20;
 
-/// What became of an import.
+/// The result of an import.
 pub(super) struct Outcome<'a> {
     pub(super) report: &'a ImportReport,
     pub(super) proofs: &'a Proofs,
-    /// What is to be said about the files of refused rows.
+    /// The sentences about the files of refused rows.
     pub(super) refused: &'a [String],
     pub(super) typed: &'a Typed,
     pub(super) lang: Lang,
 }
 
 impl Outcome<'_> {
-    /// Paragraphs, each after an empty line. The last line says whether anything needs attention.
+    /// Returns paragraphs, each after an empty line. The last line says whether anything needs attention.
     pub(super) fn lines(&self) -> Vec<String> {
         let paragraphs = [
             self.remarks(),
@@ -69,7 +69,8 @@ impl Outcome<'_> {
         remarks.into_iter().filter(|(count, _)| *count > 0).map(|(_, remark)| remark).collect()
     }
 
-    /// A wrong guess shows as a strange name. Only a dry run prints them, because the text of a nightly import ends up in logs.
+    /// Lists new names, which reveal a misread column. Only a dry run prints them, because a nightly import's text ends up in
+    /// logs.
     fn guesses(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
         let list = |title, texts: &[String]| {
@@ -119,7 +120,7 @@ impl Outcome<'_> {
         titled(say!(lang, "import-duplicates", count = report.duplicate_count), pairs.chain(more))
     }
 
-    /// Without names, because this text ends up in logs.
+    /// Lists the held patients without their names, because this text ends up in logs.
     fn held(&self) -> Vec<String> {
         let Self { report, lang, typed, .. } = *self;
         let choices = report.held.iter().take(EXAMPLES).flat_map(|patient| {
@@ -192,7 +193,7 @@ impl Outcome<'_> {
     }
 }
 
-/// The lines below a title; nothing if there are none.
+/// Returns `title` followed by `lines`, or nothing if there are no lines.
 fn titled(title: String, lines: impl Iterator<Item = String>) -> Vec<String> {
     let mut lines = lines.peekable();
     if lines.peek().is_none() { Vec::new() } else { std::iter::once(title).chain(lines).collect() }

@@ -1,4 +1,4 @@
-//! `plantao privacy incident`: the file of an incident. It only grows, so each change is one more entry.
+//! `plantao privacy incident`: the file of an incident. The file is append-only, so each change is a new entry.
 
 mod theft_view;
 pub(super) mod view;
@@ -248,7 +248,7 @@ async fn open(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Resu
     show_change("incident.open", written.version, written.changed, cluster, session).await
 }
 
-/// Returns whether the file has changed.
+/// Appends an entry, and returns whether the incident's file changed.
 async fn add(
     args: &EntryArgs,
     step: Step,
@@ -274,7 +274,7 @@ async fn add(
     Ok(cluster.add_incident_entry(&header, request).await?.changed)
 }
 
-/// The write stands also if the file cannot be read afterwards. Only the advice is then missing.
+/// Reports a change. If the file cannot be read after the write, the command still succeeds and only omits the advice.
 async fn show_change(
     action: &'static str,
     number: u32,

@@ -111,7 +111,7 @@ fn value(incident: &Incident) -> Value {
     })
 }
 
-/// What the law asks for, and a closed file still takes.
+/// Lists the legally required entries that are missing. They can still be added after the file is closed.
 pub(super) fn omissions(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
     let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
     let declaration = if_set(declaration_due_day.as_str())
@@ -193,7 +193,7 @@ fn entry_value(entry: &IncidentEntry) -> Value {
     value
 }
 
-/// A heading, and the text below it.
+/// Returns an entry's heading, and the text below it.
 fn entry_lines(reader: &Reader<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
     let step = match &entry.step {
@@ -285,15 +285,15 @@ pub(in crate::cmd::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]
     }
 }
 
-/// One notice.
+/// The draft of one notice.
 pub(in crate::cmd::privacy) struct Draft<'a> {
     pub(in crate::cmd::privacy) recipient: &'static str,
     pub(in crate::cmd::privacy) text: &'a str,
-    /// With `--out`.
+    /// The path of the written draft, if `--out` was given.
     pub(in crate::cmd::privacy) file: Option<String>,
 }
 
-/// For people, the texts themselves, or the files that hold them.
+/// Reports the drafts. People see the texts themselves, or the paths of the files that hold them.
 pub(in crate::cmd::privacy) fn drafts(lang: Lang, drafts: &[Draft<'_>], files: &SignedFiles) -> Report {
     let written = drafts.iter().filter_map(|draft| Some((Phrase("file"), draft.file.clone()?.into())));
     let shown: Vec<&str> =

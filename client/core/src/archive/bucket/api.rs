@@ -12,14 +12,14 @@ use object_store::client::{HttpClient, HttpConnector as _, HttpRequestBody, Reqw
 use plantao_message::{Phrase, Text, text};
 use std::time::Duration;
 
-/// The longest answer is a page of 1,000 versions, each with a key of up to 1 KiB.
+/// The longest response is a page of 1,000 versions, each with a key of up to 1 KiB.
 const ANSWER_BYTES_MAX: usize = 8 << 20;
 const FIRST_RETRY_AFTER: Duration = Duration::from_millis(100);
 
-/// Why a call has no result.
+/// Why an S3 call failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CallError {
-    /// The server answered, and `code` is its name for the reason.
+    /// The server refused the call. `code` is its S3 error code.
     #[error("{}", text!("client-call-refused", status = status.as_u16(), code))]
     Refused { status: StatusCode, code: String },
     #[error("{0}")]
@@ -27,20 +27,20 @@ pub(super) enum CallError {
 }
 
 impl CallError {
-    /// Whether asking again is useless: the key lacks a right, or the provider lacks the call.
+    /// Whether a retry is useless: the access key lacks a permission, or the provider does not implement the call.
     pub(super) fn is_final(&self) -> bool {
         matches!(self, Self::Refused { status, .. } if *status == StatusCode::NOT_IMPLEMENTED
             || (status.is_client_error() && *status != StatusCode::TOO_MANY_REQUESTS))
     }
 
-    /// Whether the server's name for the reason contains `word`.
+    /// Whether the S3 error code contains `word`.
     pub(super) fn names(&self, word: &str) -> bool {
         matches!(self, Self::Refused { code, .. } if code.contains(word))
     }
 }
 
 pub(super) struct Api {
-    /// Of the bucket.
+    /// The bucket's URL.
     url: String,
     region: String,
     credentials: AwsCredentialProvider,
@@ -57,7 +57,7 @@ impl Api {
         Ok(Self { url, region, credentials, client: ReqwestConnector::default().connect(options)? })
     }
 
-    /// Asks about the object `key`, or about the bucket if that is empty.
+    /// Sends a GET request for the object `key`, or for the bucket if `key` is empty.
     pub(super) async fn get(&self, key: &str, query: &[(&str, &str)]) -> Result<String, CallError> {
         self.call(Method::GET, &self.uri(key, query), Bytes::new()).await
     }
@@ -94,7 +94,7 @@ impl Api {
     async fn send(&self, method: Method, uri: &str, body: Bytes) -> Result<(StatusCode, String), Failure> {
         let mut request = http::Request::builder().method(method).uri(uri);
         if !body.is_empty() {
-            // A change of a lock is refused without a checksum.
+            // S3 refuses to change an object lock if the request has no checksum.
             request = request
                 .header(http::header::CONTENT_TYPE, "application/xml")
                 .header("x-amz-sdk-checksum-algorithm", "SHA256")
@@ -115,7 +115,7 @@ impl Api {
     }
 }
 
-/// As the signature of S3 wants it: everything but the unreserved characters of a URI.
+/// Percent-encodes everything but the unreserved characters of a URI, as the S3 signature requires.
 fn encode(text: &str) -> String {
     let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
         true => char::from(byte).to_string(),

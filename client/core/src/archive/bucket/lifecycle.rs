@@ -1,5 +1,5 @@
-//! Finds the lifecycle rules by which the provider would remove what a restore needs. A stolen key cannot remove a
-//! version, but it can make one noncurrent, and such a rule then does the rest.
+//! Finds lifecycle rules that would make the provider delete files that a restore needs. A stolen access key cannot delete a
+//! version, but it can make the version noncurrent, and such a rule then deletes it.
 
 use super::versions::names_cold_storage;
 use super::{Bucket, xml};
@@ -15,12 +15,12 @@ impl Bucket {
     }
 }
 
-/// `prefix` is that of the copy.
+/// `prefix` is the backup copy's key prefix in the bucket.
 fn harmful_rules(rules: &str, prefix: &str) -> Vec<BucketWarning> {
     let (archive, images) = (format!("{prefix}archive/"), format!("{prefix}chunks/"));
     let mut warnings = Vec::new();
     for (nth, body) in xml::elements(rules, "Rule").enumerate() {
-        // No file of a copy has a tag. A limit on the size may match any of them.
+        // A rule with a tag filter is harmless, because no backup file has a tag. A size filter may match any file.
         if xml::text(&body, "Status").as_deref() != Some("Enabled") || xml::text(&body, "Key").is_some() {
             continue;
         }
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_is_named_if_it_can_remove_what_a_restore_needs() {
+    fn warns_of_rule_that_can_delete_files_needed_for_restore() {
         let rule = || "#1".to_owned();
         let images = || BucketWarning::RuleExpiresImages { rule: rule(), prefix: "rede/archive/".to_owned() };
         for filter in ["", "<Prefix/>", "<Prefix>re</Prefix>", "<And><Prefix>rede/chunks/3f</Prefix></And>"] {
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_is_named_if_it_moves_files_to_a_class_that_must_be_thawed() {
+    fn warns_of_rule_that_moves_files_to_cold_storage() {
         let moves = |action: &str, class: &str| {
             warnings(
                 "<Prefix>rede/chunks/</Prefix>",
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rule_of_the_manual_and_rules_for_other_files_pass() {
+    fn recommended_rule_and_rules_for_other_files_cause_no_warning() {
         let markers = "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>";
         assert_eq!(warnings("<Prefix>rede/archive/</Prefix>", &format!("{markers}{}", noncurrent(30))), []);
         assert_eq!(warnings("<Prefix>rede-2/</Prefix>", &noncurrent(1)), []);

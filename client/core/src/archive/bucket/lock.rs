@@ -1,11 +1,11 @@
-//! Checks the bucket's object lock, and renews that of the images. An image is uploaded once and is needed for years, but
+//! Checks the bucket's object lock, and extends the locks of image chunks. An image is uploaded once and is needed for years, but
 //! the default retention counts from its upload.
 //!
 //! ```text
 //! chunks, from the oldest upload:   locked until the goal │ still to renew │ locked by the default retention
 //! ```
-//! All chunks are renewed to the same date, in that order. So a few questions to the server find where the last run
-//! ended, and the bucket needs no record of ours.
+//! All locks are extended to the same target date (the goal), in upload order. So a binary search finds where the last run ended,
+//! and no progress record is needed.
 
 use super::api::CallError;
 use super::versions::Version;
@@ -16,21 +16,21 @@ use futures_util::future::try_join_all;
 use plantao_message::{Phrase, Text};
 
 const COMPLIANCE: &str = "COMPLIANCE";
-/// The goal moves on by this much. Each move costs one request for each chunk, and no lock can be shortened again.
+/// The target date advances in steps of this size. Each step costs one request per chunk, and locks cannot be shortened.
 const RENEW_EVERY_MS: i64 = 60 * DAY_MS;
-/// The oldest of the last 30 days is restored from a snapshot that may be four weeks older.
+/// The default retention must be this long: restoring to 30 days ago needs a snapshot that may be four weeks older.
 const NEEDED_DAYS: u32 = 60;
-/// Chunks that are renewed at once. A run that fails leaves gaps only within one such batch.
+/// Number of locks that are extended concurrently. A failed run leaves gaps only within one batch.
 const BATCH: usize = 16;
 
-/// How the bucket locks each new version.
+/// The bucket's default retention, which applies to each new version.
 pub(super) struct DefaultLock {
-    /// 0 without a lock.
+    /// The retention period, or 0 if the bucket has no default lock.
     pub(super) days: u32,
     mode: String,
 }
 
-/// The key of a chunk or of a list of chunks, and one of its versions.
+/// The object key of a chunk or of a chunk list, and one version of that object.
 type Chunk = (String, Version);
 
 impl Bucket {
@@ -44,7 +44,7 @@ impl Bucket {
         Ok(DefaultLock { days: number("Days").max(number("Years").saturating_mul(365)), mode })
     }
 
-    /// Leaves every image locked for at least 30 more days, or says why not.
+    /// Keeps every image locked for at least 30 more days. Returns warnings about locks that are weak, short or not extended.
     pub(super) async fn keep_locked(&self, now_ms: i64) -> Vec<BucketWarning> {
         let not_renewed = |error: CallError| BucketWarning::LocksNotRenewed { why: error.to_string() };
         let lock = match self.default_lock().await {
@@ -63,11 +63,11 @@ impl Bucket {
         weak.into_iter().chain(short).chain(images).collect()
     }
 
-    /// Gives the mode in which the oldest chunk is locked afterwards.
+    /// Extends the locks of all chunks to `goal_ms`, and returns the lock mode of the oldest chunk.
     async fn renew(&self, lock: &DefaultLock, goal_ms: i64) -> Result<Option<String>, CallError> {
         let mut chunks: Vec<Chunk> = Vec::new();
         for (path, mut history) in self.histories("chunks/").await? {
-            // The oldest version is ours, and the newest may be our repair. Those between are not worth paying for.
+            // The oldest version is ours, and the newest may be our repair. The versions between are not worth paying for.
             let ends = [history.versions.pop(), history.versions.into_iter().next()];
             chunks.extend(ends.into_iter().flatten().map(|version| (format!("{}{path}", self.prefix), version)));
         }
@@ -75,7 +75,7 @@ impl Bucket {
         let Some(oldest) = chunks.first().cloned() else { return Ok(None) };
         let default_ms = i64::from(lock.days) * DAY_MS;
         let due = chunks.partition_point(|(_, version)| version.entry.written_ms + default_ms < goal_ms);
-        // The default retention may have been shorter when the others were uploaded.
+        // Check before skipping the newer chunks: the default retention may have been shorter when they were uploaded.
         if let Some(first) = chunks.get(due)
             && self.is_locked(first, goal_ms).await?
         {
@@ -103,7 +103,7 @@ impl Bucket {
         Ok(self.retention(chunk).await?.is_some_and(|(_, until_ms)| until_ms >= goal_ms))
     }
 
-    /// The mode and the end of a version's lock, if it has one.
+    /// Returns the mode and the expiry of a version's lock, or `None` if the version is not locked.
     async fn retention(&self, (key, version): &Chunk) -> Result<Option<(String, i64)>, CallError> {
         let answer = match self.api.get(key, &[("retention", ""), ("versionId", &version.id)]).await {
             Err(error) if error.names("ObjectLock") => return Ok(None),
@@ -113,10 +113,10 @@ impl Bucket {
         Ok(xml::label(&answer, "Mode").zip(until_ms))
     }
 
-    /// Locks one version until the goal, unless it is locked for longer.
+    /// Locks one version until `goal_ms`, unless it is already locked for longer.
     async fn ensure(&self, chunk: &Chunk, lock: &DefaultLock, goal_ms: i64) -> Result<(), CallError> {
         let Err(refusal) = self.extend(chunk, &lock.mode, goal_ms).await else { return Ok(()) };
-        // A server refuses to shorten a lock, and to change the mode of one that still runs.
+        // S3 refuses to shorten a lock, and to change the mode of an unexpired lock.
         match self.retention(chunk).await? {
             Some((_, until_ms)) if until_ms >= goal_ms => Ok(()),
             Some((mode, _)) if mode != lock.mode => self.extend(chunk, &mode, goal_ms).await,
@@ -134,7 +134,7 @@ impl Bucket {
     }
 }
 
-/// The date until which all images are to be locked: 30 to 90 days ahead, and the same for 60 days.
+/// Returns the date until which all images must be locked. The date is 30 to 90 days ahead, and changes every 60 days.
 fn goal_ms(now_ms: i64) -> i64 {
     let soonest_ms = now_ms + i64::from(KEPT_DAYS_MIN) * DAY_MS;
     (soonest_ms.div_euclid(RENEW_EVERY_MS) + 1) * RENEW_EVERY_MS
@@ -146,7 +146,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn the_goal_is_always_a_month_ahead_and_moves_six_times_a_year() {
+    fn lock_target_date_is_at_least_a_month_ahead_and_advances_six_times_a_year() {
         let days = (20_000..20_360).map(|day| day * DAY_MS + 5);
         assert!(days.clone().all(|now_ms| (30 * DAY_MS..=90 * DAY_MS).contains(&(goal_ms(now_ms) - now_ms))));
         assert_eq!(days.map(goal_ms).collect::<BTreeSet<_>>().len(), 7);

@@ -1,4 +1,4 @@
-//! An S3 bucket as a place. Its object lock keeps each version of a file, even against somebody who has our keys.
+//! Stores an archive in an S3 bucket. Object lock preserves each version of a file, even against a thief of the access keys.
 //!
 //! ```text
 //! api        the calls that `object_store` lacks
@@ -29,7 +29,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// Several files of 3 MiB share a line of 1 Mbit/s in this time.
+/// Long enough for several concurrent files of 3 MiB on an internet link of 1 Mbit/s.
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(300);
 const RETRIES_MAX: usize = 4;
 
@@ -38,7 +38,7 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 pub(super) struct Bucket {
     store: AmazonS3,
     name: String,
-    /// Empty, or ends with `/`.
+    /// The key prefix, which is empty or ends with `/`.
     prefix: String,
     api: Api,
     is_claimed: AtomicBool,
@@ -50,7 +50,7 @@ impl Bucket {
     pub(super) fn open(location: &str) -> Result<Self, Error> {
         let name = format!("s3://{location}");
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-        // Without keys the library would ask the metadata service of a cloud, which a clinic's computer does not have.
+        // Without access keys, `object_store` would ask a cloud's metadata service, which a clinic's server does not have.
         let (Some(key), Some(secret)) = (variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")) else {
             return Err(Error::Unfit { place: name, why: Unfit::NoCredentials });
         };
@@ -66,7 +66,7 @@ impl Bucket {
         url.parse::<http::Uri>().map_err(|error| invalid(error.into()))?;
         http::HeaderValue::try_from(format!("{key}{region}")).map_err(|error| invalid(error.into()))?;
 
-        // The HTTP client takes the provider of the process. An error means that an earlier call installed it.
+        // The HTTP client uses the process-wide crypto provider. An error means that an earlier call installed the provider.
         let _ = (*crate::transport::provider()).clone().install_default();
         let options = ClientOptions::new().with_allow_http(url.starts_with("http://")).with_timeout(REQUEST_TIME_MAX);
         let mut builder = AmazonS3Builder::new()
@@ -93,7 +93,7 @@ impl Bucket {
 
     fn failed(&self, path: &str, error: impl Into<Failure>) -> Error {
         let mut error: Failure = error.into();
-        // The library's message holds the whole answer of the server.
+        // The error message of `object_store` contains the server's whole response.
         if matches!(error.downcast_ref(), Some(object_store::Error::PermissionDenied { .. })) {
             let code = xml::label(&error.to_string(), "Code").unwrap_or_default();
             if code == "InvalidObjectState" {
@@ -108,7 +108,7 @@ impl Bucket {
         Error::Unfit { place: self.name.clone(), why: Unfit::ColdStorage }
     }
 
-    /// One version of a file, or the current one.
+    /// Downloads the given version of a file, or the current version if `version` is `None`.
     async fn get(&self, path: &str, version: Option<String>) -> Result<Option<Bytes>, Error> {
         match self.store.get_opts(&self.key(path)?, GetOptions { version, ..GetOptions::default() }).await {
             Ok(found) if found.meta.size > FILE_BYTES_MAX => Ok(None),
@@ -164,7 +164,7 @@ impl Backend for Bucket {
                 found.insert(path.to_owned(), Entry { bytes: object.size, written_ms });
             }
         }
-        // "No archive" would be a guess: a thief may have deleted it.
+        // If old versions are unreadable, an empty listing does not prove "no archive": a thief may have deleted the files.
         let unread = self.findings().unread().filter(|_| found.is_empty() && folder == "archive");
         match unread.filter(|_| !self.is_claimed.load(Ordering::Relaxed)) {
             Some(unread) => Err(self.failed(folder, unread)),
@@ -183,7 +183,7 @@ impl Backend for Bucket {
     async fn protect(&self, now_ms: i64) -> Result<Vec<BucketWarning>, Error> {
         let mut warnings = self.check_lifecycle().await;
         warnings.extend(self.keep_locked(now_ms).await);
-        // A key that may not list versions has its warning from `keep_locked`.
+        // `keep_locked` has already warned if the access key may not list versions.
         let files = self.histories_if_allowed("").await?.unwrap_or_default();
         if files.values().any(versions::History::is_cold) { Err(self.cold_storage()) } else { Ok(warnings) }
     }

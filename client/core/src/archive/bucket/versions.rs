@@ -1,8 +1,8 @@
-//! Reads past delete markers and overwritten files. A lock keeps the versions of a file, but any key that may write can
-//! hide them behind a newer one. No file of an archive ever changes, so its oldest version is the one that we wrote.
+//! Reads files that are hidden behind delete markers or newer versions. Object lock preserves versions, but any access key with
+//! write permission can hide them. Archive files never change, so the oldest version is the genuine one.
 //!
-//! Our own pruning leaves delete markers too. Readers go by heads, so only a pruned head has to stay hidden. The server's
-//! times tell it from one that a thief deleted, because a thief cannot choose them.
+//! Pruning leaves delete markers too. Readers start from heads, so only a pruned head has to stay hidden. The server's
+//! timestamps, which a thief cannot choose, distinguish a pruned head from a head that a thief deleted.
 
 use super::api::CallError;
 use super::{Bucket, xml};
@@ -19,14 +19,14 @@ use plantao_message::{Phrase, Text};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{MutexGuard, PoisonError};
 
-/// How many versions of one file are tried, from the oldest. A thief may add any number of newer ones.
+/// A read tries at most this many versions of a file, oldest first. A thief may add any number of newer versions.
 const TRIES_MAX: usize = 8;
-/// Pages of one listing, each of 1,000 versions.
+/// Maximum number of pages in one listing. A page has 1,000 versions.
 const PAGES_MAX: usize = 100_000;
-/// Pruning removes a head once another is this much younger. The day less allows for the clocks of node and provider.
+/// Pruning deletes a head only if another head is this much younger. One day is subtracted for clock skew.
 const PRUNED_AFTER_MS: i64 = (KEPT_DAYS_MIN as i64 - 1) * DAY_MS;
 
-/// A version with content.
+/// An object version that has content, unlike a delete marker.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Version {
     pub(super) id: String,
@@ -34,10 +34,10 @@ pub(super) struct Version {
     is_cold: bool,
 }
 
-/// What the bucket has under one path.
+/// The versions and delete markers of one path in the bucket.
 #[derive(Default, Debug)]
 pub(super) struct History {
-    /// The newest first, as S3 lists them.
+    /// The versions, newest first, as S3 lists them.
     pub(super) versions: Vec<Version>,
     /// When the first delete marker was set.
     deleted_ms: Option<i64>,
@@ -46,23 +46,23 @@ pub(super) struct History {
 }
 
 impl History {
-    /// Whether the provider gives the current version only after somebody has thawed it.
+    /// Whether the current version is in cold storage, and must be thawed before a read.
     pub(super) fn is_cold(&self) -> bool {
         !self.is_hidden && self.versions.first().is_some_and(|current| current.is_cold)
     }
 }
 
-/// Whether an element names a storage class whose files must be thawed before a read.
+/// Whether an XML element names a storage class whose files must be thawed before a read.
 pub(super) fn names_cold_storage(element: &str) -> bool {
     matches!(xml::text(element, "StorageClass").as_deref(), Some("GLACIER" | "DEEP_ARCHIVE"))
 }
 
-/// What the reads have shown.
+/// Problems that reads of the bucket have met so far.
 #[derive(Default)]
 pub(super) struct Findings {
-    /// Files of which an earlier version had to be read.
+    /// Files that had to be read from an earlier version.
     recovered: BTreeSet<String>,
-    /// Why the server shows no earlier versions. It is not asked again then.
+    /// The reason why the server refused access to earlier versions. Once this is set, no more versions are requested.
     refusal: Option<String>,
 }
 
@@ -83,12 +83,13 @@ impl Bucket {
         self.findings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The files below a folder, with those that somebody else deleted. `None`: the server does not show versions.
+    /// Lists a folder, including files that a thief deleted. Returns `None` if the server refuses to list versions.
     pub(super) async fn list_with_hidden(&self, folder: &str) -> Result<Option<BTreeMap<String, Entry>>, Error> {
         Ok(self.histories_if_allowed(&format!("{}/", folder.trim_end_matches('/'))).await?.map(unpruned))
     }
 
-    /// The oldest version of a file that `is_good`, or the newest if the file may change. Without one it gives `current`, which is what a plain read gave.
+    /// Returns the oldest version that passes `is_good`, or the newest such version if the file may change. Falls back to
+    /// `current`, the result of a plain read.
     pub(super) async fn original(
         &self,
         path: &str,
@@ -112,7 +113,7 @@ impl Bucket {
                 found => found?,
             };
             if let Some(bytes) = found.filter(is_good) {
-                // A repair lists the chunks anew, so their hidden lists would be reported for ever.
+                // A repair writes new chunk lists, so the hidden old lists would be reported for ever.
                 if current.as_ref() != Some(&bytes) && !path.starts_with("chunks/lists/") {
                     self.findings().recovered.insert(path.to_owned());
                 }
@@ -122,7 +123,7 @@ impl Bucket {
         Ok(current)
     }
 
-    /// A key that may not list versions still restores from a bucket that nobody attacked.
+    /// Returns `None` if the access key may not list versions. Such a key can still restore from an unattacked bucket.
     pub(super) async fn histories_if_allowed(&self, start: &str) -> Result<Option<BTreeMap<String, History>>, Error> {
         if self.findings().refusal.is_some() {
             return Ok(None);
@@ -186,14 +187,14 @@ fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, History>) {
     }
 }
 
-/// Each file as it was first written, without the heads that our own pruning removed.
+/// Returns the oldest version of each file, except for heads that pruning deleted.
 fn unpruned(histories: BTreeMap<String, History>) -> BTreeMap<String, Entry> {
     let first = |history: &History| Some(history.versions.last()?.entry);
     let heads = histories.iter().filter(|(path, _)| split_head(path).is_some());
     let heads_ms: BTreeSet<i64> = heads.filter_map(|(_, history)| Some(first(history)?.written_ms)).collect();
     let listed = |(path, history): (String, History)| {
         let entry = first(&history)?;
-        // Pruning follows the upload of a head, so a head that was deleted without a much younger one was not pruned.
+        // Pruning follows the upload of a head. So a head was not pruned if no much younger head existed at its deletion.
         let younger_ms = heads_ms.range(entry.written_ms.saturating_add(PRUNED_AFTER_MS)..).next();
         let was_due =
             younger_ms.zip(history.deleted_ms).is_some_and(|(younger_ms, deleted_ms)| *younger_ms <= deleted_ms);
@@ -203,12 +204,12 @@ fn unpruned(histories: BTreeMap<String, History>) -> BTreeMap<String, Entry> {
     histories.into_iter().filter_map(listed).collect()
 }
 
-/// The id of a copy may change, and so may its count of chunks when a later run finds the missing ones.
+/// Two files may change: the copy's id, and the chunk count when a later run finds the missing chunks.
 fn never_changes(path: &str) -> bool {
     (path.starts_with("archive/") || path.starts_with("chunks/")) && !path.ends_with(".images")
 }
 
-/// Whether these bytes have the digest or the form that the name of their file asks for; `None` if it asks for none.
+/// Whether `bytes` have the digest or the format that the file name implies; `None` if the name implies neither.
 pub(super) fn fits_name(path: &str, bytes: &[u8]) -> Option<bool> {
     if let Some(id) = parse_chunk_path(path) {
         return Some(blake3::hash(bytes) == id);
@@ -225,9 +226,9 @@ pub(super) fn fits_name(path: &str, bytes: &[u8]) -> Option<bool> {
     Some(sha256(bytes).starts_with(&start))
 }
 
-/// Whether no earlier version can be better than this current one.
+/// Whether the current version can be used without checking earlier versions.
 pub(super) fn is_final(path: &str, bytes: &[u8]) -> bool {
-    // The four bytes of a digest in the name of an encrypted file are few enough to be forged.
+    // The name of an encrypted file has only four bytes of its digest, which a thief could forge.
     !path.ends_with(".plt") && fits_name(path, bytes).unwrap_or_else(|| !never_changes(path))
 }
 
@@ -238,7 +239,7 @@ mod tests {
     use crate::archive::chunk_path;
     use crate::time::format_rfc3339;
 
-    /// The files that a reader sees. Each is given with the day of its upload and the days of its delete markers.
+    /// Returns the files that a reader sees. Each input is a path, its upload day and the days of its delete markers.
     fn seen(files: &[(&str, i64, &[i64])]) -> Vec<String> {
         let mut page = String::new();
         for (path, written, deleted) in files {
@@ -260,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_thief_deleted_is_listed_and_a_pruned_head_is_not() {
+    fn listing_includes_files_deleted_by_a_thief_but_not_pruned_heads() {
         // Node 1 was replaced, and its series was pruned on day 31. The thief came on day 40.
         let attacked = seen(&[
             ("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[31, 40]),
@@ -293,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn names_tell_rubbish_from_the_file_where_they_hold_a_digest() {
+    fn digest_in_file_name_detects_wrong_content() {
         let hex = HEXLOWER.encode(&sha256(b"good"));
         let list = format!("archive/node-1-aaaaaaaa/spare/lists/{}.sha256", &hex[..16]);
         let log = format!("archive/node-1-aaaaaaaa/log/20261222T175501.250Z-1-2-0-{}.plt", &hex[..8]);

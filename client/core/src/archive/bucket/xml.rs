@@ -1,10 +1,10 @@
-//! Picks elements out of the XML that S3 answers with.
+//! Extracts elements from the XML responses of S3.
 
 use quick_xml::escape::unescape;
 use quick_xml::events::Event;
 use std::borrow::Cow;
 
-/// The content of each element of this name, at any depth. `xml` may be a fragment, or a message that quotes an answer.
+/// Yields the content of each element `name`, at any depth. `xml` may be a fragment, or a message that quotes a response.
 pub(super) fn elements<'a>(xml: &'a str, name: &'a str) -> impl Iterator<Item = Cow<'a, str>> {
     let mut reader = quick_xml::Reader::from_str(xml);
     let config = reader.config_mut();
@@ -28,12 +28,12 @@ pub(super) fn text(xml: &str, name: &str) -> Option<String> {
     unescape(&content).ok().map(Cow::into_owned)
 }
 
-/// The same as a number.
+/// Parses the text of the first element `name` as a number.
 pub(super) fn number(xml: &str, name: &str) -> Option<u32> {
     text(xml, name)?.trim().parse().ok()
 }
 
-/// The same for a message: short, and without what a terminal would act on.
+/// Returns the text of the first element `name` for display: truncated, and without control characters.
 pub(super) fn label(xml: &str, name: &str) -> Option<String> {
     const CHARACTERS_MAX: usize = 80;
     let label: String = text(xml, name)?.trim().chars().filter(|one| !one.is_control()).take(CHARACTERS_MAX).collect();

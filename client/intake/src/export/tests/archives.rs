@@ -1,10 +1,10 @@
-//! ZIP and gzip, honest and forged.
+//! ZIP and gzip files, both valid and forged.
 
 use super::*;
 use proptest::prelude::*;
 use std::cell::Cell;
 
-/// An entry of an archive that is written by hand, so that it can lie.
+/// A hand-built archive entry, whose fields may be false.
 #[derive(Clone, Default)]
 struct Forged {
     name: Vec<u8>,
@@ -13,7 +13,7 @@ struct Forged {
     data: Vec<u8>,
     crc: u32,
     bytes: u32,
-    /// It points at the bytes of the first entry.
+    /// The entry points at the bytes of the first entry.
     overlaps: bool,
 }
 
@@ -24,7 +24,7 @@ impl Forged {
         Self { name: name.to_vec(), data: data.to_vec(), crc: crc.sum(), bytes: data.len() as u32, ..Self::default() }
     }
 
-    /// What the local header and the directory have in common.
+    /// Returns the fields that the local header and the central directory share.
     fn fields(&self) -> Vec<u8> {
         let shorts = [20, self.flags, self.method, 0, 0x21].map(u16::to_le_bytes).concat();
         let longs = [self.crc, self.data.len() as u32, self.bytes].map(u32::to_le_bytes).concat();
@@ -76,7 +76,7 @@ fn an_archive_is_read_like_a_folder_with_one_more_archive_inside() {
 }
 
 #[test]
-fn members_that_lead_outside_or_have_a_password_are_named_and_the_others_are_read() {
+fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read() {
     let patient = |name: &[u8]| Forged::stored(name, PATIENT.as_bytes());
     let archive = forge(&[
         patient(b"../a.ndjson"),
@@ -145,7 +145,7 @@ fn gzip_may_have_several_members_but_must_be_whole() {
 }
 
 #[test]
-fn bombs_of_gzip_end_at_the_limit_and_share_it_inside_an_archive() {
+fn gzip_bombs_stop_at_the_limit_and_share_it_inside_an_archive() {
     let mebibyte = gzip(&vec![b'\n'; 1 << 20]);
     let limits = Limits { expanded_bytes_free: 3 << 20, expansion_max: 10, ..Limits::default() };
     let two = mebibyte.repeat(2);

@@ -4,7 +4,7 @@ use super::*;
 use crate::media::tests::dicom_of;
 use sha2::{Digest, Sha256};
 
-/// The name of the part that each row leads to.
+/// Returns the name of the part that each row resolves to.
 fn targets(export: &Export) -> Vec<Result<&str, Fault>> {
     let name = |file: Attachment| match file.location {
         Location::Part(part) => export.outlines()[part as usize].name.as_str(),
@@ -44,7 +44,7 @@ fn a_row_finds_its_file_but_never_one_in_another_patients_folder() {
 }
 
 #[test]
-fn a_table_that_is_named_alone_brings_the_files_below_its_folder() {
+fn a_table_given_without_its_folder_still_finds_the_files_below_it() {
     let table = b"path,patient_id\nsub/a.jpg,1\n../b.jpg,1\n";
     let folder =
         Folder::with(&[("t/images.csv", table), ("t/sub/a.jpg", JPEG), ("t/sub/c.jpg", JPEG), ("b.jpg", JPEG)]);
@@ -66,7 +66,7 @@ fn an_image_that_the_text_of_a_record_names_belongs_to_that_row() {
 }
 
 #[test]
-fn a_file_whose_row_is_bad_does_not_go_in_by_its_folder() {
+fn a_file_whose_row_is_bad_is_not_imported_by_its_folder() {
     let folder = Folder::with(&[("1042/a.jpg", JPEG), ("images.csv", b"path,patient_id,sha256\n1042/a.jpg,,xyz\n")]);
     let export = folder.open();
     assert_eq!(verdicts(&export), ["1042/a.jpg: 0", "images.csv: 1"]);
@@ -90,7 +90,7 @@ fn a_file_that_a_row_names_is_kept_as_it_is_stored_and_never_read_as_data() {
 }
 
 #[test]
-fn other_documents_go_only_into_a_patients_folder_and_a_table_needs_a_name() {
+fn other_documents_need_a_patients_folder_and_tables_a_folder_with_a_name() {
     let (letter, prices) = (zip(&[("[Content_Types].xml", b"")]), b"item;valor\nresina;200\n");
     let folder = Folder::with(&[
         ("1042/carta.docx", &letter),
@@ -121,7 +121,7 @@ fn a_note_is_a_document_even_if_it_begins_like_a_table() {
 }
 
 #[test]
-fn the_images_of_a_cd_name_their_own_patients_and_its_viewer_stays_out() {
+fn images_on_a_dicom_cd_name_their_patients_and_the_viewer_is_skipped() {
     let folder = Folder::with(&[
         ("Maria Silva/CD/DICOM/1/1", &dicom_of("SILVA^MARIA")),
         ("Maria Silva/CD/DICOM/2/1", &dicom_of("SOUZA^JOAO")),

@@ -35,7 +35,7 @@ fn links_and_sockets_are_listed_and_no_file_is_read_twice() {
 }
 
 #[test]
-fn parts_of_several_paths_have_names_of_their_own() {
+fn parts_from_several_paths_get_unique_names() {
     let [a, b] = [(); 2].map(|()| Folder::with(&[("p.csv", PATIENTS.as_bytes())]));
     assert_eq!(verdicts(&open(&[&a.path(), &b.path()])), ["export/p.csv: 2", "export (2)/p.csv: 2"]);
     assert_eq!(verdicts(&open(&[&a.path().join("p.csv"), &b.path().join("p.csv")])), ["p.csv: 2", "p.csv (2): 2"]);
@@ -92,7 +92,7 @@ fn files_that_grow_or_appear_during_the_first_reading_are_reported() {
     std::fs::File::open(folder.path()).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
     let calls = Cell::new(0);
     let on_read = |_| {
-        // The first two calls are those of the inventory.
+        // The first two calls come from the inventory.
         if calls.replace(calls.get() + 1) == 2 {
             folder.write("b", patient_lines(2).as_bytes());
             folder.write("c", ALLERGY.as_bytes());
@@ -103,7 +103,7 @@ fn files_that_grow_or_appear_during_the_first_reading_are_reported() {
 }
 
 #[test]
-fn reading_stops_when_the_caller_has_enough() {
+fn reading_stops_when_the_callback_breaks() {
     let folder = Folder::with(&[("a", patient_lines(3).as_bytes()), ("b", PATIENTS.as_bytes())]);
     let mut seen = 0;
     let outcome = folder.open().read(Phase::Patients, &mut |_| {
@@ -162,7 +162,7 @@ fn the_output_of_extract_is_read_once_however_it_is_named() {
 }
 
 #[test]
-fn a_clinics_own_table_is_never_taken_for_a_second_view() {
+fn a_clinics_own_table_is_never_ignored_as_a_duplicate_view() {
     let folder = Folder::with(&extract());
     folder.write("pacientes.csv", PATIENTS.as_bytes());
     assert!(verdicts(&folder.open()).contains(&"pacientes.csv: 2".to_owned()));
@@ -172,7 +172,7 @@ fn a_clinics_own_table_is_never_taken_for_a_second_view() {
 }
 
 #[test]
-fn conflicting_bookings_stay_out_only_beside_a_standard_layout() {
+fn the_file_of_conflicting_bookings_is_ignored_only_in_a_standard_layout() {
     let folder = Folder::with(&[("a-conflicting.ndjson", ALLERGY.as_bytes())]);
     assert_eq!(verdicts(&folder.open()), ["a-conflicting.ndjson: 1"]);
     folder.write("patients.ndjson", PATIENT.as_bytes());

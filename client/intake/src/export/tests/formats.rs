@@ -1,4 +1,4 @@
-//! What each kind of file is taken for.
+//! How each kind of file is classified.
 
 use super::*;
 
@@ -46,7 +46,7 @@ fn each_bad_line_of_a_standard_file_is_an_entry() {
 }
 
 #[test]
-fn what_is_not_read_has_a_reason_that_helps() {
+fn each_unread_file_gets_a_helpful_reason() {
     let dbase = [b"\x03\x7c\x03\x0f".as_slice(), &[0; 28], b"NOME\0\0\0\0\0\0\0C", &[0; 20]].concat();
     let firebird = [b"\x01\0\x39\x30".as_slice(), &[0; 12], b"\0\x10", &[0; 50]].concat();
     let old_excel = [b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1".as_slice(), b"W\0o\0r\0k\0b\0o\0o\0k\0"].concat();
@@ -83,7 +83,7 @@ fn what_is_not_read_has_a_reason_that_helps() {
 }
 
 #[test]
-fn what_only_accompanies_an_export_is_ignored() {
+fn files_that_only_accompany_an_export_are_ignored() {
     let checksums = format!("{}  a.csv\n{} *b c.csv\n", "ab".repeat(32), "0f".repeat(32));
     let corrections = Corrections::default().to_toml(Folder::with(&[("p.csv", PATIENTS.as_bytes())]).open().outlines());
     for (name, text) in [
@@ -106,7 +106,7 @@ fn what_only_accompanies_an_export_is_ignored() {
 }
 
 #[test]
-fn refused_rows_are_written_only_of_a_table() {
+fn refused_rows_can_be_written_only_for_a_table() {
     let folder = Folder::with(&[("a", PATIENT.as_bytes()), ("b", &gzip(PATIENTS.as_bytes()))]);
     let (export, rows, mut out) = (folder.open(), [(3, "sem CPF".to_owned())], Vec::new());
     assert!(export.write_refused(0, &rows, &mut out).is_err() && export.write_refused(2, &rows, &mut out).is_err());

@@ -21,12 +21,12 @@ const ALLERGY: &str = r#"{"resourceType":"AllergyIntolerance","id":"a1","code":{
 const PATIENTS: &str = "Código;Nome;Nascimento\n1042;Maria Silva;15/03/1985\n1043;João Souza;25/01/1981\n";
 const JPEG: &[u8] = b"\xff\xd8\xff\xe0\0\x02\xff\xd9";
 
-/// The same cases on every machine.
+/// Fixes the seed, so that every machine runs the same cases.
 pub(crate) fn seeded(cases: u32) -> Config {
     Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
 }
 
-/// A folder whose own name, and that of the folder above it, say nothing about a patient.
+/// A temporary folder whose name and whose parent's name suggest no patient.
 pub(crate) struct Folder(TempDir);
 
 impl Folder {
@@ -63,7 +63,7 @@ pub(crate) fn open(paths: &[&Path]) -> Export {
     Export::open(&paths, Options::default(), &|_| ()).unwrap()
 }
 
-/// Such as `a.csv: 2` for a part with two entries, `b.gif: unread ImageFormat` or `README: ignored NoClinicalData`.
+/// Summarises each part, as in `a.csv: 2` (two entries), `b.gif: unread ImageFormat` or `README: ignored NoClinicalData`.
 fn verdicts(export: &Export) -> Vec<String> {
     let describe = |outline: &Outline| match &outline.verdict {
         Verdict::Read => format!("{}: {}", outline.name, outline.entries.iter().sum::<u32>()),

@@ -35,7 +35,7 @@ fn read_all(resources: &[Value]) -> Vec<Entry> {
     read_files(&[lines.as_bytes()], None)
 }
 
-/// The items of one variant among entries.
+/// Collects the items of one variant from a list of entries.
 macro_rules! items {
     ($variant:ident, $entries:expr) => {
         Vec::from_iter($entries.iter().filter_map(|entry| match &entry.item {

@@ -19,7 +19,7 @@ fn faults(entry: &Entry) -> Vec<Fault> {
 }
 
 #[test]
-fn untidy_values_are_set_aside_and_the_patient_goes_in() {
+fn bad_values_are_set_aside_and_the_patient_is_imported() {
     let untidy = json!({
         "name": [{"use": "maiden", "text": "Ana Reis"}, {"use": "official", "given": ["Ana\t"], "family": "Lima"},
             {"use": "usual", "text": "Aninha"}],
@@ -96,7 +96,7 @@ fn a_second_patient_of_an_appointment_is_listed() {
 }
 
 #[test]
-fn only_kinds_that_are_about_no_patient_are_passed_over() {
+fn only_resource_types_that_concern_no_patient_are_skipped() {
     let group = json!({"subject": {"reference": "Group/1"}});
     let kinds =
         ["Provenance", "ValueSet", "Bundle", "AllergyIntolerance", "Binary"].map(|kind| json!({"resourceType": kind}));
@@ -106,7 +106,7 @@ fn only_kinds_that_are_about_no_patient_are_passed_over() {
 }
 
 #[test]
-fn a_record_has_its_first_date_or_goes_in_without_one() {
+fn a_record_takes_its_first_date_or_is_imported_without_one() {
     let local = |month, day, hour| Some(Moment::Local(date(2024, month, day).at(hour, 0, 0, 0)));
     for (members, authored) in [
         (json!({"issued": "2025", "effectivePeriod": {"start": "2024-03"}}), local(3, 1, 0)),
@@ -135,7 +135,7 @@ fn a_prescription_names_its_drug_except_in_the_standard_layout() {
 }
 
 #[test]
-fn participants_are_found_by_what_the_survey_saw_in_any_file() {
+fn participants_are_resolved_across_files() {
     let crm = json!([{"system": "urn:crm", "value": "12"}]);
     let by_crm = json!({"reference": "Practitioner?identifier=urn:crm|12"});
     let directory = bundle(&[

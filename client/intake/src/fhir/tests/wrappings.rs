@@ -52,7 +52,7 @@ fn a_list_keeps_its_entries() {
 }
 
 #[test]
-fn a_bad_line_costs_only_that_line() {
+fn a_bad_line_does_not_affect_other_lines() {
     let good = finding("a").to_string();
     let too_long = vec![b'a'; crate::LINE_BYTES_MAX + 1];
     let cases: [(&[u8], Fault); 7] = [
@@ -80,7 +80,7 @@ fn a_resource_that_a_stray_brace_ends_early_is_not_taken_for_the_whole() {
 }
 
 #[test]
-fn a_bundle_that_is_cut_short_gives_its_whole_resources_and_says_so() {
+fn a_truncated_bundle_yields_its_complete_resources_and_a_fault() {
     let text = bundle(&[("", finding("a")), ("", finding("b"))]).to_string();
     let cut = &text.as_bytes()[..text.rfind("Patient/1").unwrap()];
     assert_eq!(outline(cut), [(1, Ok("a".into())), (1, Err(Fault::Truncated))]);

@@ -1,4 +1,4 @@
-//! Writes the matching of an export as a file of corrections. Each open question is a comment for a person to fill in.
+//! Writes the column matching of an export as a corrections file. Each open question is a comment for the user to fill in.
 
 use super::{Corrections, MarkAnswer, Section};
 use crate::item::Status;
@@ -9,7 +9,7 @@ use std::fmt::Write;
 const QUESTION: &str = "# DECIDA, e tire o # do início da linha";
 
 impl Corrections {
-    /// How the tables were matched, as a file of corrections to edit.
+    /// Returns the matching of the tables as a corrections file that the user can edit.
     pub fn to_toml(&self, outlines: &[Outline]) -> String {
         let mut file =
             String::from("# Corrija o que estiver errado. Uma coluna com \"guardar\" fica apenas no documento.\n");
@@ -58,7 +58,7 @@ impl Section {
             let is_unique =
                 !column.title.starts_with('#') && keys.iter().filter(|other| **other == keys[at]).count() == 1;
             let title = if is_unique { column.title.clone() } else { format!("#{}", at + 1) };
-            // As long as the kind is open, the titles keep their say. A printed guess must not count as an answer.
+            // A guess is commented out, so that it is not an answer. While the table's kind is open, the titles decide.
             let is_asked = questions.columns.contains(&at);
             let may_be_name = questions.possible_names.contains(&at);
             let comment = if kind.is_none() || is_asked || may_be_name { "# " } else { "" };

@@ -3,7 +3,7 @@
 use super::*;
 use crate::outline::{Format, Outline};
 
-/// The kind, and then the meaning of each column.
+/// Returns the table's kind, followed by the meaning of each column.
 fn matching(name: &str, text: &str) -> String {
     let layout = read_corrected(name, text, &Corrections::default()).layout.unwrap();
     let meanings = layout.columns.iter().map(|column| column.meaning.map_or("-", Meaning::name));
@@ -53,7 +53,7 @@ fn a_column_has_a_meaning_only_if_its_whole_title_says_so() {
 }
 
 #[test]
-fn only_a_table_that_is_surely_no_chart_is_left_out_quietly() {
+fn a_table_is_skipped_silently_only_if_it_surely_has_no_clinical_data() {
     assert_eq!(read("Produto;Estoque\nLuva;3").entries, Err(Verdict::Ignored(Fault::NoClinicalData.into())));
     assert_eq!(read("Paciente;Data;Valor\nAna;1/1/2024;3").entries, unread(Fault::UnknownTable, None, 1));
     assert_eq!(read("Ana Souza;12\nBia Lima;13").entries, unread(Fault::UnknownTable, None, 1));
@@ -105,7 +105,7 @@ fn corrections_overrule_titles_and_can_be_written_again() {
 }
 
 #[test]
-fn a_mistake_in_the_corrections_has_its_line() {
+fn an_error_in_the_corrections_reports_its_line() {
     use CorrectionsFault::*;
     for (line, fault) in [
         ("tipo = pacientes", Syntax),

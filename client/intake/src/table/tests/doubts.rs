@@ -1,11 +1,11 @@
-//! What a table leaves in doubt, and how a correction ends that doubt.
+//! The doubts that a table raises, and how a correction resolves them.
 
 use super::*;
 
 const AGENDA: &str = "Data;Hora;Paciente;Profissional";
 const BOOKING: &str = "03/05/2077;09:00;Maria Silva;Ana Lima";
 
-/// For each entry its kind, and what is in doubt about it.
+/// Returns each entry's kind and its doubt.
 pub(super) fn doubts(outcome: Outcome) -> Vec<String> {
     let told = |entry: Entry| {
         let kind = match entry.item.unwrap() {
@@ -30,7 +30,7 @@ fn corrected(text: &str, corrections: &str) -> Vec<String> {
 }
 
 #[test]
-fn whatever_may_be_an_allergy_is_a_question_and_a_denial_is_none() {
+fn a_possible_allergy_raises_a_question_and_a_denial_does_not() {
     for (titles, values, is_question) in [
         ("Você tem alergia a algum medicamento? Qual?", "Dipirona", true),
         ("Hipersensibilidade conhecida", "látex", true),
@@ -141,7 +141,7 @@ fn the_values_of_a_kept_column_decide_whether_it_is_a_question() {
 }
 
 #[test]
-fn no_mark_leaves_a_booking_live() {
+fn any_cancellation_mark_cancels_or_holds_the_booking() {
     for (title, value, expected) in [
         ("Cancelado", "✓", "Cancelled"),
         ("Cancelado", "pelo paciente", "waits: MayBeCancelled"),
@@ -165,7 +165,7 @@ fn a_table_whose_name_or_values_contradict_its_kind_is_not_read() {
 }
 
 #[test]
-fn an_answer_that_would_bury_most_patients_is_refused() {
+fn an_answer_that_would_mark_most_patients_as_dead_is_refused() {
     let is_read = |title: &str, usual: &str, rare: &str| {
         let row = |nth| format!("Maria Silva;15/03/19{nth};{}\n", if nth == 80 { rare } else { usual });
         let text = format!("Nome;Nascimento;{title}\n{}", String::from_iter((80..92).map(row)));

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 enum Value {
     Text(String),
     Day(Date),
-    /// Since midnight.
+    /// Minutes since midnight.
     Minutes(u16),
     /// A number with one decimal.
     Tenths(u16),
@@ -19,7 +19,7 @@ enum Value {
 /// How a program saves a table. The default is the plainest way.
 #[derive(Clone, Debug, Default)]
 struct Form {
-    /// The last one is a workbook.
+    /// An index into the separators. The last index means a workbook.
     separator: usize,
     line_end: usize,
     spelling: usize,

@@ -1,4 +1,4 @@
-//! What rows become.
+//! The items that rows produce.
 
 use super::*;
 use jiff::civil::date;
@@ -63,7 +63,7 @@ fn only_a_plain_dated_yes_is_a_consent() {
 }
 
 #[test]
-fn a_yes_without_a_date_is_listed() {
+fn a_consent_without_a_date_is_reported() {
     let entries = read("Paciente;Autorização de imagem\nAna;Sim\n").entries.unwrap();
     let listed = Vec::from_iter(entries.into_iter().map(|entry| entry.set_aside));
     assert_eq!(listed, [[Problem { fault: Fault::ConsentUndated, column: Some(1) }]]);
@@ -76,7 +76,7 @@ fn answers(text: &str) -> Vec<Answer> {
 }
 
 #[test]
-fn a_no_to_photographs_counts_under_any_title_and_a_yes_only_under_a_known_one() {
+fn any_photograph_title_can_refuse_consent_but_only_a_known_one_grants_it() {
     let [refused, unclear] = [Fault::ConsentRefused, Fault::ConsentUnclear].map(Answer::Doubtful);
     let of = |title: &str, cell: &str| answers(&format!("Paciente;Nascimento;Celular;{title}\nAna;;;{cell}\n"));
     for title in
@@ -136,7 +136,7 @@ fn tables_of_different_records_do_not_share_their_numbers() {
 }
 
 #[test]
-fn a_sheet_spells_a_patients_number_as_the_patients_do() {
+fn patient_numbers_in_other_sheets_are_respelled_as_in_the_patient_table() {
     let found = |patients: [&str; 2], reference: &str| {
         let list = [["Prontuário", "Paciente"], [patients[0], "Ana"], [patients[1], "Bia"]].map(|row| sheet_row(&row));
         let notes = [["Prontuário", "Evolução"], [reference, "Bem"]].map(|row| sheet_row(&row));
@@ -191,7 +191,7 @@ fn a_booking_has_its_interval_however_it_is_written() {
 }
 
 #[test]
-fn a_slot_without_a_patient_is_a_block_and_a_free_one_is_nothing() {
+fn a_slot_without_a_patient_is_a_block_and_a_free_slot_is_skipped() {
     let rows = ";;Congresso\n|ALMOÇO;;\n|LIVRE;;\n|;123;\n".split('|').map(|row| format!("15/01/2027;12:00;{row}"));
     let summary = read(&format!("Data;Hora;Paciente;CPF;Obs\n{}", rows.collect::<String>())).summary();
     let starts: Vec<_> = summary.iter().filter_map(|entry| entry.split(',').next()).collect();
@@ -208,7 +208,7 @@ fn a_reason_in_the_column_of_blocks_blocks_the_slot() {
 }
 
 #[test]
-fn iclinics_tables_go_in() {
+fn iclinic_tables_are_imported() {
     let agenda = r#"pk,patient_id,patient_name,physician_id,date,status,arrival_time,start_time,end_time,description,all_day,event_blocked_scheduling,eventprocedure_pack
 7,1,Ana,10,2027-01-15,na,14:10,14:30:00,15:00:00,Retorno,,,"json::[{""name"": ""Toxina""}]"
 8,,,10,2027-01-16,sc,,08:00:00,18:00:00,Plantão,Sim,1,
@@ -224,7 +224,7 @@ fn iclinics_tables_go_in() {
 "#;
     let [Item::Record(record), Item::Attachment(image)] = &read(records).items()[..] else { panic!() };
     assert_eq!(record.authored, Some(Moment::Local(date(2024, 2, 20).at(10, 0, 0, 0))));
-    // The page shows these fields, and other bytes would make every imported record look changed.
+    // The web app shows these fields, and any change to the bytes would make every imported record look changed.
     let expected = r#"{"assessor":{"display":"Dra. Eva"},"date":"2024-02-20","note":[{"text":"Hora: 10:00"}],"resourceType":"ClinicalImpression","status":"completed","subject":{"identifier":{"value":"1"}},"summary":"Conduta: Hb < 9\nInfecção\nimage: a/3.jpg"}"#;
     assert_eq!((text_of(&record.document), &image.location), (expected, &Location::Part(3)));
 
@@ -241,7 +241,7 @@ fn a_text_too_large_for_a_record_becomes_a_file_of_the_patient() {
 }
 
 #[test]
-fn the_lists_of_extract_keep_every_field() {
+fn the_file_lists_that_extract_writes_keep_every_field() {
     let digest = "ab".repeat(32);
     let row = format!("i\\1.jpg,007,antes,image/jpg,664,{digest},2024-04-12T08:00:00.25-03:00,f-1,c-1,-,\"'=a,  b\"\n");
     let text =
@@ -270,7 +270,7 @@ fn the_lists_of_extract_keep_every_field() {
 }
 
 #[test]
-fn remarks_that_are_corrected_to_a_text_go_only_into_the_chart() {
+fn remarks_corrected_to_clinical_text_go_only_into_the_chart() {
     let corrections = Corrections::parse("[\"pacientes.csv\".colunas]\n\"Observações\" = \"texto\"\n").unwrap();
     let items = read_corrected("pacientes.csv", "Nome;Celular;Observações\nAna;;Diabetes\n", &corrections).items();
     let [Item::Patient(ana), Item::Record(record)] = &items[..] else { panic!("{items:?}") };

@@ -1,4 +1,4 @@
-//! Tables in, entries out.
+//! Helpers that read a table into entries.
 #![allow(clippy::unwrap_used)]
 
 mod columns;
@@ -16,13 +16,13 @@ use std::io::{BufRead, Cursor, Write};
 
 const CPF: &str = "46258753906";
 
-/// All that reading a table gives.
+/// The layout and the entries of a table.
 struct Outcome {
     layout: Option<Layout>,
     entries: Result<Vec<Entry>, Verdict>,
 }
 
-/// Only paths that end in a digit and `.jpg` exist. The digit is their part.
+/// Pretends that only paths ending in a digit and `.jpg` exist. The digit is the part's index.
 fn find_file(path: &str) -> Result<u32, Fault> {
     let digit = path.strip_suffix(".jpg").and_then(|stem| stem.chars().next_back()?.to_digit(10));
     digit.filter(|_| !path.contains('\\')).ok_or(Fault::NoFile)
@@ -59,7 +59,7 @@ impl Outcome {
         self.entries.unwrap().into_iter().map(|entry| entry.item.unwrap()).collect()
     }
 
-    /// For each entry its line, and what it is.
+    /// Returns each entry's line and a short description.
     fn summary(self) -> Vec<String> {
         let told = |entry: Entry| {
             let what = match entry.item {

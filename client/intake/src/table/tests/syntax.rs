@@ -36,7 +36,7 @@ fn neither_a_quote_nor_a_line_grows_past_the_limit() {
 }
 
 #[test]
-fn a_row_that_is_shifted_cut_or_no_text_is_refused() {
+fn a_shifted_truncated_or_non_utf8_row_is_refused() {
     let text = b"Nome,CPF\nAna,,,\nSouza, Bia,1\nJo\xe3o,\nCi";
     let outcome = with_csv(text, |rows| read_rows("a.csv", rows, &Corrections::default()));
     assert_eq!(outcome.summary(), ["2 Ana", "3 ExtraValues", "4 NotUtf8 { at: 2 }", "5 Truncated"]);
@@ -54,7 +54,7 @@ fn a_second_table_is_not_read_under_the_titles_of_the_first() {
 }
 
 #[test]
-fn no_guarded_cell_is_a_formula_and_each_comes_back() {
+fn a_guarded_cell_is_never_a_formula_and_round_trips() {
     for cell in ["=1+1", " +55 11", "\t-2", "@A1", "'=1", "''@", "'aspas'", "D'Ávila", "a=b", ""] {
         let guarded = guard_cell(cell);
         assert!(!guarded.trim_start().starts_with(['=', '+', '-', '@']), "{guarded}");
@@ -63,7 +63,7 @@ fn no_guarded_cell_is_a_formula_and_each_comes_back() {
 }
 
 #[test]
-fn refused_rows_come_back_as_the_same_items() {
+fn refused_rows_reimport_as_the_same_items() {
     let refuse = |text: &str, lines: &[(u32, String)]| {
         with_csv(text.as_bytes(), |rows| {
             let (table, mut file) =
@@ -97,7 +97,7 @@ fn a_workbook_is_read_by_stored_values_in_either_epoch() {
 }
 
 #[test]
-fn a_hidden_sheet_is_reported_and_an_empty_one_is_not_missed() {
+fn a_hidden_sheet_is_reported_and_an_empty_sheet_is_ignored() {
     let rows = sheet_row(&["Nome"]) + &sheet_row(&["Ana"]);
     let bytes = workbook("", &[(r#"name="Antigos" state="hidden""#, rows), (r#"name="Plan2""#, String::new())]);
     assert_eq!(read_sheet(&bytes, 0).entries, unread(Fault::HiddenSheet, None, 0));

@@ -1,4 +1,4 @@
-//! XLS, ODS and web pages, and what a sheet says besides its values.
+//! XLS, ODS and HTML workbooks, and the notes and formatting of sheets.
 
 use super::doubts::doubts;
 use super::*;
@@ -42,7 +42,7 @@ fn each_format_gives_the_same_booking() {
 }
 
 #[test]
-fn a_sheet_cannot_repeat_itself_without_end_and_a_cut_page_loses_its_last_row() {
+fn endless_row_repetition_fails_and_truncated_html_loses_its_last_row() {
     let endless = ods("", &ods_booking(u32::MAX, &ods_cell("", "Maria Silva")));
     let mut workbook = Workbook::open(Cursor::new(endless), 1 << 20, 1 << 20).unwrap();
     assert!(survey("a.ods#Agenda", &mut *workbook.rows(0), &Corrections::default()).is_err());

@@ -1,4 +1,4 @@
-//! The rows of a web page. Many programs answer "export to Excel" with one, and close few of their tags.
+//! The rows of an HTML table. Many programs produce HTML for "export to Excel", and close few of their tags.
 
 use super::Filling;
 use crate::LINE_BYTES_MAX;
@@ -31,7 +31,7 @@ impl<R: Read + Seek> Rows for Html<R> {
             }
             piece.clear();
         }
-        // A page that was cut short may end inside a value.
+        // A truncated file may end inside a value.
         page.filling.row.fault = Some(crate::fault::Fault::Truncated);
         let _ = page.end_row(visit);
         Ok(())

@@ -1,5 +1,5 @@
-//! What an XLSX sheet says besides its values: notes on cells, struck-through text, and dates that are shown without a year.
-//! `calamine` gives none of them.
+//! Reads the marks of an XLSX sheet: notes on cells, struck-through text, and dates that are shown without a year. `calamine`
+//! exposes none of them.
 
 use super::xml::{self, Node};
 use crate::fault::Fault;
@@ -9,19 +9,19 @@ use std::io::{Read, Seek};
 use std::ops::ControlFlow::Continue;
 use zip::ZipArchive;
 
-/// Each takes about 100 bytes besides its notes.
+/// Limit on the rows with marks. Each takes about 100 bytes besides its notes.
 const MARKED_ROWS_MAX: usize = 200_000;
 /// The format `d-mmm`, which Excel gives to a typed "25/1".
 const DAY_AND_MONTH: u32 = 16;
 
 #[derive(Default)]
 pub(super) struct SheetMarks {
-    /// By line.
+    /// The marks, by line number.
     pub(super) rows: HashMap<u32, Marks>,
     pub(super) are_too_many: bool,
 }
 
-/// What is struck through or lacks a year, each by its index.
+/// The indices of the styles and strings that are struck through, and of the styles that show no year.
 #[derive(Default)]
 struct Styles {
     struck: HashSet<u32>,
@@ -29,7 +29,7 @@ struct Styles {
     struck_strings: HashSet<u32>,
 }
 
-/// By the name of the sheet.
+/// Reads the marks of all sheets, by sheet name.
 pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetMarks>, Fault> {
     let (styles, members) = (Styles::read(archive)?, relations(archive, "xl/workbook.xml")?);
     let mut sheets = Vec::new();
@@ -121,7 +121,7 @@ fn lacks_year(format: &str) -> bool {
     code.contains('d') && code.contains('m') && !code.contains('y')
 }
 
-/// The column from 0 and the line of a reference such as `C2`.
+/// Converts a cell reference such as `C2` to a zero-based column and a line number.
 fn position(reference: &str) -> Option<(usize, u32)> {
     let (letters, digits) = reference.split_at(reference.find(|c: char| !c.is_ascii_uppercase())?);
     let column = letters.bytes().take(3).fold(0, |column, letter| column * 26 + usize::from(letter - b'A') + 1);

@@ -1,4 +1,4 @@
-//! Workbooks: XLSX, XLS, ODS, and the web pages that programs save under the name `.xls`. Each sheet gives [`Rows`].
+//! Workbooks: XLSX, XLS, ODS, and HTML that programs save with the extension `.xls`. Each sheet gives [`Rows`].
 
 mod html;
 mod marks;
@@ -78,7 +78,7 @@ fn invalid(fault: Fault) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, fault)
 }
 
-/// A row that takes cells within the limits of a row.
+/// Builds a row from cells, and enforces the limits on columns and bytes.
 #[derive(Default)]
 struct Filling {
     row: Row,
@@ -98,13 +98,13 @@ impl Filling {
         }
     }
 
-    /// Gives the row, and begins an empty one.
+    /// Returns the row, and starts an empty one.
     fn finish(&mut self, line: u32) -> Row {
         Row { line, ..std::mem::take(self).row }
     }
 }
 
-/// Calls the library. Its errors and panics both mean that the file is not what it should be.
+/// Calls the workbook library. Both its errors and its panics mean that the file is damaged.
 fn guarded<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T, Fault> {
     catch_unwind(AssertUnwindSafe(call)).ok().and_then(Result::ok).ok_or(Fault::Damaged)
 }
@@ -159,7 +159,7 @@ fn check_member(mut member: impl Read, declared: u64, is_xml: bool) -> Result<()
     }
 }
 
-/// The cell as a Brazilian spreadsheet would read it back from a CSV file.
+/// Formats a cell so that a Brazilian spreadsheet would read the same value back from a CSV file.
 fn text_of(value: DataRef<'_>) -> String {
     match value {
         DataRef::Empty => String::new(),
@@ -173,7 +173,7 @@ fn text_of(value: DataRef<'_>) -> String {
     }
 }
 
-/// A spreadsheet shows 15 digits. The others are noise of binary fractions.
+/// Rounds to the 15 digits that a spreadsheet shows. Further digits are floating-point noise.
 pub(super) fn number_text(number: f64) -> String {
     let shown = if number.fract() == 0.0 { number } else { format!("{number:.14e}").parse().unwrap_or(number) };
     shown.to_string().replace('.', ",")

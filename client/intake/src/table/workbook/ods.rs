@@ -14,12 +14,12 @@ use zip::ZipArchive;
 const CONTENT: &str = "content.xml";
 const SHEETS_MAX: usize = 1_000;
 const STYLES_MAX: usize = 10_000;
-/// Equal rows with values in one sheet. Only empty rows are repeated much more often.
+/// Limit on repeated rows with values in one sheet. Only empty rows are repeated much more often.
 const REPEATED_MAX: u32 = 10_000;
 
 pub(crate) struct Ods<R> {
     archive: ZipArchive<R>,
-    /// Each name, and whether the sheet is hidden.
+    /// Each sheet's name, and whether the sheet is hidden.
     sheets: Vec<(String, bool)>,
     struck_styles: HashSet<String>,
 }
@@ -92,7 +92,7 @@ impl<R: Read + Seek> Rows for SheetRows<'_, R> {
     }
 }
 
-/// A sheet while it is read.
+/// The parser's state within a sheet.
 #[derive(Default)]
 struct Sheet {
     /// For each column, whether its default style strikes through.
@@ -108,7 +108,7 @@ struct Sheet {
 #[derive(Default)]
 struct Cell {
     count: usize,
-    /// Of a number, a date or a time. The text is only how it is shown.
+    /// The stored value of a number, a date or a time. The cell's text is only its display form.
     value: Option<String>,
     text: String,
     note: String,
@@ -186,7 +186,7 @@ impl Sheet {
 }
 
 impl Cell {
-    /// A text that is too long stays just long enough for its row to be refused.
+    /// Appends text. An oversized text stops growing just past the limit, so that its row is refused.
     fn write(&mut self, text: &str) {
         let written = if self.is_in_note { &mut self.note } else { &mut self.text };
         if self.is_in_paragraph && written.len() <= LINE_BYTES_MAX {
@@ -195,7 +195,7 @@ impl Cell {
     }
 }
 
-/// As the same cell of an XLSX workbook reads.
+/// Formats the cell's value the same way as in an XLSX workbook.
 fn value_of(cell: &Element<'_>) -> Option<String> {
     match cell.get("value-type")?.as_str() {
         "float" | "percentage" | "currency" => Some(number_text(cell.get("value")?.parse().ok()?)),

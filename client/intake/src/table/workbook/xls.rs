@@ -1,4 +1,4 @@
-//! The rows of an XLS workbook. Its library holds all sheets in memory.
+//! The rows of an XLS workbook. The library holds all sheets in memory.
 
 use super::{Filling, guarded, invalid, text_of};
 use crate::fault::Fault;
@@ -7,7 +7,7 @@ use calamine::{Data, DataRef, Range, Reader, SheetVisible, XlsError, XlsOptions}
 use std::io::{self, Cursor, Read};
 use std::ops::ControlFlow;
 
-/// What one cell takes in memory, with a short text.
+/// The memory used by one cell with a short text.
 const CELL_BYTES: u64 = 32;
 
 pub(crate) struct Xls {

@@ -15,7 +15,7 @@ use zip::ZipArchive;
 
 pub(crate) struct Xlsx<R> {
     cells: calamine::Xlsx<R>,
-    /// By the name of the sheet.
+    /// The marks of each sheet, by sheet name.
     marks: HashMap<String, SheetMarks>,
 }
 

@@ -1,4 +1,4 @@
-//! Streams one XML member of a workbook as elements and texts. Names have no prefix.
+//! Streams one XML member of a workbook as elements and texts. Namespace prefixes are stripped from names.
 
 use crate::fault::Fault;
 use quick_xml::escape::{resolve_predefined_entity, unescape};

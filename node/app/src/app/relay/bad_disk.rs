@@ -1,5 +1,5 @@
-//! The public port of a node whose disk is full, hangs or refuses. Such a node can neither store a write nor note a read, so it passes
-//! its callers on, as a starting node does.
+//! The public port of a node whose disk is full, hangs or refuses writes. Such a node can neither store a write nor audit a read,
+//! so it forwards requests to another node, as a starting node does.
 
 use super::super::listeners::Handler;
 use super::SERVICES;
@@ -15,10 +15,10 @@ use tokio::time::sleep;
 use tonic::Code;
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// A page learns from it why it cannot work.
+/// The web app calls this method to learn why it cannot work, so a node with a bad disk still serves it.
 const CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
 
-/// Keeps a node that can take requests in `found`, while this node's disk is bad.
+/// While this node's disk is faulty, publishes in `found` another node that can serve requests.
 pub(in crate::app) async fn find_stand_in(
     consensus: Consensus,
     us: Affiliation,
@@ -40,7 +40,7 @@ pub(in crate::app) async fn find_stand_in(
     }
 }
 
-/// Gives requests to `local` while the disk is sound.
+/// Serves requests with `local` while the disk works, and forwards them to another node while the disk is faulty.
 pub(in crate::app) fn around_bad_disk(local: Handler, consensus: Consensus, relay: Relay) -> Handler {
     Arc::new(move |request| {
         let path = request.uri().path();
@@ -50,7 +50,7 @@ pub(in crate::app) fn around_bad_disk(local: Handler, consensus: Consensus, rela
                 let relay = relay.clone();
                 Box::pin(async move { relay.pass(request).await })
             }
-            // The rest of the reserve has room for notes of reads.
+            // On a full disk, the rest of the reserve still has room for the read audit.
             None | Some(DiskFault::Full) => local(request),
             Some(_) if path == CONDITION => local(request),
             Some(fault) => {

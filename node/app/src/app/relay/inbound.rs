@@ -1,4 +1,4 @@
-//! The side that serves: on the peer plane, the public services for programs that called another node.
+//! The receiving side of forwarding: serves the public services on the peer plane, for clients that called another node.
 
 use super::super::listeners::Handler;
 use super::{HEALTH, SERVICES, take};
@@ -16,15 +16,15 @@ use tonic::Status;
 use tonic::body::Body;
 use tower::{Layer, Service as _};
 
-/// Requests that are answered at once for all other nodes together. More are refused, and the program goes on to another node.
+/// Limit on concurrent requests forwarded by all other nodes. Further requests are refused, and the client tries another node.
 const UNDER_WAY_MAX: usize = 512;
 
-/// The public services for other nodes' programs. Cheap to clone.
+/// Serves the client requests that other nodes forward. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::app) struct Relayed {
     gate: Gate,
     consensus: Consensus,
-    /// Checks a program's certificate, and counts, as on this node's own public port.
+    /// Checks a client's certificate and counts its requests, as on this node's own public port.
     public: (PlaneLayer, RequestMeter),
     services: Router,
     under_way: Arc<Semaphore>,
@@ -42,7 +42,7 @@ impl Relayed {
         Self { gate, consensus, public, services, under_way: Arc::new(Semaphore::new(UNDER_WAY_MAX)) }
     }
 
-    /// Answers what programs ask; `others` answers what nodes ask.
+    /// Returns a handler that serves forwarded client requests and health checks, and passes all other requests to `others`.
     pub(in crate::app) fn beside(self, others: Handler) -> Handler {
         Arc::new(move |request| {
             let path = request.uri().path();
@@ -75,7 +75,8 @@ impl Relayed {
         }
     }
 
-    /// Who calls, by the certificates that came with the request; nobody for the question whether this node serves.
+    /// Checks the forwarding node, and returns the client's identity from the forwarded certificates, or `None` for a health
+    /// check.
     #[allow(clippy::result_large_err)]
     fn admit(&self, request: &mut Request<Body>) -> Result<Option<PeerIdentity>, Status> {
         let (header, chain) = take(request.headers_mut());

@@ -1,5 +1,5 @@
-//! Requests of programs, passed on as they are: a node that verifies its rows after a start or has a bad disk cannot serve them,
-//! and another can. So a program that knows this node alone goes on working.
+//! Forwards client requests unchanged to another node, while this node verifies its rows after a start or has a bad disk. A
+//! client that knows only this node therefore keeps working.
 //!
 //! ```text
 //! program ─ mTLS ─► starting node, public plane ─ mTLS, peer plane ─► verified node: member with keys? caller's certificate good?
@@ -26,14 +26,14 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 
 const PEER_KEY: &str = "plantao-peer-bin";
 const CALLER_KEY: &str = "plantao-caller-bin";
-/// What is passed on.
+/// The path prefix of the requests that are forwarded.
 const SERVICES: &str = "/plantao.public.v1.";
-/// Asked to learn whether a node can take requests.
+/// The path prefix of the health service, which reports whether a node can serve requests.
 pub(super) const HEALTH: &str = "/grpc.health.v1.Health/";
-/// All certificates that a caller showed, in bytes: they have to fit among the headers of a request.
+/// Limit on the total size of a caller's certificates, which must fit in a request's headers.
 const CHAIN_BYTES_MAX: usize = 8 << 10;
 
-/// Names who passes a request on and whom it is for, and forgets what a program may have written there.
+/// Sets the header that names the forwarding and the receiving node, and removes any forwarding headers that a client forged.
 fn set_peer(headers: &mut HeaderMap, header: &PeerHeader) {
     let mut metadata = MetadataMap::from_headers(std::mem::take(headers));
     metadata.remove_bin(CALLER_KEY);
@@ -53,7 +53,7 @@ fn set_caller<'a>(headers: &mut HeaderMap, chain: impl Iterator<Item = &'a [u8]>
     bytes > 0 && bytes <= CHAIN_BYTES_MAX
 }
 
-/// Takes out what [`set_peer`] and [`set_caller`] put in. Total: any headers may come.
+/// Removes and returns the headers that [`set_peer`] and [`set_caller`] added. Accepts arbitrary headers without a panic.
 fn take(headers: &mut HeaderMap) -> (Option<PeerHeader>, Vec<Vec<u8>>) {
     let metadata = MetadataMap::from_headers(std::mem::take(headers));
     let bytes = |value: &MetadataValue<_>| value.to_bytes().ok().map(|bytes| bytes.to_vec());
@@ -71,9 +71,9 @@ fn take(headers: &mut HeaderMap) -> (Option<PeerHeader>, Vec<Vec<u8>>) {
 mod tests {
     use super::*;
 
-    /// What a program writes into these headers must not reach the node that trusts them.
+    /// Values that a client puts in the forwarding headers must not reach the node that trusts those headers.
     #[test]
-    fn what_is_passed_on_is_ours_and_is_taken_out_again() {
+    fn forged_forwarding_headers_are_replaced_and_the_receiver_removes_them() {
         let header = PeerHeader { incarnation: 3, from_node_id: 1, to_node_id: 2, ..PeerHeader::default() };
         let forged = PeerHeader { from_node_id: 9, ..header.clone() };
         let mut headers = HeaderMap::new();
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_that_do_not_fit_are_not_passed_on() {
+    fn oversized_certificate_chain_is_not_forwarded() {
         let mut headers = HeaderMap::new();
         assert!(!set_caller(&mut headers, std::iter::empty()));
         assert!(!set_caller(&mut headers, [vec![0; CHAIN_BYTES_MAX + 1].as_slice()].into_iter()));

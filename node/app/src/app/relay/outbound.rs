@@ -1,4 +1,4 @@
-//! The side that passes on: which node can take requests now, and one request on its way.
+//! The sending side of forwarding: finds a node that can serve requests, and forwards requests to it.
 
 use super::super::listeners::not_yet;
 use super::{SERVICES, set_caller, set_peer};
@@ -19,17 +19,17 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 use tower::{Service as _, ServiceExt as _};
 
-/// Between two looks for a node that can take requests.
+/// Interval between searches for a node that can serve requests.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// How long a node may take to say whether it can.
+/// Timeout of the health check on another node.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
-/// Images come through too: what is large must not wait for what is small.
+/// Forwarded requests include images, so they use the lane for large transfers.
 const LANE: Lane = Lane::Bulk;
 
-/// Another node and its address.
+/// The id and address of the node that requests are forwarded to, if there is one.
 pub(in crate::app) type Target = Option<(u64, String)>;
 
-/// Looks for a node that serves programs, the leader first, for as long as it is polled.
+/// Keeps `found` set to a node that serves clients, preferring the leader. Never returns.
 pub(in crate::app) async fn find_target(
     consensus: Consensus,
     us: Affiliation,
@@ -69,7 +69,7 @@ async fn serves(id: u64, address: &str, us: Affiliation, channels: &PeerChannels
     answer.is_ok_and(|answer| answer.into_inner().status() == ServingStatus::Serving)
 }
 
-/// Passes requests of programs on. Cheap to clone.
+/// Forwards client requests to another node. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::app) struct Relay {
     us: Affiliation,
@@ -79,7 +79,7 @@ pub(in crate::app) struct Relay {
 }
 
 impl Relay {
-    /// To whichever node `target` names, while the rows that `trust` speaks of are verified here.
+    /// Forwards to the node that `target` currently names. Refusals report the progress of row verification from `trust`.
     pub(in crate::app) fn new(
         us: Affiliation,
         channels: PeerChannels,
@@ -98,7 +98,7 @@ impl Relay {
         not_yet(format!("{why}, and no other node can take the request")).into_http()
     }
 
-    /// Gives the answer of another node, or says why there is none.
+    /// Forwards a request, and returns the other node's response or an error that says why there is none.
     pub(in crate::app) async fn pass(&self, mut request: Request<Body>) -> Response<Body> {
         let target = self.target.borrow().clone();
         let Some((id, address)) = target.filter(|_| request.uri().path().starts_with(SERVICES)) else {
@@ -125,13 +125,13 @@ impl Relay {
     }
 }
 
-/// Whether no connection was made, so that nothing can have been done.
+/// Whether the error is a failure to connect, in which case the request certainly had no effect.
 fn never_left(error: &(dyn std::error::Error + 'static)) -> bool {
     let causes = std::iter::successors(Some(error), |error| error.source());
     causes.take(8).any(|error| error.is::<ConnectError>() || error.is::<tonic::ConnectError>())
 }
 
-/// How far this node is.
+/// Describes the progress of this node's start, for use in refusals.
 pub(in crate::app) fn progress(trust: &Trust) -> String {
     let Some(verifying) = trust.verifying() else { return "this node is starting".to_owned() };
     let left = verifying.left().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));

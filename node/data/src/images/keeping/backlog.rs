@@ -8,29 +8,28 @@ use std::time::Duration;
 /// The chunks that a node should hold and has no receipt for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Backlog {
-    /// Parts, chunks and bytes.
     pub amount: Amount,
-    /// How long it takes from now on; `None`: never at these caps, or nothing is known of the link yet.
+    /// The estimated time to fetch the backlog. `None` if the caps never allow it, or the link's rate is not known yet.
     pub time: Option<Duration>,
 }
 
 /// The cap and the measured rate of a link.
 #[derive(Clone, Copy, Debug)]
 pub struct LinkRate<'a> {
-    /// What chunks may take of it, by the hour.
+    /// The link's bandwidth cap for chunks, by time of day.
     pub calendar: &'a Calendar,
-    /// Bytes a second that they lately took; `None`: none did.
+    /// The recent throughput in bytes per second; `None` if no chunk was transferred.
     pub measured: Option<u64>,
 }
 
-/// The backlog of a store over the quickest of these links, from `at` on.
+/// Estimates a store's backlog over the fastest of these links, starting at minute `at`.
 pub fn backlog(store: &StoreRow, links: &[LinkRate<'_>], at: DayMinute) -> Backlog {
     let amount = store.expected.minus(store.received);
     let over = |link: &LinkRate<'_>| {
         let is_open_now = link.calendar.cap(at) == Cap::Unlimited;
         match link.measured {
             Some(rate) => link.calendar.time_for(at, amount.bytes, rate),
-            // Where a cap stands it is what the link gives, until something shows that it gives less.
+            // A capped link is assumed to reach its cap until a measurement shows less.
             None if !is_open_now => link.calendar.time_for(at, amount.bytes, u64::MAX / (24 * 60 * 60)),
             None => None,
         }
@@ -65,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backlog_is_what_has_no_receipt_and_takes_as_long_as_its_link() {
+    fn backlog_counts_chunks_without_receipt_and_its_time_follows_the_link_rate() {
         let behind = store(201_000_000, 1_000_000);
         let found = backlog(&behind, &[], DayMinute::new(0).unwrap());
         assert_eq!((found.amount.bytes, found.amount.chunks, found.time), (200_000_000, 2_000_000, None));

@@ -6,15 +6,15 @@ use plantao_domain::{ClusterTime, Interval, NodeId, PatientId, UnitId, UploadId,
 use std::collections::BTreeSet;
 
 const HOUR_MS: i64 = 60 * 60 * 1_000;
-/// From the morning of today to the evening of tomorrow, at any hour and in any time zone.
+/// With `AFTER_MS`, the window covers this morning to tomorrow evening, at any hour and in any time zone.
 const BEFORE_MS: i64 = 12 * HOUR_MS;
 const AFTER_MS: i64 = 48 * HOUR_MS;
-/// Of one unit: more than it sees in that time.
+/// Limit per unit. It is more bookings than a unit has in the window.
 const BOOKINGS_MAX: usize = 2_000;
-/// Further ones come in the ordinary order.
+/// Uploads beyond this limit are fetched in the ordinary order.
 const UPLOADS_MAX: usize = 20_000;
 
-/// Those of the patients of the unit that `node` serves come first, and within a unit the earlier booking.
+/// Returns the uploads of booked patients: first those of the unit that `node` serves, and within a unit by booking time.
 pub(super) fn uploads(view: &dyn View, node: NodeId, now: ClusterTime) -> Result<Vec<UploadId>, ViewFault> {
     let [start, end] =
         [-BEFORE_MS, AFTER_MS].map(|ms| ClusterTime::saturating_from_millis(now.millis().saturating_add(ms)));

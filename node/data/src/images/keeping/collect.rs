@@ -27,23 +27,23 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-/// Between two notes of the deletion epoch: a put that is so young when a tombstone is made keeps its chunk for longer.
+/// Interval at which the deletion epoch is sampled. A put this shortly before a tombstone keeps its chunk for longer.
 const NOTE_EVERY: Duration = Duration::from_secs(1);
-/// Between two passes, at most; shorter where chunks are kept for less.
+/// Longest interval between unlink passes. The interval is shorter if `delete_after` is short.
 const PASS_EVERY_MAX: Duration = Duration::from_secs(60);
-/// Between two looks for left-over chunks, at most.
+/// Longest interval between scans for orphaned chunks.
 const ORPHANS_EVERY_MAX: Duration = Duration::from_secs(3_600);
 /// Chunks that one pass unlinks.
 const UNLINKS_MAX: usize = 2_048;
-/// Left-over chunks that one pass tells.
+/// Limit on the orphaned chunks for which one pass proposes tombstones.
 const ORPHANS_MAX: usize = 4 * PART_CHUNKS_MAX;
-/// Epochs of which it is known until when they were the latest.
+/// Limit on the deletion epochs that `Epochs` remembers.
 const EPOCHS_MAX: usize = 4_096;
-/// Puts are noted in whole seconds.
+/// Safety margin, because the times of puts are recorded in whole seconds.
 const ROUNDING: Duration = Duration::from_secs(2);
-/// No receipt that is older counts for anything: an upload lasts seven days at most.
+/// A receipt older than this is useless, because an upload lasts at most seven days.
 const UPLOAD_TIME_MAX: Duration = Duration::from_millis(UPLOAD_MS_MAX.unsigned_abs() + 24 * 60 * 60 * 1_000);
-/// A leader that was heard longer ago may be none any more.
+/// A leader that was last heard longer ago than this may have been deposed.
 const CONTACT_MAX: Duration = Duration::from_secs(10);
 
 /// The last instant at which this node's state had each deletion epoch.
@@ -51,7 +51,7 @@ const CONTACT_MAX: Duration = Duration::from_secs(10);
 struct Epochs(VecDeque<(u64, Instant)>);
 
 impl Epochs {
-    /// The state has this epoch; it was read after `now`.
+    /// Records that the state is at `epoch`. The caller must have read the epoch after `now`.
     fn note(&mut self, epoch: u64, now: Instant) {
         match self.0.back_mut() {
             Some((latest, until)) if *latest == epoch => *until = now,
@@ -69,15 +69,15 @@ impl Epochs {
         self.0.iter().rev().find(|(seen, _)| *seen < epoch).map(|(_, until)| *until)
     }
 
-    /// How long ago a chunk's last put must be for a tombstone of `epoch`: then each receipt that was given for it names an
-    /// earlier epoch, or can count for no upload any more.
+    /// Returns how old a chunk's last put must be before a tombstone of `epoch` may unlink it. Every receipt for the chunk then
+    /// has an earlier epoch, or is too old for any upload.
     fn quiet_min(&self, epoch: u64, now: Instant) -> Duration {
         let since = self.before(epoch).map(|until| now.saturating_duration_since(until) + ROUNDING);
         since.unwrap_or(UPLOAD_TIME_MAX).min(UPLOAD_TIME_MAX)
     }
 }
 
-/// For as long as the node runs.
+/// Runs garbage collection until the node stops.
 pub async fn collect(keeper: Keeper) {
     let mut epochs = Epochs::default();
     let pass_every = PASS_EVERY_MAX.min(keeper.options.delete_after / 4).max(NOTE_EVERY);
@@ -103,13 +103,13 @@ pub async fn collect(keeper: Keeper) {
 
 fn log_failure(done: Result<(), Error>) {
     match done {
-        // Cut off, or an election: nothing is deleted then.
+        // Nothing is deleted while the node is cut off or an election runs.
         Ok(()) | Err(Error::Unavailable { .. } | Error::Busy | Error::Unknown) => {}
         Err(error) => warn!(%error, "left-over chunks cannot be collected"),
     }
 }
 
-/// This directory as the rows name it, if it counts; after the state was brought up to what a leader said.
+/// Catches up with the leader, and returns this node's chunk directory and its identity in the rows, if it is registered.
 async fn here(keeper: &Keeper) -> Result<Option<(StoreOf, ChunkStore)>, Error> {
     keeper.requests.settle(Consistency::Linearizable).await?;
     let (registered, store) = (keeper.chunks.registered()?, keeper.chunks.store().cloned());
@@ -117,7 +117,7 @@ async fn here(keeper: &Keeper) -> Result<Option<(StoreOf, ChunkStore)>, Error> {
     Ok(registered.zip(store).map(|(incarnation, store)| (StoreOf { node, incarnation }, store)))
 }
 
-/// Tombstones that wait for this directory and whose days are over.
+/// Returns the tombstones that wait for this directory and are older than `delete_after`.
 fn due(
     view: &dyn View,
     us: StoreOf,
@@ -187,7 +187,7 @@ async fn unlink_due(keeper: &Keeper, epochs: &Epochs) -> Result<(), Error> {
     Ok(())
 }
 
-/// The re-check, asked under the chunk's lock.
+/// Returns the final check before an unlink, which runs under the chunk's lock.
 fn allows<V: View + Send + Sync + ?Sized + 'static>(
     what: ChunkEpoch,
     quiet_min: Duration,
@@ -195,14 +195,14 @@ fn allows<V: View + Send + Sync + ?Sized + 'static>(
     is_led: impl FnOnce() -> bool + Send + 'static,
 ) -> impl FnOnce(&Presence) -> bool + Send + 'static {
     move |presence| {
-        // Either rule keeps what the other one gives up, so a chunk that is named again is planted in both.
+        // Each of the two checks protects a chunk that is referenced again, so the planted bug `NamedUnlinked` must disable both.
         let is_quiet = presence.quiet_for >= quiet_min || planted(Bug::EpochIgnored) || planted(Bug::NamedUnlinked);
         is_led() && is_quiet && may_unlink(&state, what).unwrap_or(false)
     }
 }
 
-/// Chunks of this directory that no part names, that are older than any upload, and for which no tombstone waits for this
-/// directory; with the epoch of the tombstone that there is.
+/// Finds this directory's chunks that no part refers to, that are older than any upload, and that have no tombstone waiting for
+/// this directory. Each comes with the epoch of its existing tombstone, or 0.
 fn orphans(
     view: &dyn View,
     store: &ChunkStore,
@@ -237,7 +237,7 @@ async fn tombstone_orphans(keeper: &Keeper) -> Result<(), Error> {
     let age = i64::try_from(keeper.options.orphan_after.as_millis()).unwrap_or(i64::MAX);
     let written_before = ClusterTime::saturating_from_millis(now.saturating_sub(age));
     let state = Arc::clone(keeper.chunks.state());
-    // A hundred thousand look-ups: not on a thread that answers requests.
+    // The scan can take a hundred thousand look-ups, so it must not run on a thread that serves requests.
     let looking = plantao_node_base::work::blocking(move || orphans(&*state, &store, us, written_before));
     let orphans = looking.await.map_err(|_| Error::Unknown)??;
     for chunks in orphans.chunks(PART_CHUNKS_MAX) {

@@ -12,7 +12,7 @@ fn us() -> StoreOf {
 }
 
 #[test]
-fn an_epoch_is_before_a_put_only_where_the_state_was_seen_without_it_afterwards() {
+fn quiet_time_counts_from_the_last_sighting_of_an_earlier_epoch() {
     let start = Instant::now();
     let second = |n| start + Duration::from_secs(n);
     let mut epochs = Epochs::default();
@@ -37,7 +37,7 @@ fn an_epoch_is_before_a_put_only_where_the_state_was_seen_without_it_afterwards(
 }
 
 #[test]
-fn a_tombstone_is_due_after_its_days_in_cluster_time_and_only_for_who_it_waits_for() {
+fn a_tombstone_is_due_after_its_delay_and_only_for_directories_it_waits_for() {
     let mut rows = Rows::default();
     let other = StoreOf { node: US, incarnation: incarnation(9) };
     for (n, made, waiting) in [(1, 0, us()), (2, 86_400_000, us()), (3, 0, other)] {
@@ -52,9 +52,9 @@ fn a_tombstone_is_due_after_its_days_in_cluster_time_and_only_for_who_it_waits_f
     assert_eq!(due(172_800_000).len(), 2);
 }
 
-/// Everything that must hold for an unlink, taken away one by one.
+/// Removes the preconditions of an unlink one at a time.
 #[tokio::test]
-async fn only_what_nothing_can_count_on_is_unlinked() {
+async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
     let home = tempfile::tempdir().unwrap();
     let store = store(home.path());
     let (id, bytes) = chunk(1);
@@ -82,7 +82,7 @@ async fn only_what_nothing_can_count_on_is_unlinked() {
 }
 
 #[test]
-fn what_no_part_names_is_left_over_when_it_is_old_enough() {
+fn an_unreferenced_chunk_is_an_orphan_once_it_is_old_enough() {
     let home = tempfile::tempdir().unwrap();
     let store = store(home.path());
     let mut rows = Rows::default();
@@ -92,7 +92,7 @@ fn what_no_part_names_is_left_over_when_it_is_old_enough() {
     }
     rows.image(1, 0, &[chunk(1).0], None);
     rows.part(PartOf { upload: upload(2), part: 0 }, &[chunk(2).0]);
-    // One that waits for this directory, and one that waits for others only: it came back here since.
+    // One tombstone waits for this directory. The other waits only for another node, because its chunk has since come back here.
     rows.tombstone(chunk(3).0, 4, 0, None, us());
     rows.tombstone(chunk(4).0, 4, 0, None, StoreOf { node: NodeId(2), incarnation: incarnation(2) });
     let left_over = |before| orphans(&rows.0, &store, us(), before).unwrap();

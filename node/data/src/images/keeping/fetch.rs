@@ -13,27 +13,26 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// After the first failure of a node, doubled with each further one.
+/// Backoff after a peer's first failure. It doubles with each further failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
-/// At most.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Why a chunk is not here yet.
+/// Why a chunk could not be fetched.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FetchError {
-    /// Nothing names it any more, or it is to be deleted.
+    /// No part refers to the chunk any more, or it is due for deletion.
     #[error("no file uses the chunk any more")]
     NotWanted,
-    /// Each node that could be asked has no good copy.
+    /// None of the nodes that answered has a good copy.
     #[error("no node has a good copy")]
     NoCopy,
-    /// Nobody could be asked just now.
+    /// No node could be reached.
     #[error("no node that may have it answers")]
     NoAnswer,
-    /// It came, and the directory did not take it.
+    /// The chunk arrived, but the local directory did not store it.
     #[error("it was not kept here")]
     Keep(#[source] KeepError),
-    /// Who has it cannot be found out.
+    /// The rows that list the chunk's holders cannot be read.
     #[error("{}", Phrase("request-fetch-state"))]
     State(#[from] ViewFault),
 }
@@ -53,7 +52,7 @@ impl PeerBackoff {
         let mut failing = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if failed {
             let (times, until) = failing.entry(node).or_insert((0, now));
-            // The fetches that were under way together count as one failure.
+            // Concurrent fetches that fail together count as one failure.
             if now >= *until {
                 *until = now + pause(*times, PAUSE_MIN, PAUSE_MAX);
                 *times = times.saturating_add(1);
@@ -64,7 +63,7 @@ impl PeerBackoff {
     }
 }
 
-/// How long to wait after a failure that comes after `times` others.
+/// Returns the backoff for a failure that follows `times` earlier failures.
 pub(super) fn pause(times: u32, first: Duration, longest: Duration) -> Duration {
     first.saturating_mul(1_u32.checked_shl(times.min(16)).unwrap_or(u32::MAX)).min(longest)
 }
@@ -72,14 +71,14 @@ pub(super) fn pause(times: u32, first: Duration, longest: Duration) -> Duration 
 /// Where a chunk is to come from.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Source {
-    /// It lies here, as far as is known.
+    /// The local directory is believed to have the chunk.
     Here,
-    /// From one of these, tried in this order; the link to the first is thin or not.
+    /// The nodes to try, in order, and whether the link to the first is capped.
     Others(Vec<NodeId>, bool),
 }
 
 impl Keeper {
-    /// Where to look for a chunk now.
+    /// Chooses where to get a chunk from.
     pub(super) fn source(&self, failing: &PeerBackoff, id: ChunkId) -> Result<Source, FetchError> {
         let here = self.chunks.store().and_then(|store| store.directory().held(&id));
         if here.is_some() {
@@ -89,7 +88,7 @@ impl Keeper {
         let (now, bandwidth) = (Instant::now(), self.peers.bandwidth());
         let minute = bandwidth.minute();
         let mut usable: Vec<NodeId> = holders.into_iter().filter(|node| !failing.is_resting(*node, now)).collect();
-        // Whom this node does not reach, or may not use at this hour, comes last; the order is kept otherwise.
+        // Unreachable nodes, and nodes whose link has a zero cap at this hour, come last. The sort is stable.
         usable.sort_by_key(|node| {
             (bandwidth.calendar(*node).cap(minute) == Cap::Bits(0), !self.peers.is_reachable(*node))
         });
@@ -97,7 +96,7 @@ impl Keeper {
         Ok(Source::Others(usable, bandwidth.is_thin(first)))
     }
 
-    /// Brings one chunk here. What comes from another node waits for its turn on the link to it.
+    /// Obtains one chunk for the local directory. A transfer from another node waits for its turn on that link.
     pub(super) async fn bring(
         &self,
         failing: &PeerBackoff,
@@ -112,7 +111,7 @@ impl Keeper {
                 if good == [true] {
                     return Ok(receipt);
                 }
-                // It was bad, or gone, and is known to be missing from now on.
+                // The local copy was bad or gone, and the directory now knows that it is missing.
                 match self.source(failing, id)? {
                     Source::Others(others, _) => others,
                     Source::Here => return Err(FetchError::NoAnswer),
@@ -133,7 +132,7 @@ impl Keeper {
                     self.figures.fetched_bytes.fetch_add(length, Ordering::Relaxed);
                     return Ok(receipt);
                 }
-                // Says something about this chunk, and nothing about the node.
+                // These errors concern this chunk only, so they do not count against the node.
                 Err(PeerError::Refused { refusal: Refusal::Missing, .. } | PeerError::OtherBytes { .. }) => {
                     answered = true;
                 }
@@ -149,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_fails_rests_longer_each_time_and_not_for_ever() {
+    fn backoff_of_a_failing_node_grows_and_is_bounded() {
         let (failing, node, start) = (PeerBackoff::default(), NodeId(2), Instant::now());
         assert!(!failing.is_resting(node, start));
         for (times, seconds) in [(0, 1), (1, 2), (2, 4), (6, 60), (40, 60)] {

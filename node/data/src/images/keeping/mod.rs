@@ -49,10 +49,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Chunks that a scrub found and repair has not taken up yet. More are not told: the next comparison finds them.
+/// Capacity of the queue of bad chunks from the scrub to repair. Repair's next comparison finds the chunks that did not fit.
 pub const FINDINGS_MAX: usize = 1_024;
 
-/// For so long a bad copy is worth a warning.
+/// A bad copy causes a warning for this long.
 const BAD_LATELY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The intervals and delays of this node's maintenance tasks.
@@ -60,17 +60,17 @@ const BAD_LATELY: Duration = Duration::from_secs(24 * 60 * 60);
 pub struct KeepingOptions {
     /// How fast and how often copies are read again.
     pub scrub: ScrubOptions,
-    /// Between two comparisons of what should be here with what is here.
+    /// Interval between comparisons of the chunks that this node should hold with those in its directory.
     pub compare_interval: Duration,
-    /// From a tombstone until its chunk is unlinked.
+    /// Delay from a tombstone until its chunk is unlinked.
     pub delete_after: Duration,
-    /// Age at which a chunk that no part names counts as left over.
+    /// Age at which a chunk that no part refers to counts as an orphan.
     pub orphan_after: Duration,
-    /// The node fetches no backups while less than this is free on the disk of its chunks.
+    /// The node fetches no backup files while its chunk disk has less free space than this.
     pub backup_free_bytes_min: u64,
 }
 
-/// Counts since the start.
+/// Counters of the maintenance tasks since the node started.
 #[derive(Default, Debug)]
 pub struct KeepingFigures {
     fetched: AtomicU64,
@@ -87,12 +87,12 @@ impl KeepingFigures {
         (self.fetched.load(Ordering::Relaxed), self.fetched_bytes.load(Ordering::Relaxed))
     }
 
-    /// Receipts of parts that repair gave.
+    /// The number of receipts that repair has issued for parts.
     pub fn receipts(&self) -> u64 {
         self.receipts.load(Ordering::Relaxed)
     }
 
-    /// Chunks that should be here and that no node gave at the last try.
+    /// The number of missing chunks that no node could supply at the last attempt.
     pub fn without_source(&self) -> u64 {
         self.without_source.load(Ordering::Relaxed)
     }
@@ -125,7 +125,7 @@ pub struct Keeper {
 }
 
 impl Keeper {
-    /// Of this node, which proposes as `identity`.
+    /// Creates the shared state. The tasks propose commands as `identity`.
     pub fn new(
         requests: Requests,
         identity: Identity,
@@ -136,12 +136,10 @@ impl Keeper {
         Self { requests, identity, chunks, peers, options, figures: Arc::default() }
     }
 
-    /// What was done since the start.
     pub fn figures(&self) -> &Arc<KeepingFigures> {
         &self.figures
     }
 
-    /// The chunks of this node.
     pub fn chunks(&self) -> &LocalChunks {
         &self.chunks
     }
@@ -151,7 +149,7 @@ impl Keeper {
     }
 }
 
-/// A chunk as log lines name it: the digest of sealed bytes says nothing of anybody.
+/// Formats a chunk id for the service log. The id is a digest of ciphertext, so it reveals nothing about a person.
 fn named(id: &ChunkId) -> tracing::field::DisplayValue<&ChunkId> {
     tracing::field::display(id)
 }

@@ -16,19 +16,19 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-/// Between two looks at which directories count.
+/// Interval between checks of the set of registered directories.
 const LOOK_EVERY: Duration = Duration::from_secs(3);
-/// Images that are placed anew after one walk; the next one finds the rest.
+/// Limit on the images that get a new placement after one scan. The next scan finds the rest.
 const PLACED_MAX: usize = 256;
 
-/// For as long as the node runs; idle while it does not lead.
+/// Runs until the node stops, and acts only while the node is the leader.
 pub async fn place_anew(keeper: Keeper) {
     let mut settled: Option<BTreeSet<NodeId>> = None;
     let mut calm_looks = 0_u64;
     loop {
         sleep(LOOK_EVERY).await;
         if !keeper.requests.consensus().leads() {
-            // Another leader may have left something undone.
+            // Scan again on becoming leader, because another leader may have left work undone.
             settled = None;
             continue;
         }
@@ -43,14 +43,14 @@ pub async fn place_anew(keeper: Keeper) {
     }
 }
 
-/// The directories among which all images are placed; `None`: there is more to do.
+/// Gives under-replicated images a new placement. Returns the nodes that were considered, or `None` if more images remain.
 async fn step(keeper: &Keeper, settled: Option<&BTreeSet<NodeId>>) -> Result<Option<BTreeSet<NodeId>>, Error> {
     let state = Arc::clone(keeper.requests.state());
     let live: BTreeSet<NodeId> = Holders::staying(&*state)?.0.into_keys().collect();
     if settled == Some(&live) {
         return Ok(Some(live));
     }
-    // Every image is looked at: not on a thread that answers requests.
+    // The scan reads every image, so it must not run on a thread that serves requests.
     let walk = plantao_node_base::work::blocking(move || under_replicated(&*state, PLACED_MAX));
     let found = walk.await.map_err(|_| Error::Unknown)??;
     let mut placed = 0;
@@ -67,7 +67,7 @@ async fn step(keeper: &Keeper, settled: Option<&BTreeSet<NodeId>>) -> Result<Opt
     Ok((found.len() < PLACED_MAX).then_some(live))
 }
 
-/// Images with fewer places than there could be, with the places that they should have; at most `limit`.
+/// Returns up to `limit` images that are placed on fewer nodes than possible, each with its new placement.
 fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
     let holders = Holders::staying(view)?.0;
     let most = usize::try_from(COPIES_WANTED).unwrap_or(usize::MAX).min(holders.len());
@@ -105,7 +105,7 @@ mod tests {
     use crate::images::keeping::testing::{Rows, incarnation};
 
     #[test]
-    fn an_image_that_was_placed_before_a_node_came_is_found_until_it_is_placed_there_too() {
+    fn an_image_placed_before_a_node_joined_is_under_replicated_until_placed_there() {
         let mut rows = Rows::default();
         rows.holder(1, "centro", true, incarnation(1));
         rows.holder(2, "jardins", true, incarnation(2));

@@ -87,7 +87,7 @@ fn count(
         let Some((last, _)) = page.last() else { return Ok((reliance, unverified)) };
         after = Some(*last);
         for (id, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
-            // Nearly every file is where it was placed, which spares the reading of its receipts.
+            // Nearly every file is on the nodes of its placement, so this check usually avoids reading the file's receipts.
             let holders = upload.placement.iter().filter(|node| backlogs.get(node).is_some_and(|it| !it.contains(id)));
             if BTreeSet::from_iter(holders.filter_map(|node| sites.get(node))).len() >= SITES_MIN as usize {
                 continue;

@@ -29,36 +29,36 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
 
-/// Chunks that wait here; what has no room is found again.
+/// Capacity of the queue of missing chunks. A later listing finds the chunks that did not fit.
 const WAITING_MAX: usize = 4_096;
-/// Of these, chunks of backups. Images are listed only while less than half of the room is taken.
+/// The queue's share for chunks of backups. A new listing starts only while the queue is less than half full.
 const BACKUPS_WAITING_MAX: usize = WAITING_MAX / 4;
-/// Chunks on their way here: 4 MiB. Over a thin link one.
+/// Limit on concurrent fetches, which is 4 MiB. Only one fetch at a time uses a capped link.
 const UNDER_WAY_MAX: usize = 4;
-/// Chunks that are looked at for one that need not wait for a thin link.
+/// How many queued chunks may be skipped in search of one that need not wait for a capped link.
 const HELD_BACK_MAX: usize = 16;
-/// Between two looks at whether anything is missing: one row.
+/// Interval between checks for missing chunks. A check reads one row.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// How long receipts wait for company while there is more to bring.
+/// How long receipts are collected into a batch while more chunks are being fetched.
 const GATHER: Duration = Duration::from_secs(1);
-/// A backlog that did not move is listed again after this.
+/// An unchanged backlog is listed again after this time.
 const LIST_EVERY: Duration = Duration::from_secs(10);
 /// The node that received an image keeps sending copies for a moment after the commit. Repair takes over after this
 /// time.
 const GRACE_MS: i64 = 10_000;
-/// A backlog of so few chunks is not worth a look at the agendas.
+/// A backlog of at most this many chunks is fetched without checking the agendas for booked patients.
 const FEW_CHUNKS: u64 = 16;
-/// Images of this age and less go ahead of the rest.
+/// Images up to this age are fetched before older ones.
 const FRESH_MS: i64 = 48 * 60 * 60 * 1_000;
-/// After a part could not be completed, doubled up to the longest.
+/// Backoff after a part could not be completed. It doubles up to `RETRY_MAX`.
 const RETRY_MIN: Duration = Duration::from_secs(2);
-/// See [`RETRY_MIN`].
 const RETRY_MAX: Duration = Duration::from_secs(300);
-/// Parts that are remembered to be tried later; when there are more, all are tried again.
+/// Limit on the parts in backoff. Beyond it, all backoffs are cleared and the parts are retried.
 const LATER_MAX: usize = 8_192;
-/// After a failed comparison, or when lost chunks found no source.
+/// Delay until the next comparison, after one has failed or lost chunks had no source.
 const COMPARE_AGAIN: Duration = Duration::from_secs(30);
-/// A comparison looks up rows in random order, which takes a hard disk hours. While no copy leaves, one holds for this long.
+/// A comparison looks up rows in random order, which takes hours on a hard disk. So its result stays valid for this long, unless
+/// a chunk leaves the directory.
 const COMPARISON_HOLDS: Duration = Duration::from_secs(24 * 3_600);
 
 /// A part that is being completed.
@@ -73,7 +73,8 @@ enum Done {
     Brought(Waiting, Result<ChunkReceipt, FetchError>, bool),
     Proposed(Vec<Receipt>, Result<Outcome, Error>),
     Listed(Result<Vec<WantedPart>, ViewFault>),
-    /// With the departures at its beginning, unless the last result holds.
+    /// The lost chunks, with the directory's `departures` counter at the start of the comparison. The counter is `None` if the
+    /// previous result was still valid or the comparison failed.
     Compared(Option<u64>, Result<Vec<(ChunkId, u32)>, CompareError>),
 }
 
@@ -82,7 +83,7 @@ struct Repair {
     registered: StoreIncarnation,
     lanes: Lanes,
     parts: BTreeMap<PartOf, PartWork>,
-    /// Which parts wait for a chunk; none for one that had a receipt and was lost.
+    /// The parts that wait for each chunk. No part waits for a chunk that had a receipt and was lost.
     parts_of: BTreeMap<ChunkId, BTreeSet<PartOf>>,
     under_way: BTreeSet<ChunkId>,
     thin_under_way: bool,
@@ -95,19 +96,19 @@ struct Repair {
     listed: Option<(Amount, Instant)>,
     comparing: bool,
     compare_at: Instant,
-    /// The departures of the directory when the last comparison began, and until when its result holds.
+    /// The directory's `departures` counter when the last comparison began, and until when that comparison's result is valid.
     compared: Option<(u64, Instant)>,
     bad_seen: u64,
-    /// Chunks that nobody had at the last try.
+    /// Chunks that no node had at the last attempt.
     without_source: BTreeSet<ChunkId>,
     jobs: JoinSet<Done>,
 }
 
-/// For as long as the node runs. `findings` are bad copies that a scrub set aside.
+/// Runs repair until the node stops. `findings` are bad copies that the scrub has set aside.
 pub async fn repair(keeper: Keeper, findings: &mut mpsc::Receiver<(ChunkId, Fault)>) {
     let mut bad_seen = 0;
     loop {
-        // Without a directory that counts there is nothing to bring; it registers itself.
+        // Repair waits until the chunk directory is registered, which another task does.
         match keeper.chunks.registered() {
             Ok(Some(registered)) => {
                 bad_seen = Repair::new(keeper.clone(), registered, bad_seen).run(findings).await;
@@ -143,7 +144,7 @@ impl Repair {
         }
     }
 
-    /// Until the directory is another one. Gives back how many bad copies it has seen.
+    /// Runs until the registered directory changes. Returns the number of bad copies seen.
     async fn run(mut self, findings: &mut mpsc::Receiver<(ChunkId, Fault)>) -> u64 {
         let mut look_at = Instant::now();
         loop {
@@ -153,7 +154,7 @@ impl Repair {
                 match self.keeper.chunks.registered() {
                     Ok(Some(registered)) if registered == self.registered => self.look(now),
                     Ok(_) => return self.bad_seen,
-                    // Asked again with the next look; a state that is lost stops the node elsewhere.
+                    // The next check retries the read. If the state is lost, other code stops the node.
                     Err(_) => {}
                 }
             }
@@ -162,7 +163,7 @@ impl Repair {
             tokio::select! {
                 Some(done) = self.jobs.join_next(), if !self.jobs.is_empty() => match done {
                     Ok(done) => self.settle(done),
-                    // A panic, told by the runtime: begin anew, what is missing shows in the rows.
+                    // A job panicked, and the runtime has logged it. Repair starts over, because the rows show what is missing.
                     Err(_) => return self.bad_seen,
                 },
                 Some((id, _)) = findings.recv() => self.found(id),
@@ -171,7 +172,7 @@ impl Repair {
         }
     }
 
-    /// One row says whether anything is missing; lists are made only then.
+    /// Starts any due listing or comparison. Parts are listed only if the store's row shows that chunks are missing.
     fn look(&mut self, now: Instant) {
         let state = self.keeper.chunks.state();
         let Ok(Some(store)) = rows::live_store(&**state, self.keeper.chunks.node()) else { return };
@@ -207,7 +208,7 @@ impl Repair {
         let mut skip: BTreeSet<PartOf> = resting.chain(self.parts.keys().copied()).collect();
         let (state, node) = (Arc::clone(self.keeper.chunks.state()), self.keeper.chunks.node());
         let registered = self.registered;
-        // Cluster time that is ahead stands still, so the grace would never end.
+        // Cluster time stands still while it is ahead of the clock, so the grace period would never end.
         let consensus = self.keeper.requests.consensus();
         let before = consensus.time().millis().saturating_add(if consensus.ahead().is_some() { 1 } else { -GRACE_MS });
         let backups = usize::try_from(self.lanes.backlog().chunks[Lane::Backup as usize]).unwrap_or(usize::MAX);
@@ -263,7 +264,7 @@ impl Repair {
         });
     }
 
-    /// A part comes to wait with all its chunks.
+    /// Queues all chunks of a part.
     fn add(&mut self, part: WantedPart) {
         let WantedPart { of, committed_at, row, is_backup, is_booked } = part;
         // Chunks of equal time keep the order of the listing.
@@ -274,7 +275,7 @@ impl Repair {
             (false, ..FRESH_MS) => Lane::Fresh,
             (false, _) => Lane::Backlog,
         };
-        // Backups are listed a few at a time, so the next look lists again.
+        // Backups are listed a few at a time, so the next check must list again.
         self.listed = self.listed.filter(|_| !is_backup);
         let sizes: BTreeMap<ChunkId, u32> = row.chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
         let remaining = sizes.keys().copied().collect();
@@ -289,17 +290,17 @@ impl Repair {
 
     fn push(&mut self, chunk: Waiting) {
         if let Some(Waiting { id, .. }) = self.lanes.push(chunk) {
-            // The oldest had no room. Its parts are found again; their other chunks are still worth having.
+            // The full queue evicted its oldest chunk. A later listing finds its parts again; their other chunks stay queued.
             for of in self.parts_of.remove(&id).unwrap_or_default() {
                 self.parts.remove(&of);
             }
         }
     }
 
-    /// A bad copy was set aside.
+    /// Queues a fetch for a chunk whose bad copy was set aside.
     fn found(&mut self, id: ChunkId) {
         let (state, node) = (self.keeper.chunks.state(), self.keeper.chunks.node());
-        // What nobody names, or an open upload brings again by itself, is not fetched.
+        // A chunk is not fetched if no image refers to it, or if an open upload will send it again anyway.
         if wanted::is_expected(&**state, node, id).unwrap_or(false) && !self.under_way.contains(&id) {
             self.enqueue_urgent(id, 1 << 20);
         }
@@ -312,7 +313,7 @@ impl Repair {
     }
 
     fn start_jobs(&mut self) {
-        // Those that wait for a thin link let others pass, a few.
+        // Other chunks may overtake a few chunks that wait for a capped link.
         let mut held_back = Vec::new();
         while self.under_way.len() < UNDER_WAY_MAX && held_back.len() < HELD_BACK_MAX {
             let Some(chunk) = self.lanes.pop() else { break };
@@ -329,7 +330,7 @@ impl Repair {
             };
             let is_thin = matches!(source, Source::Others(_, true));
             if is_thin && self.thin_under_way {
-                // One at a time: a newer one may come before its turn does.
+                // Only one fetch at a time waits for a capped link, because a newer chunk may be queued before this chunk's turn.
                 held_back.push(chunk);
                 continue;
             }
@@ -405,7 +406,7 @@ impl Repair {
             Err(error) => {
                 let is_lost = waiting.is_empty();
                 for of in waiting {
-                    // Once for the part. If each of its chunks doubled the pause, one outage would cost the longest.
+                    // Back off once per part. If each of its chunks doubled the pause, one outage would cause the longest pause.
                     if self.parts.remove(&of).is_some() {
                         self.put_off(of);
                     }
@@ -437,11 +438,11 @@ impl Repair {
         *times = times.saturating_add(1);
     }
 
-    /// One more chunk of a part is here.
+    /// Records that one more chunk of a part is stored, and queues the part's receipt after the last chunk.
     fn complete(&mut self, of: PartOf, id: ChunkId, receipt: ChunkReceipt) {
         let Some(part) = self.parts.get_mut(&of) else { return };
         if part.incarnation.is_some_and(|incarnation| incarnation != receipt.incarnation) {
-            // The directory was made anew in between: the part is found again.
+            // The directory was recreated between two chunks. A later listing finds the part again.
             self.parts.remove(&of);
             return;
         }
@@ -453,7 +454,7 @@ impl Repair {
         }
         let (digest, gc_epoch) = (part.digest, part.epoch);
         self.parts.remove(&of);
-        // So that it is not begun again before the log and this state have it.
+        // The backoff keeps the part from being listed again before its receipt is committed and applied here.
         self.put_off(of);
         if self.receipts.is_empty() {
             self.receipts_since = Instant::now();
@@ -468,7 +469,7 @@ impl Repair {
         });
     }
 
-    /// In batches while there is more to bring, and at once when there is not.
+    /// Proposes the queued receipts: in batches while more chunks are being fetched, and otherwise at once.
     fn send_receipts(&mut self) {
         let is_idle = self.under_way.is_empty() && self.lanes.next_lane().is_none();
         let is_old = self.receipts_since.elapsed() >= GATHER;
@@ -483,7 +484,7 @@ impl Repair {
         self.jobs.spawn(async move {
             let proposed = keeper.propose(Command::PutReceipts { receipts: receipts.clone() }).await;
             if proposed.is_err() {
-                // No leader, most likely: not again at once.
+                // Most likely there is no leader, so pause before the retry.
                 tokio::time::sleep(LOOK_EVERY).await;
             }
             Done::Proposed(receipts, proposed)
@@ -494,7 +495,7 @@ impl Repair {
         self.proposing = false;
         match proposed {
             Ok(Outcome::Rejected(rejection)) => {
-                // Of a directory or an epoch from before; the parts are verified again when they are found again.
+                // The receipts were for a former directory or epoch. A later listing finds the parts and verifies them again.
                 info!(%rejection, receipts = receipts.len(), "receipts of repaired parts do not count");
             }
             Ok(_) => {
@@ -504,7 +505,7 @@ impl Repair {
                 if !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown) {
                     warn!(%error, "receipts of repaired parts do not reach the log");
                 }
-                // Saying them twice is harmless.
+                // Proposing a receipt twice is harmless.
                 self.receipts.extend(receipts);
             }
         }

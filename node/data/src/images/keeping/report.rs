@@ -12,52 +12,51 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// How long another node may take to say what it holds: a status is there within a second.
+/// Timeout for another node's report on its chunks. It is short so that a status request finishes within a second.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(250);
 
 /// The copies of one node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeCopies {
     pub node: NodeId,
-    /// On what they rest, as registered.
+    /// The storage medium, as the node registered it.
     pub medium: String,
-    /// What committed images place there.
+    /// The amount that committed images place on the node.
     pub expected: Amount,
-    /// What of that has a receipt.
+    /// The part of `expected` that has a receipt.
     pub received: Amount,
-    /// What has none, and how long that takes over the links as this node sees them.
+    /// The part of `expected` that has no receipt, and the time to fetch it, estimated from this node's view of the links.
     pub backlog: Backlog,
-    /// What it says of its directory; `None`: it did not answer at once.
+    /// The node's own figures about its directory; `None` if it did not answer in time.
     pub directory: Option<DirectoryState>,
 }
 
-/// A directory, as its node sees it.
+/// The figures that a node reports about its own chunk directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct DirectoryState {
-    /// Files.
     pub chunks: u64,
     pub bytes: u64,
-    /// Since the oldest check of one of them.
+    /// Time since the least recently verified chunk was verified.
     pub oldest_check_age: Duration,
     /// Bad copies that were found since the node started.
     pub bad: u64,
 }
 
-/// All images of the network.
+/// The report on all images of the cluster.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ImagesReport {
-    /// Counts of the network.
+    /// Cluster-wide totals.
     pub head: ImagesHead,
-    /// Nodes with a directory that counts, in order.
+    /// The nodes with a registered directory, in order.
     pub nodes: Vec<NodeCopies>,
     /// Whether this node has a directory that can be used.
     pub has_directory: bool,
-    /// Chunks that should be on this node and that no node gave.
+    /// The number of chunks that this node lacks and that no node could supply.
     pub without_source: u64,
 }
 
 impl Keeper {
-    /// As it is now. Asks the other nodes, for a moment.
+    /// Builds the current report. It waits briefly for the other nodes' figures.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -77,7 +76,7 @@ impl Keeper {
         Ok(report)
     }
 
-    /// The same of this node alone; nobody is asked.
+    /// Builds the report for this node alone, without asking other nodes.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -90,7 +89,7 @@ impl Keeper {
         Ok(report)
     }
 
-    /// How long the first of the nodes that lack chunks takes to fetch them all, as far as this node knows the links.
+    /// Estimates the time until the first node with a backlog has fetched all its chunks, from this node's view of the links.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -112,7 +111,7 @@ impl Keeper {
             Some(LinkRate { calendar, measured: bandwidth.measured(node) })
         };
         let nodes = live.iter().filter(|(node, _)| wanted(*node)).map(|(node, row)| {
-            // What this node lacks may come from any other; what another lacks is seen over the link to it.
+            // This node can fetch from any other node. Another node's backlog is estimated from this node's link to it.
             let over: Vec<LinkRate<'_>> = if *node == us {
                 live.iter().filter_map(|(other, _)| rate(*other)).collect()
             } else {
@@ -132,7 +131,7 @@ impl Keeper {
         Ok(ImagesReport { head, nodes, has_directory: self.chunks.store().is_some(), without_source })
     }
 
-    /// This node's directory.
+    /// Returns the figures of this node's chunk directory.
     pub fn own_directory(&self) -> Option<DirectoryState> {
         let figures = self.chunks.store()?.directory().figures();
         let now = self.requests.clock().now().millis();

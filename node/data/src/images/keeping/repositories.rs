@@ -1,5 +1,5 @@
-//! The leader's care of restic repositories. It notes which files have reached two sites, finds files that no node has, and
-//! drops deleted files after their 30 days.
+//! The leader's maintenance of restic repositories. It records which files have reached two sites, finds files that no node has,
+//! and drops deleted files after their 30 days.
 //!
 //! Receipts cannot show a loss. A receipt outlives a chunk that rots, and a restored node has chunks without one.
 //! So a file is lost only if every member says that it lacks the same chunk.
@@ -17,13 +17,13 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Between two searches for the first files that wait. A search costs a few kB on one link.
+/// Interval between searches for lost files among the oldest files that await a second site. A search costs a few kB on one link.
 const SEARCH_EVERY: Duration = Duration::from_secs(20);
 
-/// Where the search for lost files stands in one repository.
+/// The progress of the search for lost files in one repository.
 struct Search {
     due: Instant,
-    /// Set while it goes through all files that wait: the number with which it continues.
+    /// The file number at which to continue, while the search pages through all waiting files.
     from: Option<u64>,
 }
 
@@ -33,7 +33,7 @@ impl Search {
     }
 }
 
-/// For as long as the node runs; idle while it does not lead.
+/// Runs until the node stops, and acts only while the node is the leader.
 pub async fn tend_repositories(keeper: Keeper) {
     let (mut known, mut searches) = (Holders::default(), BTreeMap::new());
     loop {
@@ -72,7 +72,7 @@ async fn step(
             continue;
         }
         let search = searches.entry(row.id).or_insert_with(Search::of_all);
-        // After a restore, the files may still be on the copy.
+        // After a restore, the files may still be on the backup copy.
         if Instant::now() >= search.due && !rows::awaits_images(view)? {
             search.due = Instant::now() + SEARCH_EVERY;
             search_page(keeper, &row, first.number, search).await?;
@@ -97,9 +97,9 @@ async fn search_page(keeper: &Keeper, row: &ComputerRow, first: u64, search: &mu
     Ok(())
 }
 
-/// The numbers of the files that have a chunk on no node. `None` if a member that may have one cannot say.
+/// Returns the numbers of the files with a chunk that no node has, or `None` if a possible holder does not answer.
 async fn lost(keeper: &Keeper, files: &[Arrival]) -> Result<Option<Vec<u64>>, Error> {
-    // Read after the files, so that every node that took one of them is here.
+    // The membership is read after the files, so it includes every node that received one of them.
     let (view, status) = (keeper.requests.view(), keeper.requests.consensus().status());
     let (holders, mut with_receipt, mut chunks_of) = (Holders::read(view)?, BTreeSet::new(), BTreeMap::new());
     for file in files {

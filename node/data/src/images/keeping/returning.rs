@@ -1,4 +1,4 @@
-//! Takes chunks back from a disk or a bucket, which an operator's tool reads. The node only says what it lacks.
+//! Accepts chunks that the CLI reads back from a backup disk or bucket. The node only lists the chunks that it lacks.
 //!
 //! A returned chunk needs no entry in the log. Readers find it at once, and repair verifies it and gives the receipt.
 
@@ -10,11 +10,11 @@ use plantao_domain::rows::{self, PAGE_ROWS_MAX, UploadRow};
 use plantao_domain::{ChunkId, UploadId};
 use plantao_node_store::chunks::PutError;
 
-/// Uploads that one page looks at, and chunks after which it ends.
+/// One page of missing chunks scans this many uploads, and ends early after `PAGE_CHUNKS` chunks.
 const PAGE_UPLOADS: usize = 500;
 const PAGE_CHUNKS: usize = 20_000;
 
-/// Where the list of missing chunks goes on.
+/// A cursor in the list of missing chunks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MissingFrom {
     /// The images of booked patients, in one page.
@@ -26,7 +26,7 @@ pub enum MissingFrom {
 }
 
 pub struct MissingChunks {
-    /// Each with the bytes of its file.
+    /// The missing chunks, each with its stored size.
     pub chunks: Vec<(ChunkId, u32)>,
     pub next: Option<MissingFrom>,
 }
@@ -74,10 +74,10 @@ impl Keeper {
         Ok(MissingChunks { chunks, next })
     }
 
-    /// Gives whether the bytes are that chunk. One that no image names any more is dropped.
+    /// Stores a returned chunk, and returns whether the bytes match `id`. A chunk that no image refers to any more is dropped.
     ///
     /// # Errors
-    /// The chunk directory takes nothing.
+    /// The chunk directory does not accept the chunk.
     pub async fn return_chunk(&self, id: ChunkId, sealed: Bytes) -> Result<bool, Error> {
         if !rows::is_named(self.requests.view(), id)? {
             return Ok(true);

@@ -12,12 +12,12 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-/// Between two looks for a directory, while the node has none.
+/// Interval between checks for a chunk directory, while the node has none.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// Findings between the scrub and the log.
+/// Capacity of the queue from the scrub to the code that logs its findings.
 const FOUND_MAX: usize = 64;
 
-/// Until it is told to stop: reads every copy again, on the budget of the configuration.
+/// Rereads every stored chunk at the configured rate, until `stopping` is cancelled.
 pub async fn scrub(keeper: Keeper, findings: mpsc::Sender<(ChunkId, Fault)>, stopping: CancellationToken) {
     let store = loop {
         match keeper.chunks.store() {
@@ -36,7 +36,7 @@ pub async fn scrub(keeper: Keeper, findings: mpsc::Sender<(ChunkId, Fault)>, sto
                 code = code::BAD_CHUNKS,
                 "a bad copy was found and set aside"
             );
-            // Full: the comparison finds it.
+            // If the queue is full, repair's next comparison finds the chunk.
             let _ = findings.try_send((id, fault));
         }
     };

@@ -1,4 +1,4 @@
-//! Rows and directories for tests of this folder: the rows as commands would have written them, real files.
+//! Fixtures for the tests in this folder: rows as the commands would have written them, and chunk directories with real files.
 #![allow(clippy::unwrap_used)]
 
 use plantao_domain::cluster::NodeRow;
@@ -45,7 +45,7 @@ pub(crate) fn chunk(n: u8) -> (ChunkId, Vec<u8>) {
     (chunk_id(&bytes), bytes)
 }
 
-/// An upload of a byte; its image has the same id.
+/// Returns the row of a one-byte upload whose image has the same id.
 pub(crate) fn upload_row(id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) -> UploadRow {
     UploadRow {
         image: ImageId::from_bytes(*id.as_bytes()),
@@ -75,7 +75,7 @@ impl Rows {
         self.0.write(&Changes::from([(key, Some(codec::encode_row(row)))]));
     }
 
-    /// A node with a directory that counts.
+    /// Adds a node with a registered chunk directory.
     pub(crate) fn holder(&mut self, node: u64, site: &str, keyed: bool, directory: StoreIncarnation) {
         let description = plantao_domain::cluster::NodeDescription {
             name: format!("node-{node}"),
@@ -106,7 +106,7 @@ impl Rows {
         }
     }
 
-    /// A part of an upload with these chunks.
+    /// Adds a part of an upload with these chunks.
     pub(crate) fn part(&mut self, of: PartOf, chunks: &[ChunkId]) {
         let entries: Vec<ChunkEntry> =
             chunks.iter().map(|chunk| ChunkEntry { chunk: *chunk, stored_bytes: 200 }).collect();
@@ -117,7 +117,7 @@ impl Rows {
         self.put(rows::part_key(of), &PartRow { chunks: entries, digest, epoch: 0 });
     }
 
-    /// A committed image of one part that is placed on a node, which gave a receipt or not.
+    /// Adds a committed image of one part that is placed on this node. `received` is the directory that gave a receipt, if any.
     pub(crate) fn image(&mut self, n: u8, committed: i64, chunks: &[ChunkId], received: Option<StoreIncarnation>) {
         let of = PartOf { upload: upload(n), part: 0 };
         self.upload(of.upload, patient(n), UploadState::Committed(at(committed)), &[US]);
@@ -129,14 +129,14 @@ impl Rows {
         }
     }
 
-    /// A file of a restic repository that this node should hold, and lacks.
+    /// Adds a file of a restic repository that this node should hold and lacks.
     pub(crate) fn backup(&mut self, n: u8, committed: i64, chunks: &[ChunkId]) {
         self.image(n, committed, chunks, None);
         let row = upload_row(upload(n), patient(n), UploadState::Committed(at(committed)), &[US]);
         self.put(rows::upload_key(upload(n)), &UploadRow { patient: None, media_type: MediaType::Backup, ..row });
     }
 
-    /// A committed image, placed on these nodes, without its parts.
+    /// Adds a committed image that is placed on these nodes, without its parts.
     pub(crate) fn committed(&mut self, n: u8, placement: &[NodeId]) {
         let row = upload_row(upload(n), patient(n), UploadState::Committed(at(1)), placement);
         self.put(rows::upload_key(upload(n)), &row);

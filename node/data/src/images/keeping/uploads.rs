@@ -12,16 +12,15 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-/// Between two looks.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// How long cluster time may stand still while tombstones wait for it.
 const STANDSTILL_MAX: Duration = Duration::from_secs(10 * 60);
-/// Parts that one look drops: each may make 512 tombstones, which share the log with bookings.
+/// Limit on the parts that one pass drops. Each may create 512 tombstones, which share the log with bookings.
 const DROPS_MAX: usize = 8;
-/// Closed uploads that one look lists.
+/// Limit on the closed uploads that one pass lists.
 const CLOSED_MAX: usize = 32;
 
-/// For as long as the node runs; idle while it does not lead.
+/// Runs until the node stops, and acts only while the node is the leader.
 pub async fn end_uploads(keeper: Keeper) {
     loop {
         sleep(LOOK_EVERY).await;
@@ -38,15 +37,15 @@ pub async fn end_uploads(keeper: Keeper) {
 
 async fn step(keeper: &Keeper) -> Result<(), Error> {
     let progress = keeper.requests.consensus().progress();
-    // The leader's stamp of the next entry is at least this.
+    // The leader stamps the next entry with at least this time.
     let now = keeper.requests.consensus().time();
     let state = keeper.requests.state();
     if !rows::expired_uploads(&**state, now, 1)?.is_empty() {
         keeper.propose(Command::ExpireIntents).await?;
         info!("uploads that nobody went on with were ended");
     } else if rows::images_head(&**state)?.tombstones > 0 {
-        // Tombstones wait for days of cluster time, which stands still while nobody writes: this entry ends nothing and
-        // carries the time.
+        // Tombstones wait for days of cluster time, which stands still while nobody writes. This entry expires no upload and only
+        // advances the time.
         let behind_ms = u64::try_from(now.millis().saturating_sub(progress.time.millis())).unwrap_or(0);
         if Duration::from_millis(behind_ms) >= STANDSTILL_MAX.min(keeper.options.delete_after) {
             keeper.propose(Command::ExpireIntents).await?;
@@ -54,7 +53,7 @@ async fn step(keeper: &Keeper) -> Result<(), Error> {
     }
     for (upload, part) in parts_to_drop(&**state)? {
         match keeper.propose(Command::DropPart { upload, part }).await? {
-            // Somebody began an upload of this patient meanwhile: later.
+            // Somebody began an upload for this patient meanwhile, so a later pass retries.
             Outcome::Rejected(Rejection::StillInUse | Rejection::Unknown { .. }) => {}
             Outcome::Rejected(rejection) => warn!(%rejection, "a part of an ended upload was not dropped"),
             _ => {}
@@ -63,7 +62,7 @@ async fn step(keeper: &Keeper) -> Result<(), Error> {
     Ok(())
 }
 
-/// Parts of closed uploads whose patient has no open one: while there is one, it may name the same chunks.
+/// Returns the parts of closed uploads whose patient has no open upload. An open upload might refer to the same chunks.
 fn parts_to_drop(view: &dyn View) -> Result<Vec<(UploadId, u32)>, ViewFault> {
     let mut found = Vec::new();
     for (upload, row) in rows::closed_uploads(view, CLOSED_MAX)? {

@@ -11,29 +11,29 @@ use plantao_node_store::chunks::ChunkDirectory;
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
 
-/// Parts that are looked at to find who names a chunk: a chunk that more images share is still found by these.
+/// Limit on the parts that are read to find a chunk's holders. These are enough even if more images share the chunk.
 const PARTS_OF_CHUNK_MAX: usize = 16;
 
-/// A part that should be here and has no receipt of this directory.
+/// A part that this node should hold, and for which its directory has given no receipt.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct WantedPart {
     pub(super) of: PartOf,
     pub(super) committed_at: ClusterTime,
     pub(super) row: PartRow,
     pub(super) is_backup: bool,
-    /// Its patient is booked for today or tomorrow.
+    /// Whether the part's patient is booked for today or tomorrow.
     pub(super) is_booked: bool,
 }
 
-/// How many chunks a listing may bring. The last part of each kind may lead past that.
+/// Limits on the chunks that a listing may return. The last part of each kind may exceed them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Room {
     pub(super) images: usize,
     pub(super) backups: usize,
 }
 
-/// Parts without a receipt of the directory `registered`: the newest of images that were committed before `before`, and then the
-/// oldest of backups. Those that `skip` names are passed over.
+/// Returns parts without a receipt from the directory `registered`: first those of images committed before `before`, newest
+/// first, and then those of backups, oldest first. Parts in `skip` are left out.
 pub(super) fn unreceived(
     view: &dyn View,
     (node, registered): (NodeId, StoreIncarnation),
@@ -81,7 +81,7 @@ pub(super) fn unreceived(
     Ok(found)
 }
 
-/// The parts of these uploads that [`unreceived`] would find, in their order. `skip` gets them, and `room` shrinks.
+/// Returns the parts of these uploads that [`unreceived`] would find, in upload order. Adds them to `skip`, and reduces `room`.
 pub(super) fn unreceived_of(
     view: &dyn View,
     (node, registered): (NodeId, StoreIncarnation),
@@ -109,7 +109,7 @@ pub(super) fn unreceived_of(
     Ok(found)
 }
 
-/// Whether this node should hold a chunk: a committed image that is placed here names it.
+/// Whether this node should hold a chunk, because a committed image that is placed here refers to it.
 pub(super) fn is_expected(view: &dyn View, node: NodeId, chunk: ChunkId) -> Result<bool, ViewFault> {
     for (of, _) in rows::parts_of_chunk(view, chunk, None, PAGE_ROWS_MAX)? {
         let row = rows::upload(view, of.upload)?;
@@ -129,8 +129,8 @@ pub(super) enum CompareError {
     Names(#[source] io::Error),
 }
 
-/// Chunks that this directory gave a receipt for and that are not there, by ids that begin with `partition`, with the
-/// bytes of their files. What has no receipt is not here: the rows show it by themselves.
+/// Returns the chunks of `partition` that this directory gave a receipt for and no longer has, with their stored sizes. Chunks
+/// without a receipt are left out, because the rows already show them as missing.
 pub(super) fn lost(
     view: &dyn View,
     directory: &ChunkDirectory,
@@ -159,8 +159,8 @@ fn has_receipt(view: &dyn View, node: NodeId, registered: StoreIncarnation, chun
     Ok(false)
 }
 
-/// Other nodes that may have a chunk, the best to ask first: those with a receipt that counts, of the same site, units before
-/// off-site nodes. `None`: nothing names the chunk, or it is to be deleted, so it is not fetched from anybody.
+/// Returns the other nodes that may have a chunk, best first: nodes with a valid receipt, then the same site, then units before
+/// off-site nodes. Returns `None` if no part refers to the chunk or it is due for deletion; it must not be fetched then.
 pub(super) fn holders(view: &dyn View, us: NodeId, chunk: ChunkId) -> Result<Option<Vec<NodeId>>, ViewFault> {
     let parts = rows::parts_of_chunk(view, chunk, None, PARTS_OF_CHUNK_MAX)?;
     if parts.is_empty() || rows::tombstone(view, chunk)?.is_some() {

@@ -15,12 +15,12 @@ fn numbers(found: &[WantedPart]) -> Vec<u8> {
 }
 
 #[test]
-fn what_lacks_a_receipt_of_this_directory_is_wanted_newest_first() {
+fn parts_without_a_receipt_of_this_directory_are_wanted_newest_first() {
     let mut rows = Rows::default();
     let ours = incarnation(7);
     rows.image(1, 100, &[chunk(1).0], None);
     rows.image(2, 200, &[chunk(2).0], Some(ours));
-    // Of the directory that was lost.
+    // This receipt is from a directory that was lost.
     rows.image(3, 300, &[chunk(3).0], Some(incarnation(6)));
     rows.image(4, 400, &[chunk(4).0], None);
     let list = |before_ms, skip: &[u8], images| {
@@ -34,7 +34,7 @@ fn what_lacks_a_receipt_of_this_directory_is_wanted_newest_first() {
 }
 
 #[test]
-fn a_copy_that_vanished_is_lost_only_where_a_receipt_promises_it() {
+fn a_vanished_chunk_counts_as_lost_only_if_it_has_a_receipt() {
     let home = tempfile::tempdir().unwrap();
     let store = store(home.path());
     let ours = incarnation(7);
@@ -65,7 +65,7 @@ fn a_copy_that_vanished_is_lost_only_where_a_receipt_promises_it() {
 }
 
 #[test]
-fn who_has_a_receipt_is_asked_first_and_nobody_for_what_is_to_be_deleted() {
+fn nodes_with_a_receipt_are_asked_first_and_deleted_chunks_are_not_fetched() {
     let mut rows = Rows::default();
     rows.holder(1, "centro", true, incarnation(1));
     rows.holder(2, "cofre", false, incarnation(2));
@@ -82,7 +82,7 @@ fn who_has_a_receipt_is_asked_first_and_nobody_for_what_is_to_be_deleted() {
     let of = PartOf { upload: upload(1), part: 0 };
     rows.receipt(of, NodeId(2), incarnation(2));
     rows.receipt(of, NodeId(5), incarnation(5));
-    // Of a directory that is gone.
+    // This receipt is from a directory that is gone.
     rows.receipt(of, NodeId(3), incarnation(9));
     assert_eq!(ask(&rows), Some(vec![5, 2, 4, 3]));
     let us = rows::StoreOf { node: US, incarnation: incarnation(1) };
@@ -104,7 +104,7 @@ fn backups_are_wanted_after_all_images_and_oldest_first() {
 }
 
 #[test]
-fn the_parts_of_booked_patients_take_the_room_before_newer_ones() {
+fn parts_of_booked_patients_are_listed_before_newer_ones() {
     let (mut rows, ours) = (Rows::default(), incarnation(7));
     for n in 1..=5 {
         rows.image(n, i64::from(n), &[chunk(n).0], (n == 3).then_some(ours));

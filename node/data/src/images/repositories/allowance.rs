@@ -1,4 +1,4 @@
-//! Limits how often a computer may do what its quota does not count: each such request leaves an entry in the log or the trail.
+//! Rate-limits a computer's requests that its quota does not count, because each leaves an entry in the log or the audit trail.
 
 use plantao_domain::ComputerId;
 use std::collections::BTreeMap;
@@ -11,12 +11,12 @@ use tokio::time::Instant;
 pub(super) enum Use {
     /// A list of keys, a new lock, or a script's report. A run of restic takes two or three.
     Run,
-    /// A deletion that the log will refuse. The trail needs some of these, and not all.
+    /// A deletion that the rules will reject. The audit trail needs some of these attempts, but not all.
     RefusedDeletion,
 }
 
 impl Use {
-    /// How many may come at once, and how long one takes to be allowed again.
+    /// Returns the burst size, and the time in which one request is replenished.
     const fn rate(self) -> (u32, Duration) {
         match self {
             Self::Run => (1_000, Duration::from_secs(10)),
@@ -25,12 +25,12 @@ impl Use {
     }
 }
 
-/// For each computer and kind, when its allowance is whole again.
+/// For each computer and kind of request, the time at which the allowance is full again.
 #[derive(Default)]
 pub(super) struct Allowances(Mutex<BTreeMap<(ComputerId, Use), Instant>>);
 
 impl Allowances {
-    /// Takes one, if one is left.
+    /// Uses up one request of the allowance. Returns `false` if none is left.
     pub(super) fn take(&self, computer: ComputerId, kind: Use, now: Instant) -> bool {
         let ((burst, each), mut all) = (kind.rate(), self.0.lock().unwrap_or_else(PoisonError::into_inner));
         all.retain(|_, whole_at| *whole_at > now);
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_of_one_kind_by_one_computer_slows_nothing_else_and_ends_by_itself() {
+    fn a_flood_limits_only_its_computer_and_kind_and_the_allowance_recovers() {
         let (allowances, now) = (Allowances::default(), Instant::now());
         let [flooding, other] = [1, 2].map(|nth| ComputerId::from_bytes([nth; 16]));
         let taken = |at| (0..100).filter(|_| allowances.take(flooding, Use::RefusedDeletion, at)).count();

@@ -7,13 +7,13 @@ use plantao_message::{Phrase, code};
 /// Each variant calls for a different reaction from the operator.
 #[derive(Debug, thiserror::Error)]
 pub enum RepositoryError {
-    /// The log, keys and chunks, as for images.
+    /// An error of the log, the keys or the chunks, as for images.
     #[error(transparent)]
     Storage(#[from] images::Error),
-    /// Decided by the rules, in the log or before it.
+    /// The rules rejected the request, in the log or in a check before it.
     #[error(transparent)]
     Refused(#[from] Rejection),
-    /// One answer for both causes, so that it tells a stranger nothing.
+    /// The account is unknown or the password is wrong. One error covers both, so that a stranger learns nothing.
     #[error("{}", Phrase("code-WRONG_PASSWORD"))]
     WrongPassword,
     #[error("{}", Phrase("code-OTHER_REPOSITORY"))]

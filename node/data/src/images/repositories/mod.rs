@@ -31,19 +31,19 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
-/// The files that are on their way in, together. The largest one must fit.
+/// Memory limit for all files that are being received. The largest allowed file must fit.
 const INTAKE_BYTES_MAX: usize = 96 << 20;
 
-/// What a request of restic named.
+/// The credentials and options of one restic request.
 pub struct Access {
     pub repository: String,
     pub user: String,
     pub password: String,
-    /// Set for reading the repository as it was. What came later, from ransomware or from a unit that is gone, is not seen.
+    /// Set to read the repository as of an earlier time. This hides later changes, such as by ransomware or from a lost unit.
     pub as_of: Option<ClusterTime>,
     /// The sender reports each complete snapshot.
     pub reports: bool,
-    /// The digest of what the script calls its installation. `None` for restic itself, and for a script without an id.
+    /// The digest of the backup script's installation id. `None` for restic itself, and for a script without an id.
     pub installation: Option<u64>,
 }
 
@@ -58,9 +58,9 @@ pub struct Listing {
 #[derive(Clone)]
 pub struct Repositories {
     images: Images,
-    /// A new file must leave so much of the disk free.
+    /// A new file must leave this much disk space free.
     free_bytes_min: u64,
-    /// A permit for each byte.
+    /// One permit for each byte of the files that are being received.
     intake: Arc<Semaphore>,
     allowances: Arc<Allowances>,
     runs: Arc<Runs>,
@@ -72,7 +72,7 @@ impl Repositories {
         Self { images, free_bytes_min, intake, allowances: Arc::default(), runs: Arc::default() }
     }
 
-    /// Records the page of this node, unless the rows have it already.
+    /// Records this node as a backup server, unless the rows already have the same entry.
     ///
     /// # Errors
     /// As [`Requests::write`].
@@ -84,7 +84,7 @@ impl Repositories {
         Ok(())
     }
 
-    /// The files of one kind that restic sees. Each run of restic lists the keys, and the trail notes that.
+    /// Lists the files of one kind that restic sees. Each run of restic lists the keys, and the audit trail records that.
     ///
     /// # Errors
     /// See [`RepositoryError`].
@@ -138,14 +138,14 @@ impl Repositories {
         Ok((row.bytes, chunk.slice(start..start + usize::try_from(length).map_or(rest, |length| length.min(rest)))))
     }
 
-    /// The log decides, so the trail shows attempts that it refuses.
+    /// Deletes a file. The command is decided in the log, so that the audit trail also shows rejected attempts.
     ///
     /// # Errors
     /// See [`RepositoryError`].
     pub async fn delete(&self, access: &Access, file: FileName) -> Result<(), RepositoryError> {
         let computer = self.current_computer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().time()) && file.kind != FileKind::Config;
-        // restic deletes a file after each upload that failed. That is no attempt on the backups.
+        // restic deletes the file after each failed upload. That is not an attack on the backups.
         let row = computers::rows::file(self.requests().view(), computer.id, file)?;
         if row.is_none_or(|row| row.deleted_at.is_some()) {
             return Ok(());
@@ -176,14 +176,14 @@ impl Repositories {
         }
     }
 
-    /// The computer that asks for a change.
+    /// Authenticates the computer that requests a change.
     async fn current_computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
         self.requests().up_to_date().await?;
         let computer = self.computer(access)?;
         if access.as_of.is_some() { Err(RepositoryError::OnlyReads) } else { Ok(computer) }
     }
 
-    /// Only the right password learns more than that it is wrong.
+    /// Authenticates a computer. A caller with a wrong password learns only that the password is wrong.
     fn computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
         let view = self.requests().view();
         let row = computers::rows::computer(view, &access.user)?;
@@ -201,7 +201,7 @@ impl Repositories {
         Ok((computer, row.filter(|row| row.is_seen(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
     }
 
-    /// One chunk of a file. A small file is its own only chunk.
+    /// Reads and decrypts one chunk of a file. A small file is stored in its row, and counts as one chunk.
     async fn open(&self, computer: &ComputerRow, row: &FileRow, place: u64) -> Result<Bytes, RepositoryError> {
         let (requests, owner) = (self.requests(), KeyOwner::Unit(computer.unit));
         let key = requests.key_of_owner(owner).await?;
@@ -211,7 +211,8 @@ impl Repositories {
                 let part = rows::part(requests.view(), PartOf { upload: *upload, part: 0 })?;
                 let entry = part.and_then(|part| part.chunks.get(usize::try_from(place).ok()?).copied());
                 let chunk = entry.ok_or(RepositoryError::NoSuchFile)?.chunk;
-                // This node counts only if it has the chunk. Else a restore would fill its disk past the reserve.
+                // This node is listed as a holder only if it has the chunk. Otherwise a restore would store each fetched chunk
+                // here, and fill the disk past its reserve.
                 let is_here =
                     self.images.chunks().store().is_some_and(|store| store.directory().held(&chunk).is_some());
                 let mut holders = self.other_holders(*upload)?;
@@ -221,7 +222,7 @@ impl Repositories {
         }
     }
 
-    /// Those with a receipt come first. After a restore of the network, a node may have chunks without one.
+    /// Returns the other nodes, those with a receipt first. After a cluster restore, a node may have chunks without a receipt.
     fn other_holders(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
         let holders = Holders::read(self.requests().view())?;
         let with_receipt = Copies::of(self.requests().view(), &holders, upload)?.nodes;

@@ -1,4 +1,4 @@
-//! What a computer's script says about its run.
+//! Handles the reports that a computer's backup script sends about its run.
 //!
 //! Some installed scripts report only a failure, and name no snapshot. Each of their runs begins by reading the config, so
 //! the failure belongs to the snapshot that has arrived since then, if there is one.
@@ -57,7 +57,7 @@ impl Repositories {
         self.propose(computer, Command::NoteInstallation(note)).await
     }
 
-    /// The computer that reports about a run. The report of a second writer is noted as that, and refused.
+    /// Authenticates the reporting computer. A second installation's report is recorded as a second writer, and refused.
     async fn reporting_computer(&self, access: &Access) -> Result<ComputerRow, RepositoryError> {
         let computer = self.current_computer(access).await?;
         self.count_run(&computer)?;

@@ -1,4 +1,4 @@
-//! Takes a file of a repository. The whole file is compared with its name before any chunk is written, so that a refused
+//! Receives a file of a repository. The file's SHA-256 is compared with its name before any chunk is written, so that a refused
 //! file takes no disk space.
 
 use super::{Access, Repositories, RepositoryError};
@@ -22,10 +22,10 @@ use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 
-/// Chunks of one file that are sealed and written at once. restic sends several files at a time, and images share the disk.
+/// Chunks of one file that are encrypted and written at once. restic sends several files at a time, and images share the disk.
 const CHUNKS_AT_ONCE: usize = 2;
 
-/// A file that the node has agreed to take, with the pieces that have come.
+/// A file that the node has agreed to receive, with the pieces received so far.
 pub struct Admitted {
     computer: ComputerRow,
     file: FileName,
@@ -37,10 +37,10 @@ pub struct Admitted {
 }
 
 impl Admitted {
-    /// Takes the next MiB, or the rest.
+    /// Adds the next MiB of the file, or its remainder.
     ///
     /// # Errors
-    /// It has another length.
+    /// The piece has the wrong length.
     pub fn push(&mut self, piece: Bytes) -> Result<(), RepositoryError> {
         if piece.is_empty() || piece.len() as u64 != self.missing_bytes().min(CHUNK_BYTES.into()) {
             return Err(invalid("data", Phrase("request-must-1-mib")));
@@ -103,7 +103,7 @@ impl Repositories {
     /// # Errors
     /// See [`RepositoryError`].
     pub async fn store(&self, admitted: Admitted) -> Result<(), RepositoryError> {
-        // In a task of its own. If a sender could hang up between the chunks and the entry, its chunks would escape the quota.
+        // A separate task writes, or a sender that disconnects before the log entry would leave chunks outside the quota.
         let repositories = self.clone();
         work::spawn(async move { repositories.write(admitted).await }).await.map_err(|_| Error::Busy)?
     }

@@ -1,4 +1,4 @@
-//! Uploads the waiting files by the ordinary way, after all requests. An image's id makes a second attempt harmless.
+//! Uploads the outbox's files as ordinary uploads, after all its other requests. An image's id makes a second attempt harmless.
 //!
 //! If the cluster has refused the booking that a file names as its visit, the file enters without a visit.
 
@@ -19,10 +19,10 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// Each failed attempt is an entry of the trail, so the pauses grow up to this.
+/// Longest backoff between attempts. The pauses grow because each failed attempt adds an audit trail entry.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
-/// Delivers files, and follows what people decide about held ones, for as long as the node runs.
+/// Delivers files, and carries out people's decisions about held files, until the node stops.
 pub async fn deliver_files(images: Images) {
     let (requests, mut pause) = (images.requests().clone(), LOOK_EVERY);
     loop {
@@ -74,7 +74,7 @@ impl Images {
         requests.up_to_date().await?;
         let mut image =
             if is_approved { requests.as_approved(&file.image)? } else { requests.without_lost_visit(&file.image)? };
-        // Both sides may have used one id for different files. A person's approval gives this one an id of its own.
+        // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
         let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
         for id in [image.image, own] {
             image.image = id;
@@ -96,12 +96,12 @@ impl Images {
         match self.upload_parts(entry, (parts, file), image).await {
             Ok(()) => Ok(Verdict::Confirmed(1)),
             Err(Error::Request(error @ (requests::Error::Damaged | requests::Error::Erased))) => hold(error.code()),
-            // What the rules refuse for good, the next attempt finds above.
+            // If the rules reject the file permanently, the checks above find that on the next attempt.
             Err(error) => Err(error),
         }
     }
 
-    /// Goes on with the upload that has claimed the image, which may be the client's own from before the cut.
+    /// Resumes the upload that has claimed the image, which may be the client's own upload from before the unit was cut off.
     async fn upload_parts(
         &self,
         entry: &Entry,

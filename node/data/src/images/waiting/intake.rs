@@ -1,4 +1,4 @@
-//! Takes a file into the outbox, one chunk with each call. It gets the same checks as an upload.
+//! Receives a file into the outbox, one chunk per call. The file gets the same checks as an upload.
 
 use crate::images::error::Error;
 use crate::images::session::{is_photograph_in_disguise, refused};
@@ -17,34 +17,34 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::time::timeout;
 
-/// Files that come in at once. Each holds up to one chunk in memory.
+/// Limit on the files that are received at once. Each holds up to one chunk in memory.
 const INTAKES_MAX: usize = 32;
 
-/// One call's share of a file.
+/// The chunk of a file that one call sends.
 pub struct FileChunk {
     pub request: RequestId,
     pub file: Begin,
     pub sequence: u32,
-    /// Empty only asks where to go on.
+    /// Empty data only asks which chunk comes next.
     pub data: Bytes,
 }
 
 pub enum Kept {
-    /// This chunk comes next.
+    /// The client must send this chunk next.
     Next(u32),
     Answered(Written),
-    /// The node works with the network.
+    /// The node can reach the cluster, so the client must use an ordinary upload.
     UploadInstead,
 }
 
-/// The hash of what has come of one file, with the digest that its sender declared.
+/// The running hash of one file, with the digest that its sender declared.
 type Intake = Arc<tokio::sync::Mutex<Option<(Cutter, [u8; 32])>>>;
 
 #[derive(Default)]
 pub(in crate::images) struct Intakes(Mutex<BTreeMap<RequestId, Intake>>);
 
 impl Intakes {
-    /// A file that nobody is sending right now makes room, and its sender begins again.
+    /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
     fn of(&self, request: RequestId) -> Result<Intake, Error> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
@@ -77,7 +77,7 @@ impl Images {
         {
             return Ok(Kept::Answered(written));
         }
-        // In a task of its own: a client that hangs up must not leave the hash behind the parts.
+        // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
         let (images, sender) = (self.seeing(requests), (actor, caller.leaf.serial.clone()));
         work::spawn(async move { images.take_in(sender, chunk).await }).await.map_err(|_| Error::Busy)?
     }

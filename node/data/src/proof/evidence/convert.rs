@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
-/// Asks a node. An answer that cannot be used is none.
+/// Requests a node's evidence. A malformed response counts as no response.
 pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, patience: Duration) -> Option<StateEvidence> {
     let mut request = Request::new(wire::StateEvidenceRequest { header: Some(header) });
     request.set_timeout(patience);
@@ -30,7 +30,7 @@ pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, patience: Du
     })
 }
 
-/// Serves one node.
+/// Serves this node's state evidence to its peers.
 #[derive(Clone)]
 pub struct PeerEvidenceService {
     gate: Gate,
@@ -38,7 +38,7 @@ pub struct PeerEvidenceService {
 }
 
 impl PeerEvidenceService {
-    /// Tells of `own` to whom the gate lets in.
+    /// Creates a service that reports `own` to the peers that `gate` admits.
     pub fn new(gate: Gate, own: OwnEvidence) -> Self {
         Self { gate, own }
     }

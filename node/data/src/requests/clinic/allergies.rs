@@ -1,6 +1,6 @@
-//! Whether a patient has denied allergies, and whether that still counts. Charts and patients' copies both ask here.
+//! Decides whether a patient's denial of allergies is still valid. Charts and patients' copies both use this module.
 //!
-//! The answer needs what no reader gets: withdrawn records, the marks of imports, and the charts of probable duplicates.
+//! The decision needs data that no reader gets: withdrawn records, import marks, and the charts of probable duplicates.
 
 use crate::requests::outbox::Undecided;
 use crate::requests::pipeline::read::readable_registrations;
@@ -16,9 +16,9 @@ use plantao_domain::view::Order::Ascending;
 use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role};
 
 const YEAR_MS: i64 = 365 * 86_400_000;
-/// A page stores a denial within this time of the click.
+/// The web app stores a denial within this time of the user's click.
 const LATE_MS: i64 = 2 * 3_600_000;
-/// Each is an entry of the trail at every opening.
+/// Limit on the duplicates whose allergies are read. Each adds an audit trail entry whenever the chart is opened.
 const DUPLICATES_MAX: usize = 8;
 
 /// `records.proto` explains the fields.
@@ -31,11 +31,11 @@ pub struct Denial {
     pub is_doubted: bool,
 }
 
-/// A registration that may be of the same person, with whether it may have an allergy. `None`: the reader may not know.
+/// A registration that may be the same person, and whether it may have an allergy. `None` means that the reader may not know.
 pub type Duplicate = (PatientId, Option<bool>);
 
 impl Requests {
-    /// The caller has checked the right, and notes the read.
+    /// Returns the patient's valid denial of allergies, if any. The caller must check the permission and audit the read.
     pub(in crate::requests) fn denial(
         &self,
         patient: PatientId,
@@ -60,7 +60,7 @@ impl Requests {
             };
             // After a wrong merge, the denial may be the other person's, and so may an allergy.
             if !all.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
-                // A held record has no mark once a person has approved it, but it keeps the date of its source.
+                // A held record has no import mark once a person has approved it, but it keeps the date of its source.
                 let is_approved = made_at.millis() - authored_at.millis() > LATE_MS
                     && rows::person(self.view(), first.author)?.is_some();
                 standing.push(Denial {
@@ -76,8 +76,8 @@ impl Requests {
         Ok(standing.into_iter().max_by_key(|one| (!one.is_imported && !one.is_old, one.authored_at)))
     }
 
-    /// Without a `reader`, the answers serve only [`Self::denial`]. A person could otherwise register a namesake to learn about a
-    /// stranger's health.
+    /// Checks whether probable duplicates have allergies. Without a `reader`, the results may serve only [`Self::denial`]. A
+    /// person could otherwise register a namesake to learn about a stranger's health.
     pub(in crate::requests) async fn allergies_of_duplicates(
         &self,
         reader: Option<&Actor>,
@@ -107,7 +107,7 @@ impl Requests {
         Ok(self.held_in_chart(patient)?.iter().any(|(_, row)| row.record.as_ref().is_some_and(|it| it.kind == ALLERGY)))
     }
 
-    /// With withdrawn ones, and without their documents.
+    /// Returns the patient's allergy records, including withdrawn ones, without their documents.
     fn allergies(&self, patient: PatientId) -> Result<Vec<(OpenRecord, Allergy)>, Error> {
         let (view, mut found) = (self.view(), Vec::new());
         for registration in readable_registrations(view, patient)? {
@@ -115,7 +115,7 @@ impl Requests {
             for (id, row) in all_pages(page, super::chart::cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
                 let mut open = self.open_current(id, row)?;
                 let mut says = Allergy::of(&std::mem::take(&mut open.document));
-                // An allergy that a program has overwritten with a denial has only ended.
+                // If a program has overwritten an allergy with a denial, the record counts as an ended allergy.
                 if matches!(says, Allergy::Denied | Allergy::Remark)
                     && open.version > 1
                     && Allergy::of(&self.open_record(id, open.row.clone(), 1)?.document) == Allergy::Present

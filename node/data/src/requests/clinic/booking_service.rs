@@ -1,4 +1,4 @@
-//! What a patient comes for. A booking's document names the service, until somebody corrects it.
+//! The service that a booking is for. The booking's document names the service, until somebody corrects it.
 
 use crate::requests::people::or_erased;
 use crate::requests::{Error, Requests};
@@ -6,17 +6,18 @@ use plantao_domain::AppointmentId;
 use plantao_domain::rows::{AppointmentRow, Correction};
 use plantao_node_store::crypto::Kind;
 
-/// A card of the agenda has no room for more.
+/// A booking's card in the agenda has no room for a longer name.
 pub const SERVICE_CHARS_MAX: usize = 80;
 
 impl Requests {
-    /// As it is now. The caller has checked the right and noted the read.
+    /// Decrypts a booking's current document. The caller has checked the permission and audited the read.
     pub(in crate::requests) fn document_of(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
         let (version, frame) = row.document_frame(row.document.as_ref());
         self.open_of_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
     }
 
-    /// `corrected` is that of the version in question. The caller has checked the right and noted the read.
+    /// Returns a booking's service. `corrected` is the correction in the booking version of interest, if any. The caller has
+    /// checked the permission and audited the read.
     pub(in crate::requests) fn service_of(
         &self,
         id: AppointmentId,

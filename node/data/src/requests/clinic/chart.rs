@@ -1,6 +1,6 @@
 //! A chart as a professional opens it: one page of records, and the allergies and medicines from all pages.
 //!
-//! It is one call, so the node checks the reader's right once and syncs the notes of all reads together.
+//! Opening a chart is one call, so the node checks the reader's permission once and syncs all audit entries together.
 
 use crate::requests::imports::OpenHeld;
 use crate::requests::outbox::Undecided;
@@ -17,24 +17,24 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 const PAGE_RECORDS: usize = 20;
-/// Each pinned record is an entry of the trail at every opening.
+/// Each pinned record adds an audit trail entry whenever the chart is opened.
 const PINNED_MAX: usize = 300;
-/// With a page of the largest documents, an answer stays below the 4 MiB of a message.
+/// Together with a page of the largest documents, a response stays below the message limit of 4 MiB.
 const PINNED_BYTES_MAX: usize = 2 << 20;
 
 pub struct Chart {
-    /// Newest first, with withdrawn ones.
+    /// One page of records, newest first, including withdrawn ones.
     pub records: Vec<ChartRecord>,
     /// Where the next page begins, if there may be one.
     pub next: Option<RecordCursor>,
-    /// In the order of their kinds, then newest first.
+    /// The pinned records, ordered by kind and then newest first.
     pub pinned: Vec<ChartRecord>,
     pub has_more_pinned: bool,
     pub undecided: Undecided,
     pub gaps: Vec<Gap>,
     pub denial: Option<Denial>,
     pub duplicates: Vec<Duplicate>,
-    /// The first of the items that imports hold, and how many there are.
+    /// The first items that imports have held for review, and their total number.
     pub held: (Vec<OpenHeld>, usize),
 }
 
@@ -61,7 +61,7 @@ impl Requests {
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(cursor);
         let mut found = self.records_of_kinds(patient, pinned_kinds).await?;
         found.retain(|(_, row)| !is_overdue || row.kind == ALLERGY);
-        // A chart opens whole to a person. A program of one unit gets no chart that would silently lack a record.
+        // A person sees the whole chart. A program of one unit is refused if the chart would silently lack another unit's record.
         let elsewhere = page.iter().chain(&found).find(|(_, row)| actor.unit.is_some_and(|unit| unit != row.unit));
         if let Some((id, row)) = elsewhere {
             self.may_read(actor, Module::Records, Some(row.unit), Object::Record(*id), Some(row.patient)).await?;
@@ -91,7 +91,7 @@ impl Requests {
         let notes = shown
             .into_iter()
             .map(|((id, version), patient)| self.note(actor, Object::Record(id), Some(patient), Some(version)));
-        // The search for duplicates runs while the notes wait for the disk.
+        // The search for duplicates runs while the audit entries are being synced.
         let (_, gaps) =
             tokio::try_join!(try_join_all(notes.collect::<Vec<_>>()), self.gaps_with(patient, &all_held, &undecided))?;
         let duplicates = self.allergies_of_duplicates(Some(actor), &gaps, &undecided).await?;
@@ -113,7 +113,7 @@ impl Requests {
         })
     }
 
-    /// Reads the head of every record of the person, and no content.
+    /// Finds the person's records of the given kinds. It reads the row of every record, but no content.
     async fn records_of_kinds(
         &self,
         patient: PatientId,

@@ -1,4 +1,4 @@
-//! The accounts of the clinic's other computers: makes, checks and opens their passwords. `images::repositories` has their files.
+//! Creates, checks and decrypts the passwords of the clinic's other computers. `images::repositories` has their files.
 
 use crate::requests::pipeline::content;
 use crate::requests::pipeline::seal::Binding;
@@ -16,21 +16,21 @@ use plantao_node_base::entropy::random;
 use plantao_node_store::crypto::{DataKey, Kind};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
-/// The version to which the frames of small files are bound. No account has it.
+/// The version number to which the encrypted frames of small files are bound. No account has this version.
 pub(in crate::requests) const FILE_VERSION: u32 = 0;
 
 /// The passwords of a computer. Each is 160 random bits, in hexadecimal.
 #[derive(Encode, Decode, Zeroize, ZeroizeOnDrop)]
 pub struct ComputerSecrets {
-    /// For HTTP.
+    /// The password for HTTP authentication.
     #[n(0)]
     pub account_password: String,
-    /// It encrypts the repository, and never changes.
+    /// The password that encrypts the restic repository. It never changes.
     #[n(1)]
     pub restic_password: String,
 }
 
-/// What an operator says of a new computer.
+/// The operator's description of a new computer.
 pub struct NewComputer {
     pub name: String,
     pub unit: UnitId,
@@ -46,7 +46,7 @@ fn digest(password: &str) -> Tag {
     Tag(blake3::derive_key("plantao 2026-12 account of a computer", password.as_bytes()))
 }
 
-/// Whether this is the password of the computer's account. The time that it takes reveals nothing.
+/// Whether this is the password of the computer's account. The timing of the check reveals nothing about the password.
 pub(crate) fn is_password_of(computer: &ComputerRow, password: &str) -> bool {
     blake3::Hash::from(digest(password).0) == blake3::Hash::from(computer.account.digest.0)
 }
@@ -55,7 +55,7 @@ impl Requests {
     /// The computers whose backups the actor may see.
     ///
     /// # Errors
-    /// The actor may see none.
+    /// The actor may not see any computer's backups.
     pub async fn computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>, Error> {
         let actor = &self.in_role_for(actor, Module::Backups, Action::Read)?;
         self.may_read(actor, Module::Backups, actor.unit, Object::Many, None).await?;
@@ -83,7 +83,7 @@ impl Requests {
     pub async fn renew_account_draft(&self, name: String) -> Result<Draft, Error> {
         self.catch_up().await?;
         let Some(row) = rows::computer(self.view(), &name)? else {
-            // The rule refuses it, after it has checked the caller's right.
+            // The computer is unknown. The rules reject the command, after they have checked the caller's permission.
             return Ok(Draft::Plain(Command::RenewAccount(Renew { computer: name, account: Account::default() })));
         };
         let restic_password = self.secrets_of(&row).await?.restic_password.clone();
@@ -91,7 +91,7 @@ impl Requests {
         Ok(Draft::Plain(Command::RenewAccount(Renew { computer: name, account })))
     }
 
-    /// The passwords, after the log has allowed their handover for this version of the account.
+    /// Returns the passwords. Call it after the log has allowed their handover for this version of the account.
     ///
     /// # Errors
     /// The account was renewed since, or this node has no root key.
@@ -104,7 +104,7 @@ impl Requests {
         self.secrets_of(&row).await
     }
 
-    /// Notes in the trail that a computer opens its repository.
+    /// Records in the audit trail that a computer opens its repository.
     pub(crate) async fn note_repository(&self, computer: &ComputerRow) -> Result<(), Error> {
         self.note(&computer.actor(), Object::Computer(computer.id), None, Some(1)).await
     }
@@ -136,7 +136,8 @@ impl Requests {
         version: u32,
         restic_password: String,
     ) -> Result<Account, Error> {
-        // Before the key is read. If a rotation comes between, the account is expired, and never under an older key than it says.
+        // The epoch is read before the key. After a rotation in between, the account is expired; its key never predates its
+        // epoch.
         self.follow_rotations()?;
         let epoch = self.keyring().generation();
         let key = self.key_of_owner(KeyOwner::Unit(unit)).await?;

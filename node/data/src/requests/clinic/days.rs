@@ -1,4 +1,4 @@
-//! Days of a unit's agenda as a reception desk shows them, and which of them changed.
+//! Reads days of a unit's agenda for reception, and finds out which days have changed.
 
 use crate::requests::people::or_erased;
 use crate::requests::pipeline::read::{Booking, sees_agenda_texts};
@@ -17,9 +17,9 @@ const CHANGES_MAX: usize = 256;
 
 #[derive(Default)]
 pub struct Days {
-    /// Each with its service, and with the time of arrival while the patient is in the clinic.
+    /// The bookings, each with its service, and with the arrival time while the patient is in the clinic.
     pub bookings: Vec<(Booking, String, Option<ClusterTime>)>,
-    /// The bookings that an import made an encaixe.
+    /// The bookings that an import has made an encaixe (an overbooking).
     pub imported_encaixes: BTreeSet<AppointmentId>,
     pub patients: BTreeMap<PatientId, Contact>,
     pub blocks: Vec<(Resource, Block, String)>,
@@ -27,14 +27,14 @@ pub struct Days {
     pub gaps: Vec<Gap>,
 }
 
-/// The open pages that must load again.
+/// The open pages of the web app that must reload.
 #[derive(Default)]
 pub struct Outdated {
     /// Every page of these units. `None` stands for all units.
     pub units: BTreeSet<Option<UnitId>>,
-    /// The agendas that show one of these hours, counted from 1970.
+    /// The agendas that show one of these hours must reload. Hours are counted from 1970.
     pub hours: BTreeMap<UnitId, BTreeSet<i64>>,
-    /// The last byte of a patient's id stands for a chart: it identifies nobody, and bounds what a web app counts.
+    /// Charts to reload, by the last byte of the patient's id. One byte identifies nobody, and bounds the web app's counters.
     pub charts: BTreeSet<u8>,
 }
 
@@ -46,7 +46,7 @@ impl Outdated {
     }
 }
 
-/// What staff need before they telephone a patient.
+/// The details that staff need before they telephone a patient.
 #[derive(Clone, Default)]
 pub struct Contact {
     pub name: String,
@@ -72,7 +72,8 @@ impl Requests {
         let gaps = self.gaps_of_network(Some(unit))?;
         let mut open = Days { has_more: bookings.len() >= BOOKINGS_MAX, blocks, gaps, ..Days::default() };
         for (id, row) in bookings {
-            // Its rows go a moment after the key, and no page hears of that. A hidden patient keeps the slot, without a name.
+            // An erased patient's rows are deleted shortly after the key, and open pages are not notified of that. A hidden
+            // patient keeps the slot, without a name.
             if rows::is_erased(self.view(), row.patient)? {
                 continue;
             }
@@ -133,7 +134,7 @@ impl Requests {
         Ok(found)
     }
 
-    /// Which open pages the entries after `after` up to `index` have outdated.
+    /// Returns the open pages that the entries after `after` and up to `index` have made stale.
     pub fn changed_pages(&self, after: u64, index: u64) -> Result<Outdated, Error> {
         let (view, mut outdated) = (self.view(), Outdated::default());
         let entries =
@@ -165,14 +166,14 @@ impl Requests {
                         bookings.iter().for_each(|(_, row)| outdated.add(&row.slot));
                     }
                 }
-                // A professional's block holds in every unit.
+                // A professional's block applies in every unit.
                 (Module::Agenda, Action::Block, Object::Practitioner(_))
                 | (Module::Patients, Action::Merge, _)
                 | (Module::People, Action::Revoke | Action::Reset | Action::ChangeState | Action::Confirm, _) => {
                     outdated.units.insert(None);
                 }
                 (Module::Agenda | Module::Directory | Module::Pending, ..) => outdated.units.extend([entry.unit]),
-                // An erasure, a list that erases or hides patients, and the end of their hiding.
+                // These actions are an erasure, a list that erases or hides patients, and the end of their hiding.
                 (Module::Privacy, Action::Erase | Action::Restore | Action::Discard, _) => {
                     outdated.units.extend(entry.patient.map(|_| None));
                 }
@@ -183,7 +184,7 @@ impl Requests {
     }
 }
 
-/// With the time of the rows.
+/// Returns a unit's bookings in `days`, and the cluster time of the last audit trail entry.
 fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
     let mut all: Vec<Booking> = Vec::new();
     for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {

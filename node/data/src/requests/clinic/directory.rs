@@ -8,14 +8,14 @@ use plantao_domain::outcome::What;
 use plantao_domain::rows::{self, KeyOwner, UnitRow};
 use plantao_domain::{Actor, ClusterTime, Command, PractitionerId, Rejection, RoomId, UnitId};
 
-/// What belongs to a unit: its id, the unit, its names, and when it was retired.
+/// A professional or a room: its id, its unit, its names, and when it was retired.
 type OfUnit<I> = (I, UnitId, DirectoryContent, Option<ClusterTime>);
 
 impl Requests {
-    /// Units after one of them, by id.
+    /// Returns a page of units, in id order after the given id.
     ///
     /// # Errors
-    /// The caller has no right, or this node cannot open names.
+    /// The caller lacks the permission, or this node cannot decrypt names.
     pub async fn units(
         &self,
         actor: &Actor,
@@ -31,7 +31,7 @@ impl Requests {
         opened.collect()
     }
 
-    /// Professionals, of one unit or of all, after one of them, by id.
+    /// Returns a page of the professionals of one unit or of all units, in id order after the given id.
     ///
     /// # Errors
     /// As [`Requests::units`].
@@ -50,7 +50,7 @@ impl Requests {
         opened.collect()
     }
 
-    /// Rooms, of one unit or of all, after one of them, by id.
+    /// Returns a page of the rooms of one unit or of all units, in id order after the given id.
     ///
     /// # Errors
     /// As [`Requests::units`].
@@ -69,7 +69,7 @@ impl Requests {
         opened.collect()
     }
 
-    /// The new content is made from the stored one, so this node catches up first.
+    /// Builds a rename command. The new content is derived from the stored content, so this node catches up first.
     pub(in crate::requests) async fn rename_command(&self, id: EntryId, name: String) -> Result<Command, Error> {
         let index = self.catch_up().await?;
         let entry = id.read(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what: id.what() }, index))?;

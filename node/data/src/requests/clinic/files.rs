@@ -1,4 +1,4 @@
-//! Lists images and documents as people need them, and seals the reason of a withdrawal.
+//! Lists images and documents for staff, and encrypts the reason of a withdrawal.
 
 use super::images::{REASON_VERSION, binding};
 use crate::requests::pipeline::content::ImageContent;
@@ -22,7 +22,7 @@ pub enum FilesOf {
     Unit(UnitId),
 }
 
-/// One page of a list.
+/// A query for one page of files.
 #[derive(Clone, Copy)]
 pub struct FilesQuery {
     pub of: FilesOf,
@@ -30,7 +30,7 @@ pub struct FilesQuery {
     pub withdrawn: bool,
     pub order: Order,
     pub after: Option<ImageCursor>,
-    /// How many rows are looked at. The page leaves out those that the query or the caller's rights exclude.
+    /// How many rows are scanned. The page leaves out the rows that the query or the caller's permissions exclude.
     pub limit: usize,
 }
 
@@ -38,9 +38,9 @@ pub struct FilesQuery {
 pub struct ListedFile {
     pub id: ImageId,
     pub row: ImageRow,
-    /// Name, remarks and digest of a document. Those of an image need a read of that image.
+    /// Name, remarks and digest of a document. For an image, the caller must read the image to get them.
     pub content: Option<ImageContent>,
-    /// Why reading it would be refused.
+    /// The reason why reading the file would be refused, if any.
     pub closed: Option<Rejection>,
     pub sender: String,
     pub withdrawer: String,
@@ -48,14 +48,14 @@ pub struct ListedFile {
 }
 
 impl ListedFile {
-    /// Says that the file exists, and nothing that is sealed.
+    /// Returns an entry that shows that the file exists, without any encrypted field.
     fn unopened(id: ImageId, row: ImageRow) -> Self {
         let (sender, withdrawer, reason) = Default::default();
         Self { id, row, content: None, closed: Some(Rejection::Denied), sender, withdrawer, reason }
     }
 }
 
-/// A chart opens whole to a person. A certificate of one unit opens no file of another.
+/// A person sees the whole chart. A program with a certificate of one unit may open no file of another unit.
 fn is_closed_to_program(actor: &Actor, row: &ImageRow) -> bool {
     actor.through.is_none() && decide(actor, row.shelf().module(), Action::Read, Some(row.unit)) != Decision::Allowed
 }
@@ -67,14 +67,14 @@ pub struct FilesPage {
 }
 
 impl Requests {
-    /// A page of files, noted as one read. Reception and the data protection officer have no right to the chart: they get the
-    /// signed terms, and the documents that they added themselves.
+    /// Returns a page of files, audited as one read. Reception and the data protection officer may not read the chart: they get
+    /// the signed consent forms, and the documents that they added themselves.
     ///
     /// # Errors
     /// See [`Error`].
     pub async fn files(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
         let is_chart = matches!(query.of, FilesOf::Documents(_));
-        // A professional who also works at the desk keeps the desk's view of a chart that is closed to them.
+        // A professional who also works at reception keeps reception's view of a chart that is closed to them.
         let is_closed = match query.of {
             FilesOf::Documents(patient) if actor.through.is_some() => !self.treats(actor, patient)?,
             _ => false,
@@ -106,7 +106,7 @@ impl Requests {
         Ok(FilesPage { files, next })
     }
 
-    /// Checks the right to a list, and notes that it is read.
+    /// Checks the permission to list the files, and records the read in the audit trail.
     async fn begin_list(&self, actor: &Actor, of: FilesOf, sees_terms_only: bool) -> Result<(), Error> {
         let (module, patient) = match of {
             FilesOf::Images(patient) => (Module::Images, patient),
@@ -183,7 +183,7 @@ impl Requests {
         Ok(())
     }
 
-    /// Seals the reason with the key of the file's owner.
+    /// Builds the command that withdraws a file. It encrypts the reason with the key of the file's owner.
     pub(in crate::requests) async fn withdrawal(&self, image: ImageId, reason: &str) -> Result<Command, Error> {
         let row = self.patient_of(What::Image, |view| rows::image(view, image)).await?;
         let key = self.key_of_owner(row.owner()).await?;

@@ -1,9 +1,9 @@
-//! The names that a unit, a professional, a room or a person had. They are sealed together with the present name.
+//! The former names of a unit, a professional, a room or a person. They are encrypted together with the current name.
 
 use minicbor::{Decode, Encode};
 use plantao_domain::ClusterTime;
 
-/// With the longest names and the largest document, a content still fits into an entry.
+/// With this many names of maximum length and the largest document, the content still fits into a log entry.
 const KEPT_MAX: usize = 8;
 
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
@@ -17,7 +17,7 @@ pub struct FormerName {
 /// Oldest first. `None` before the first change, so that contents without former names keep their stored form.
 pub type FormerNames = Option<Vec<FormerName>>;
 
-/// Replaces `name` and remembers it. The first name always stays, because an import may bring it again.
+/// Replaces `name`, and adds the old name to `former`. The first name is always kept, because an import may use it again.
 pub(in crate::requests) fn rename(name: &mut String, former: &mut FormerNames, new_name: String, now: ClusterTime) {
     if *name == new_name {
         return;
@@ -29,7 +29,7 @@ pub(in crate::requests) fn rename(name: &mut String, former: &mut FormerNames, n
     }
 }
 
-/// The former name that held at `time`; `None` if the present one did.
+/// Returns the former name that applied at `time`, or `None` if the current name did.
 pub(in crate::requests) fn name_at(former: &FormerNames, time: ClusterTime) -> Option<&str> {
     former.iter().flatten().find(|one| time < one.until).map(|one| one.name.as_str())
 }

@@ -1,4 +1,4 @@
-//! Why an answer may be incomplete. Charts, agendas, lists of accesses and patients' copies all ask here, so they agree.
+//! Why a response may be incomplete. Charts, agendas, lists of accesses and patients' copies all use this module, so they agree.
 
 use crate::requests::outbox::Undecided;
 use crate::requests::{Error, Requests};
@@ -11,7 +11,7 @@ use std::time::Duration;
 /// After a large import, a chart opens with a gap rather than wait for the index.
 const INDEX_WAIT_MAX: Duration = Duration::from_secs(2);
 
-/// One reason; `common.proto` explains each.
+/// One reason why a response may be incomplete. `common.proto` explains each variant.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Gap {
     SilentUnit {
@@ -37,13 +37,13 @@ pub enum Gap {
     Separated {
         since: ClusterTime,
     },
-    /// The main registrations, which no answer names without a check of the reader's right.
+    /// The main registrations of probable duplicates. No response names them without a check of the reader's permission.
     Duplicates(Vec<PatientId>),
     Unindexed,
 }
 
 impl Requests {
-    /// What the chart of a person may lack. The caller has checked the reader's right.
+    /// Returns the reasons why a person's chart may be incomplete. The caller has checked the reader's permission.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -77,7 +77,7 @@ impl Requests {
         Ok(gaps)
     }
 
-    /// The work that this node may not have heard of: that of one unit, or of any.
+    /// Returns the gaps from work that may not have reached this node, for one unit or for all units.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -94,7 +94,7 @@ impl Requests {
             gaps.push(Gap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
         }
         let mut nodes = self.consensus().reachability().with_undelivered();
-        // A forecast shows the work that waits in this node.
+        // This node's own outbox is not a gap if the read uses the forecast, which includes the outbox.
         nodes.retain(|node| NodeId(*node) != self.node() || !self.is_provisional());
         let units = nodes.into_iter().filter_map(|node| rows::home_unit(self.view(), NodeId(node)).transpose());
         for unit in units.collect::<Result<BTreeSet<_>, _>>()? {

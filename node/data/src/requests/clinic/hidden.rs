@@ -1,5 +1,5 @@
-//! The parts of a chart inside the FHIR document of a booking or a registration. A caller without the right to them neither reads
-//! nor changes them.
+//! Hides the clinical parts inside the FHIR document of a booking or a registration. A caller without permission for those parts
+//! can neither read nor change them.
 
 use crate::requests::people::or_erased;
 use crate::requests::programs::is_chart_member;
@@ -17,7 +17,8 @@ use serde_json::value::RawValue;
 const NARRATIVE: &str = "text";
 
 impl Requests {
-    /// As much of the current document as `actor` may read. The caller has checked the right to the booking and noted the read.
+    /// Returns the part of a booking's current document that `actor` may read. The caller has checked the permission for the
+    /// booking and audited the read.
     pub(in crate::requests) fn document_for(
         &self,
         actor: &Actor,
@@ -36,7 +37,7 @@ impl Requests {
         Ok(document)
     }
 
-    /// Adds to a new document what its sender was not shown of the stored one. Other drafts stay as they are.
+    /// Copies into a draft's new document the stored members that were hidden from its sender. Other drafts stay unchanged.
     pub(in crate::requests) async fn keep_hidden_members(
         &self,
         actor: &Actor,
@@ -56,7 +57,7 @@ impl Requests {
         Ok(())
     }
 
-    /// Adds to the row of an import the hidden columns that it has no value for. The importer cannot see that they are missing.
+    /// Copies into an imported row the hidden columns that it has no value for. The importer cannot see that they are missing.
     pub(in crate::requests) fn keep_in_row(
         &self,
         actor: &Actor,
@@ -85,7 +86,7 @@ impl Requests {
         if rows::appointment(self.view(), id)?.is_none_or(|row| row.version < seen_version) {
             self.catch_up().await?;
         }
-        // The log answers a request that is stale or repeated.
+        // A stale or repeated request passes unchanged, because the log decides it.
         let row = rows::appointment(self.view(), id)?.filter(|row| row.version <= seen_version);
         let Some(row) = row.filter(|row| !is_own(actor, row)) else { return Ok(()) };
         let stored = or_erased(self.document_of(id, &row))?;
@@ -102,7 +103,7 @@ impl Requests {
         self.keep_columns(document, &or_erased(self.open_demographics(id, version, &seen.content))?.document)
     }
 
-    /// An empty document leaves the stored one as it is, if that has a hidden column.
+    /// Copies the stored hidden columns into `document`. If there are any and `document` is empty, the stored document is kept.
     fn keep_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
         let (mut sent, kept) = (members(document), members(stored));
         if !columns::keep_hidden(&mut sent, &kept) {
@@ -116,8 +117,8 @@ impl Requests {
         Ok(())
     }
 
-    /// Whether reception would remove or change a part of the chart by taking an object from version `seen` back to `to`. A manager
-    /// may, because somebody must be able to take back all that a faulty program wrote.
+    /// Whether reception would remove or change a clinical part by reverting an object from version `seen` to version `to`. A
+    /// manager may do that, because somebody must be able to undo everything that a faulty program wrote.
     pub(in crate::requests) fn reverts_hidden(
         &self,
         actor: &Actor,
@@ -134,7 +135,7 @@ impl Requests {
         Ok(loses_member || columns::keep_hidden(&mut then, &members(&now)))
     }
 
-    /// Empty for an object that hides nothing, and for a version that was not kept.
+    /// Returns an object's document at `version`. It is empty if the object hides nothing, or the version was not kept.
     pub(in crate::requests) fn document_at(&self, object: Object, version: u32) -> Result<Vec<u8>, Error> {
         let view = self.view();
         if let Object::Patient(id) = object
@@ -163,14 +164,14 @@ impl Requests {
 }
 
 impl OpenPatient {
-    /// As much as `actor` may read.
+    /// Returns the patient without the columns that `actor` may not read.
     pub(in crate::requests) fn shown_to(mut self, actor: &Actor) -> Self {
         hide_columns(actor, &mut self.content.document);
         self
     }
 }
 
-/// Removes the imported columns that `actor` may not read. A document without one keeps its bytes.
+/// Removes the imported columns that `actor` may not read. A document without such columns keeps its exact bytes.
 pub(in crate::requests) fn hide_columns(actor: &Actor, document: &mut Vec<u8>) {
     if lacks_columns(actor) {
         let mut resource = members(document);
@@ -185,17 +186,18 @@ pub(in crate::requests) fn has_hidden_parts(document: &[u8]) -> bool {
     !split(document).0.is_empty() || columns::hide(&mut members(document))
 }
 
-/// For people and tokens the web app filters the columns, because a professional may have opened one to the desk.
+/// Whether the node hides imported columns from this actor. For people and tokens the web app filters them instead, because a
+/// professional may have opened a column to reception.
 fn lacks_columns(actor: &Actor) -> bool {
     actor.through.is_none() && scope(actor.role, Module::Records, Action::Read) == Scope::Nowhere
 }
 
-/// A program of any role gets back the bytes that it has booked with.
+/// Whether the actor wrote the booking's current document. A program of any role gets back the bytes that it booked with.
 fn is_own(actor: &Actor, row: &AppointmentRow) -> bool {
     row.booked_by == actor.id && row.document.is_none()
 }
 
-/// Anything but a JSON object has none.
+/// Parses the members of a JSON object. Any other document has no members.
 fn members(document: &[u8]) -> Members {
     serde_json::from_slice(document).unwrap_or_default()
 }
@@ -216,14 +218,15 @@ fn appointment(document: &[u8]) -> Option<Members> {
     Some(members(document)).filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
 }
 
-/// The clinical members of a booking, and the others.
+/// Splits a booking's document into its clinical members and the others.
 fn split(document: &[u8]) -> (Members, Members) {
     let members = appointment(document).unwrap_or_default();
     let has_chart = members.keys().any(|name| is_chart_member(name));
     members.into_iter().partition(|(name, _)| is_chart_member(name) || (has_chart && name == NARRATIVE))
 }
 
-/// `None` if `sent` would replace a hidden member, or is no `Appointment` and so could not keep one hidden.
+/// Adds the hidden members to `sent`. Returns `None` if `sent` would replace one, or is not an `Appointment` and so could not
+/// keep them hidden.
 fn merge(sent: &[u8], hidden: Members) -> Option<Vec<u8>> {
     let mut members = appointment(sent)?;
     for (name, stored) in hidden {

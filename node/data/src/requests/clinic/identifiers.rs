@@ -1,6 +1,6 @@
-//! The tokens by which bookings and files are found: by their senders' numbers, and by the files that they replace.
+//! Search tokens for bookings and files. They find an object by its sender's identifier, and a file by the file that it replaces.
 //!
-//! A replacement changes no row of the replaced file. So withdrawing the new file, or undoing it, makes the former one current.
+//! A replacement changes no row of the replaced file. So withdrawing or undoing the new file makes the former file current again.
 
 use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::programs::{identifier_values, replaced_files};
@@ -13,11 +13,11 @@ use plantao_message::Phrase;
 
 const IDENTIFIER: &str = "identifier";
 const REPLACES: &str = "replaces";
-/// Withdrawn files that a replacement is followed through.
+/// Limit on the withdrawn files through which a chain of replacements is followed.
 const CHAIN_MAX: usize = 32;
 
 impl Requests {
-    /// The system of an identifier is no part of its token, because a search may leave it out.
+    /// Returns a document's search tokens. A token leaves out the identifier's system, because a search may leave it out.
     pub(crate) fn tokens_of(&self, document: &[u8]) -> Result<Tokens, Error> {
         let own = identifier_values(document).map(|value| self.keyed(IDENTIFIER, value.as_bytes()));
         let replaced = replaced_files(document).into_iter().map(|id| self.keyed(REPLACES, &id));
@@ -34,14 +34,14 @@ impl Requests {
         Ok(found)
     }
 
-    /// The file in use, in the same chart, that replaces this one.
+    /// Returns the file that replaces file `id`, if that file is in use and in the same chart.
     pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
         replacement(self.view(), &|id| self.keyed(REPLACES, id.as_bytes()), id, row, &|id, row| {
             self.content_of(id, row)
         })
     }
 
-    /// The files that this one says it replaces, and those behind the withdrawn ones among them.
+    /// Returns the files that file `id` says it replaces. Where those are withdrawn, also returns the files that they replace.
     pub(in crate::requests) fn replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>, Error> {
         let mut chain = vec![id];
         for at in 0..CHAIN_MAX {

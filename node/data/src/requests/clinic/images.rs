@@ -1,4 +1,4 @@
-//! Access checks, keys, sealing and audit entries for images and documents. This module opens only an image's metadata;
+//! Access checks, keys, encryption and audit entries for images and documents. This module decrypts only an image's metadata;
 //! `crate::images` handles its bytes.
 
 use crate::requests::pipeline::content::{self, ImageContent, ImageFound};
@@ -28,7 +28,7 @@ pub(in crate::requests) fn binding(owner: KeyOwner, image: &ImageId, version: u3
 }
 
 impl Requests {
-    /// The key of a patient or a unit, which must be known here or at the read index.
+    /// Returns the key of a patient or a unit. If this node does not know the owner, it looks again at the read index.
     pub(crate) async fn key_of_owner(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
@@ -37,17 +37,17 @@ impl Requests {
         self.existing_key(owner, what).await
     }
 
-    /// Seals what describes an image.
+    /// Encrypts an image's metadata.
     pub(crate) fn seal_image(&self, key: &DataKey, owner: KeyOwner, image: ImageId, content: &ImageContent) -> Sealed {
         self.seal(key, binding(owner, &image, CONTENT_VERSION), &content::encode(content))
     }
 
-    /// Seals what was found in the bytes of an image.
+    /// Encrypts the digests that the node computed from an image's bytes.
     pub(crate) fn seal_found(&self, key: &DataKey, owner: KeyOwner, image: ImageId, found: &ImageFound) -> Sealed {
         self.seal(key, binding(owner, &image, FOUND_VERSION), &content::encode(found))
     }
 
-    /// What describes an image.
+    /// Decrypts an image's metadata.
     pub(crate) fn open_image(
         &self,
         key: &DataKey,
@@ -58,13 +58,13 @@ impl Requests {
         content::decode(&self.open(key, binding(owner, &image, CONTENT_VERSION), frame)?).ok_or(Error::Damaged)
     }
 
-    /// What was found in its bytes; nothing for an image without it.
+    /// Decrypts the digests that the node computed from an image's bytes. They are empty if the row has none.
     pub(crate) fn open_image_found(&self, key: &DataKey, image: ImageId, row: &ImageRow) -> Result<ImageFound, Error> {
         let Some(frame) = &row.found else { return Ok(ImageFound::default()) };
         content::decode(&self.open(key, binding(row.owner(), &image, FOUND_VERSION), frame)?).ok_or(Error::Damaged)
     }
 
-    /// A command that is sealed already, as the request of its caller; see [`Requests::write`].
+    /// Wraps an already encrypted command as the caller's request; see [`Requests::write`].
     ///
     /// # Errors
     /// This node has no keys.
@@ -81,7 +81,7 @@ impl Requests {
         Ok(envelope(self.node(), header, content_tag, actor, command))
     }
 
-    /// Proposes such a request.
+    /// Proposes an envelope that `request` has built.
     ///
     /// # Errors
     /// As [`Requests::write`].
@@ -100,7 +100,7 @@ impl Requests {
         apply(self.view(), LogId { term: last.term, index: last.index + 1 }, &request)
     }
 
-    /// Waits until this node has applied what any node had committed when the call began.
+    /// Waits until this node has applied every entry that was committed when the call began.
     ///
     /// # Errors
     /// No leader answers, or this node lags.
@@ -108,7 +108,7 @@ impl Requests {
         self.catch_up().await
     }
 
-    /// Refuses, and notes it, unless the caller may do this to an upload.
+    /// Checks that the caller may perform `action` on an upload, and audits a refusal.
     ///
     /// # Errors
     /// `Denied`.
@@ -123,8 +123,8 @@ impl Requests {
         }
     }
 
-    /// An image that the caller may read, before anything of it is noted or opened; with it, why it is blocked, which is
-    /// noted as a refusal.
+    /// Checks that the caller may read an image, without decrypting it or auditing a read. Returns its row, and the reason if the
+    /// image is blocked. A block is audited as a refusal.
     ///
     /// # Errors
     /// See [`Error`].
@@ -148,15 +148,15 @@ impl Requests {
         Ok((row, blocked))
     }
 
-    /// Notes that an image is shown: before its first byte, or what describes it, leaves.
+    /// Records the read of an image in the audit trail. Call it before the first byte or any metadata leaves the node.
     ///
     /// # Errors
-    /// It cannot be written down.
+    /// The audit entry cannot be written.
     pub(crate) async fn note_image(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result<(), Error> {
         self.note(actor, row.shelf().object(id), row.patient, Some(1)).await
     }
 
-    /// A page of a patient's images, withdrawn ones too, without what is sealed.
+    /// Returns a page of a patient's images, including withdrawn ones, without their encrypted fields.
     ///
     /// # Errors
     /// See [`Error`].

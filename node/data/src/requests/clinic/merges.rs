@@ -1,7 +1,7 @@
-//! Keeps a person who both manages and treats from opening a chart by a merge.
+//! Prevents a person who is both manager and professional from gaining access to a chart by a merge.
 //!
-//! Merged registrations are one chart, which opens whole to a professional who treats any of them. The rules cannot check
-//! this, because how long a booking opens a chart is a setting of the node.
+//! Merged registrations are one chart, and a professional who treats any of them sees all of it. The rules cannot check this,
+//! because how long a booking grants access to a chart is a setting of the node.
 
 use crate::requests::{Error, Requests};
 use plantao_domain::audit::Object;
@@ -10,14 +10,15 @@ use plantao_domain::view::Order;
 use plantao_domain::{Actor, PatientId, Role, rows};
 
 impl Requests {
-    /// Refuses, and notes the refusal, unless each of the two charts is open to this person or still empty.
+    /// Refuses the merge, and audits the refusal, unless each of the two charts is accessible to this person or still empty.
     pub(in crate::requests) async fn check_opens_no_chart(&self, actor: &Actor, merge: &Merge) -> Result<(), Error> {
         // A person's calls begin in the role of a professional if they have it.
         if merge.undo || actor.through.is_none() || actor.role != Role::Clinician {
             return Ok(());
         }
         self.catch_up().await?;
-        // Two closed charts count too: a person can close their own patient's chart for a moment, by cancelling the booking.
+        // A merge of two inaccessible charts is refused too: a person can briefly lose access to their own patient's chart by
+        // cancelling the booking.
         for patient in [merge.main, merge.duplicate] {
             if !self.treats(actor, patient)? && !self.is_chart_empty(patient)? {
                 self.note(actor, Object::Patient(patient), Some(patient), None).await?;

@@ -1,4 +1,4 @@
-//! Requests about the day of a clinic: agendas, charts, files, and the directory of units, professionals and rooms.
+//! Requests for a clinic's daily work: agendas, charts, files, and the directory of units, professionals and rooms.
 
 pub(super) mod allergies;
 pub mod booking_service;

@@ -17,7 +17,7 @@ use plantao_domain::imports::{Subject, current_subject};
 use plantao_domain::{Actor, PatientId, rows};
 
 impl Requests {
-    /// The id of each label, registered or not.
+    /// Returns the patient id for each label, whether or not that patient is registered.
     ///
     /// # Errors
     /// The caller may not read patients, or this node has no keys.

@@ -6,7 +6,7 @@
 //! Apart from the zeros, everything before the number comes in pairs of digits.
 //! So the count of digits tells where the number begins.
 
-/// The digits that every way of writing a number shares.
+/// The number of final digits that every way of writing a telephone number shares.
 pub(in crate::requests) const LINE_DIGITS: usize = 8;
 
 /// Whether a search for `typed` finds `stored`: it is the same number, or its last digits. Both are ASCII digits.
@@ -19,7 +19,7 @@ fn is_same(one: &str, other: &str) -> bool {
     number == other_number && (area.is_empty() || other_area.is_empty() || area == other_area)
 }
 
-/// The area code, which may be empty, and the number.
+/// Splits a telephone number into its area code, which may be empty, and its local number.
 fn parts(digits: &str) -> Option<(&str, &str)> {
     let digits = digits.trim_start_matches('0');
     // Old lists write "+55 (011)".

@@ -1,6 +1,7 @@
-//! What people changed in a unit since a given time. After an outage of the clinic's own software, staff copy that back into it.
+//! Lists the changes that people made in a unit since a given time. After an outage of the clinic's own software, staff copy
+//! these changes back into that software.
 //!
-//! The audit trail is the source. The answer names objects and authors; their content takes the usual, audited reads.
+//! The audit trail is the source. The response names objects and authors; their content requires the usual, audited reads.
 
 use crate::requests::pipeline::read::sees_agenda_texts;
 use crate::requests::{Error, Requests};
@@ -14,16 +15,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// More than a busy unit changes in two days, and still a list that somebody can work through.
 const OBJECTS_MAX: usize = 1_000;
-/// Some seconds of work: a mistyped year must not keep a processor busy for minutes.
+/// Limits the scan to a few seconds, so that a mistyped year does not use minutes of CPU time.
 const ENTRIES_MAX: usize = 2_000_000;
 
 /// One object that changed.
 pub struct UnitChange {
-    /// Its last change.
+    /// The audit entry of the object's last change.
     pub entry: AuditEntry,
-    /// Its version before the first change; 0 if it is new or has no versions.
+    /// The object's version before the first change; 0 if it is new or has no versions.
     pub version_before: u32,
-    /// Who made the last change.
+    /// The author of the last change.
     pub author: String,
 }
 
@@ -32,12 +33,12 @@ pub struct UnitChange {
 pub struct UnitChanges {
     /// In the order of their last change.
     pub changes: Vec<UnitChange>,
-    /// How many more belong to areas that the caller may not read.
+    /// The number of further changes in modules that the caller may not read.
     pub hidden: u32,
 }
 
 impl Requests {
-    /// Leaves out what programs wrote, because they have it already.
+    /// Lists a unit's changes since `since`. Changes by programs are left out, because the programs already have them.
     ///
     /// # Errors
     /// The caller may not read the unit's agenda with its names, or there are too many changes.
@@ -52,7 +53,7 @@ impl Requests {
         let mut found = found.await.map_err(|_| Error::Damaged)??;
         let count = found.len();
         found.retain(|(entry, _)| decide(actor, entry.module, Action::Read, Some(unit)) == Decision::Allowed);
-        // That a chart has changed tells something already.
+        // The mere fact that a chart has changed is sensitive.
         let is_professional = actor.through.is_some() && actor.role == Role::Clinician;
         for patient in found.iter().filter_map(|(entry, _)| chart_of(entry)).collect::<BTreeSet<_>>() {
             if is_professional && !self.treats(actor, patient)? {
@@ -72,14 +73,14 @@ impl Requests {
     }
 }
 
-/// Each object's last change, and its version before the first. Blocks.
+/// Returns each object's last change, and its version before the first change. Blocks.
 fn changed(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec<(AuditEntry, u32)>, Error> {
     let (mut objects, mut before) = (BTreeMap::new(), None);
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
         let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
         let mut is_last_page = page.len() < PAGE_ROWS_MAX;
         before = page.last().map(|(place, _)| *place);
-        // Only writes are in the order of time: reads have the times of the nodes that served them.
+        // Only writes are in time order. A read carries the clock time of the node that served it.
         for (_, entry) in page.into_iter().filter(|(_, entry)| entry.request_id.is_some()) {
             if entry.at < since {
                 is_last_page = true;
@@ -126,7 +127,7 @@ fn is_worth_copying(entry: &AuditEntry) -> bool {
             (Module::Privacy, _) | (_, Action::Read | Action::Emergency | Action::Discard | Action::Review) => false,
             (Module::Agenda, _) => entry.object != Object::Many,
             (Module::Patients | Module::Records | Module::Consents, _) => true,
-            // An upload has only begun until it is committed.
+            // An upload counts only once it is committed, not when it is created.
             (_, action) => action != Action::Create && entry.patient.is_some(),
         }
 }

@@ -1,4 +1,5 @@
-//! What the rule that books would accept, and which bookings lie under blocks. Both count every unit, and show only the caller's.
+//! Finds the free times that the booking rule would accept, and the bookings that overlap blocks. Both searches consider every
+//! unit, but show only the caller's unit.
 
 use crate::requests::pipeline::read::{Booking, sees_agenda_texts};
 use crate::requests::{Error, Requests};
@@ -13,14 +14,14 @@ use plantao_message::Phrase;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Half a year of lunches in ten rooms.
+/// Enough for half a year of lunch breaks in ten rooms.
 const BLOCKS_MAX: usize = 2_000;
-/// A room counts as the professional's own for so long after they have worked in it.
+/// A room counts as a professional's usual room for this long after they have worked in it.
 const USUAL_MS: i64 = 12 * 3_600_000;
 
-/// A booking that somebody has in mind.
+/// A booking that staff are planning, for which free times are wanted.
 pub struct Wish {
-    /// Its room does not count.
+    /// The wanted slot. Its room is ignored.
     pub slot: Slot,
     pub patient: Option<PatientId>,
     pub moved: Option<AppointmentId>,
@@ -30,12 +31,12 @@ pub struct Wish {
 pub struct FreeRoom {
     pub room: RoomId,
     pub starts: Vec<ClusterTime>,
-    /// What refuses the wanted time in this room.
+    /// The reason why the wanted time is not available in this room, if any.
     pub obstacle: Option<Obstacle>,
 }
 
 impl Requests {
-    /// The rooms, the best first, and the slot that the moved booking holds in this unit.
+    /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
     pub async fn free_times(&self, actor: &Actor, wish: Wish) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
         let (view, Wish { slot, patient, moved, hours }) = (self.view(), wish);
         if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
@@ -71,7 +72,8 @@ impl Requests {
         Ok((ranked.into_iter().map(|(_, room)| room).collect(), own.map(|row| row.slot)))
     }
 
-    /// The unit's bookings under these blocks, and the number of those in other units. Without blocks, those that exist count.
+    /// Returns the unit's bookings that overlap these blocks, and the number of such bookings in other units. If `blocks` is
+    /// empty, the existing blocks are used.
     pub async fn blocked_bookings(
         &self,
         actor: &Actor,
@@ -96,7 +98,7 @@ impl Requests {
     }
 }
 
-/// An encaixe may have been put there on purpose.
+/// Returns the unit's upcoming bookings that overlap any block. An encaixe is left out, because its overlap may be intended.
 fn under_any_block(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Vec<Booking>, ViewFault> {
     let (coming, mut blocks, mut found) = (Interval { start: now, end: ClusterTime::MAX }, BTreeMap::new(), Vec::new());
     for (id, row) in held_bookings(view, AgendaOf::Unit(unit), coming)? {

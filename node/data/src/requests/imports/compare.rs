@@ -1,4 +1,4 @@
-//! Compares the items of a source with what the network has. It gives out no content, so nothing is noted.
+//! Compares the items of an import source with the cluster's data. It returns no content, so it writes no audit entries.
 
 use super::write::Booking;
 use super::{Kind, Rights};
@@ -16,7 +16,7 @@ use plantao_node_base::work;
 use plantao_node_store::crypto::{self, SearchTerm};
 use sha2::{Digest, Sha256};
 
-/// Holders that one finding lists.
+/// Limit on the `Holder`s that one finding lists.
 const HOLDERS_MAX: usize = 32;
 /// The last digits of a telephone number, which a new area code or a ninth digit leave as they are.
 const PHONE_DIGITS: usize = 8;
@@ -24,16 +24,16 @@ const PHONE_DIGITS: usize = 8;
 /// An item as a source has it.
 pub struct Query {
     pub id: [u8; 16],
-    /// Where it would be written; `None` is the caller's own unit.
+    /// The unit to which the item would be written; `None` is the caller's own unit.
     pub unit: Option<UnitId>,
-    /// Of its document, its bytes, or the details of a booking; may be empty.
+    /// Digest of the item's document, its bytes, or the details of a booking; may be empty.
     pub sha256: Vec<u8>,
     pub wanted: Wanted,
 }
 
 /// The kind of an item, and what is compared besides its digest.
 pub enum Wanted {
-    /// Each may be empty.
+    /// A patient. Each field may be empty.
     Patient {
         cpf: String,
         phone: String,
@@ -41,7 +41,7 @@ pub enum Wanted {
         birth_date: String,
     },
     Record {
-        /// Whose it would be, if the caller says so.
+        /// The patient to whom the item would belong, if the caller names one.
         patient: Option<PatientId>,
         nameless: Option<Nameless>,
     },
@@ -65,7 +65,7 @@ pub struct Nameless {
     pub essence: Vec<u8>,
 }
 
-/// What the network has for a [`Query`]; `imports.proto` explains each field.
+/// The cluster's data for a [`Query`]; `imports.proto` explains each field.
 #[derive(Default)]
 pub struct Finding {
     pub id: [u8; 16],
@@ -87,7 +87,7 @@ pub struct Finding {
     pub has_phone: Option<bool>,
     pub is_dismissed: bool,
     pub is_erased_person: bool,
-    /// Each with whether it has the query's essence.
+    /// Similar records, each with whether its essence digest equals the query's.
     pub alike: Vec<(RecordId, bool)>,
 }
 
@@ -107,7 +107,7 @@ pub struct Comparison {
 }
 
 impl Requests {
-    /// Writes nothing. An item that the caller may not write is denied, and the others are still compared.
+    /// Compares the items without writing. An item that the caller may not write is denied; the others are still compared.
     ///
     /// # Errors
     /// This node has no keys, or cannot read its rows.
@@ -220,8 +220,8 @@ impl Comparer {
         Ok(if finding.unit.is_none() || may(module, finding.unit) { finding } else { denied })
     }
 
-    /// At one log index: a version that is read before another import writes, and a mark that is read after, would look like
-    /// work of the staff.
+    /// Reads an item's version and import mark at one log index. If another import wrote between the two reads, its change would
+    /// look like the staff's.
     fn standing(&self, subject: Subject, wanted: &Wanted) -> Result<(Subject, Standing), Error> {
         let read = |view: &dyn View| {
             let subject = current_subject(view, subject)?;
@@ -265,7 +265,8 @@ impl Comparer {
         Ok((!ends.is_empty()).then(|| ends.contains(&end(phone))))
     }
 
-    /// The registration that would refuse this CPF comes before one that a cut-off unit registered beside it.
+    /// Returns another patient who has this CPF. The registration that would cause a rejection is preferred to a duplicate that a
+    /// cut-off unit registered.
     fn cpf_holder(&self, id: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
         if cpf.is_empty() {
             return Ok(None);
@@ -320,7 +321,7 @@ impl Comparer {
         Ok(())
     }
 
-    /// Gives the module of the stored file, whose right counts too.
+    /// Compares a file. Returns the stored file's module, because the caller needs the permission for that module too.
     fn file(&self, id: ImageId, query: &Query, finding: &mut Finding) -> Result<Module, Error> {
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(What::Image))?;
         (finding.patient, finding.unit, finding.version) = (row.patient, Some(row.unit), 1);
@@ -335,7 +336,7 @@ impl Comparer {
         Ok(row.shelf().module())
     }
 
-    /// A block that the staff removed still exists here, as withdrawn. Otherwise each night would bring it back.
+    /// A block that the staff removed is reported as withdrawn, not as missing, or each nightly import would bring it back.
     fn block(&self, now: &Standing, wanted: &Wanted, finding: &mut Finding) -> Result<(), Error> {
         let (Some(Detail::Block(written)), Wanted::Block { resource, during, reason }) = (&now.mark.detail, wanted)
         else {
@@ -362,7 +363,7 @@ impl Comparer {
         if takes_slot(row.as_ref(), &wanted.slot, wanted.state) {
             let is_encaixe = row.is_some_and(|row| row.slot == wanted.slot && row.encaixe.is_some());
             let places = [Resource::Practitioner(wanted.slot.practitioner), Resource::Room(wanted.slot.room)];
-            // The patient comes first, because no encaixe helps there and the list may be cut.
+            // The patient's conflicts come first, because an encaixe cannot resolve them and the list may be truncated.
             let person = rows::same_person(self.view(), wanted.patient)?.into_iter().map(Resource::Patient);
             for resource in person.chain(places.into_iter().filter(|_| !is_encaixe)) {
                 self.add_holders(id, resource, wanted.slot.interval, &mut finding.holders)?;
@@ -384,8 +385,8 @@ impl Comparer {
             && self.requests.service_of(id, row, kept.service.as_ref())? == wanted.service)
     }
 
-    /// Whether the source has changed the details of a booking. If staff have changed the booking, no update applies them and nobody
-    /// can by hand, so that counts only until the booking is over.
+    /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the
+    /// details and nobody can by hand, so the difference counts only until the booking is over.
     fn has_other_details(&self, id: AppointmentId, now: &Standing, query: &Query) -> Result<bool, Error> {
         if query.sha256.is_empty() {
             return Ok(false);
@@ -412,7 +413,7 @@ impl Comparer {
         holders: &mut Vec<Holder>,
     ) -> Result<(), Error> {
         let view = self.view();
-        // Blocks first, for the same reason as the patient.
+        // Blocks come first, because an encaixe cannot resolve them either and the list may be truncated.
         for block in agenda::blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {
             let now = standing(view, Subject::Block(block.id))?;
             let is_of_source = !now.is_changed_by_staff() && self.is_of_source(&now)?;
@@ -430,7 +431,7 @@ impl Comparer {
     }
 }
 
-/// Asks the version that a source brought last, and the current one. Content whose key is gone equals nothing.
+/// Whether `is_same` holds for the last imported version or the current version. Content whose key is gone equals nothing.
 fn in_either_version(now: &Standing, is_same: impl Fn(u32) -> Result<bool, Error>) -> Result<bool, Error> {
     let imported = now.imported_version();
     Ok(or_erased(is_same(imported))? || (imported != now.version && or_erased(is_same(now.version))?))

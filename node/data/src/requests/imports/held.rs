@@ -1,6 +1,6 @@
-//! Items that an import holds back: sealing them, listing them, and their end.
+//! Encrypts, lists and resolves the items that an import holds for review.
 //!
-//! No answer tells an importer whether a chart has an item already, because a manager may import and may not read charts.
+//! No response reveals to an importer whether a chart already has an item, because a manager may import but may not read charts.
 
 use super::Rights;
 use crate::requests::people::or_erased;
@@ -24,7 +24,7 @@ use sha2::{Digest, Sha256};
 
 /// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
 const SHOWN_MAX: usize = 20;
-/// Records of one patient and time that are compared.
+/// Limit on the records with the same patient and time that are compared.
 const ALIKE_MAX: usize = 32;
 
 /// An item as an importer sends it.
@@ -33,18 +33,18 @@ pub struct HeldDraft {
     pub unit: UnitId,
     pub reason: HeldReason,
     pub record: Option<PlainRecord>,
-    /// The id derives from the record's content.
+    /// Whether the id derives from the record's content.
     pub is_nameless: bool,
 }
 
-/// A record that is not sealed.
+/// A record in plaintext.
 pub struct PlainRecord {
     pub kind: String,
     pub authored_at: ClusterTime,
     pub document: Vec<u8>,
 }
 
-/// An item as a reader gets it. Only a chart gives its record.
+/// A held item as a reader gets it. Its record is included only when a chart is opened.
 pub struct OpenHeld {
     pub item: HeldDraft,
     pub source: String,
@@ -53,7 +53,7 @@ pub struct OpenHeld {
 
 impl Requests {
     /// # Errors
-    /// The caller may not import, the import is not theirs, or a write has no answer.
+    /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
     pub async fn hold_items(&self, actor: &Actor, import: ImportId, drafts: Vec<HeldDraft>) -> Result<(), Error> {
         let _permit = self.admit()?;
         self.importer(actor).await?;
@@ -65,7 +65,7 @@ impl Requests {
         self.propose_about_held(actor, holds.map(Command::HoldItem).collect()).await
     }
 
-    /// `None` if the network has it already, held or in the chart.
+    /// Encrypts an item to hold. Returns `None` if the cluster already has the item, either held or in the chart.
     fn seal_held(&self, import: ImportId, draft: HeldDraft) -> Result<Option<HoldItem>, Error> {
         let HeldDraft { mut key, unit, mut reason, record, is_nameless } = draft;
         let text = record.as_ref().map(|it| self.text_tag(key.patient, &Sha256::digest(&it.document))).transpose()?;
@@ -101,7 +101,7 @@ impl Requests {
         Ok(Some(HoldItem { key, row: HeldRow { import, unit, reason, record, is_dismissed: false, text } }))
     }
 
-    /// Whether any version of a record is the one that is wanted.
+    /// Whether any version of a record satisfies `is_wanted`.
     fn has_had(&self, id: RecordId, row: &rows::RecordRow, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<bool, Error> {
         for version in 1..=row.version {
             if is_wanted(&self.open_record(id, row.clone(), version)?.document) {
@@ -115,7 +115,7 @@ impl Requests {
         self.has_had(id, row, &|document| essence(document) == wanted)
     }
 
-    /// The records of one registration with this kind and time, without those that an import has taken back.
+    /// Returns the records of one registration with this kind and time, except those that an import has undone.
     pub(super) fn records_at(
         &self,
         patient: PatientId,
@@ -142,7 +142,7 @@ impl Requests {
         Ok(false)
     }
 
-    /// It derives from a secret key, so it does not confirm a guess at the content.
+    /// Returns a tag for a record's text. The tag derives from a secret key, so it cannot confirm a guess at the content.
     fn text_tag(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
         let canonical = [&b"held text"[..], patient.as_bytes(), sha256].concat();
         self.with_keys(|| self.keyring().content_tag(&canonical))
@@ -167,10 +167,10 @@ impl Requests {
         Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
     }
 
-    /// Items that do not wait are passed over.
+    /// Applies a verdict to held items. Items that are no longer held are skipped.
     ///
     /// # Errors
-    /// The caller may not decide one of them, or a write has no answer. What was done until then stays done.
+    /// The caller may not decide one of the items, or a write has an unknown outcome. Earlier writes stay in effect.
     pub async fn settle_held(&self, actor: &Actor, verdict: HeldVerdict, keys: Vec<HeldKey>) -> Result<(), Error> {
         let _permit = self.admit()?;
         let (rights, mut commands) = (self.importer(actor).await?, Vec::new());
@@ -186,7 +186,8 @@ impl Requests {
         self.propose_about_held(actor, commands).await
     }
 
-    /// Returns once this node has applied them. A patient who has gone meanwhile needs no warning.
+    /// Proposes the commands, and returns once this node has applied them. A rejection because the patient was erased or
+    /// withdrawn meanwhile is ignored.
     pub(super) async fn propose_about_held(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
         let answers = self.without_forecast().propose_each(*actor, commands).await?;
         let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
@@ -198,7 +199,8 @@ impl Requests {
         })
     }
 
-    /// One page without content, and the cursor of the next. Records of units in which the caller writes none are left out.
+    /// Returns one page of held items without content, and the next cursor. Records of units in which the caller may not write
+    /// records are left out.
     ///
     /// # Errors
     /// The caller may not import.
@@ -226,7 +228,7 @@ impl Requests {
         Ok((items, next))
     }
 
-    /// All that waits in the chart of a person.
+    /// Returns all held items of a person's chart.
     pub(in crate::requests) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
         let (view, mut all) = (self.view(), Vec::new());
         for patient in readable_registrations(view, patient)? {
@@ -238,7 +240,7 @@ impl Requests {
         Ok(all)
     }
 
-    /// The first items of a chart with their records, those of the pinned kinds first. The caller notes the reads.
+    /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.
     pub(in crate::requests) fn open_held(
         &self,
         mut all: Vec<(HeldKey, HeldRow)>,
@@ -269,7 +271,8 @@ fn id_of_other_version(record: RecordId, text: Tag) -> RecordId {
     RecordId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
 }
 
-/// Whether the verdict does only what the caller's own import of the same file would. Any other one needs the chart.
+/// Whether the verdict does only what the caller's own import of the same file would do. Other verdicts require access to the
+/// chart.
 fn is_routine(rights: &Rights, row: &HeldRow, verdict: HeldVerdict) -> bool {
     (verdict, row.reason) == (HeldVerdict::Approved, HeldReason::Clinician)
         && rights.has(Module::Records, Action::Create, Some(row.unit))

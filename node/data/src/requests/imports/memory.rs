@@ -1,4 +1,4 @@
-//! Seals and opens what the network remembers of a source.
+//! Encrypts and decrypts the notes that the cluster keeps about an import source.
 
 use crate::requests::pipeline::seal::Binding;
 use crate::requests::{Caller, Draft, Error, Header, Requests, Written};
@@ -12,7 +12,7 @@ use plantao_node_store::crypto::{Kind, Owner};
 /// How a caller names a source.
 pub enum SourceOf {
     Name(String),
-    /// The one whose import last wrote this registration.
+    /// The source whose import last wrote this registration.
     Patient(PatientId),
 }
 
@@ -47,10 +47,10 @@ impl Requests {
         Ok(OpenSource { name, notes, shortfall: memory.shortfall, open_titles: memory.open_titles })
     }
 
-    /// As [`Requests::write`]. `notes` are sealed into `note`.
+    /// As [`Requests::write`]. `notes` are encrypted into `note`.
     ///
     /// # Errors
-    /// As there.
+    /// As `Requests::write`.
     pub async fn note_source(
         &self,
         (caller, header, canonical): (&Caller, Header, &[u8]),

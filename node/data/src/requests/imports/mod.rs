@@ -1,4 +1,4 @@
-//! Requests of imports (docs/decisions/application.md): what the network has for the items of a source, the writes that only
+//! Requests of imports (docs/decisions/application.md): comparing a source's items with the cluster's data, the writes that only
 //! an import makes, the list of imports, and their undo.
 
 mod compare;
@@ -26,7 +26,7 @@ use plantao_domain::{Actor, ClusterTime, ImportId, Role, UnitId};
 /// The reason that an importer gives to an *encaixe*.
 pub const ENCAIXE_REASON: &str = "importado";
 
-/// The kinds of objects that people count.
+/// The kinds of objects by which an import's counts are shown to people.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Kind {
     Patient,
@@ -44,16 +44,16 @@ pub struct ImportsPage {
     pub authors: Authors,
     /// Where the next page begins, if there may be one.
     pub next: Option<(ClusterTime, ImportId)>,
-    /// Only on the first page.
+    /// The known sources; filled only on the first page.
     pub sources: Vec<(String, SourceRow)>,
 }
 
-/// A caller in each of their roles.
+/// A caller as one actor for each of their roles.
 #[derive(Clone)]
 struct Rights(Vec<Actor>);
 
 impl Rights {
-    /// `None` asks for the caller's own unit.
+    /// Whether any of the roles has the permission. A `unit` of `None` means the caller's own unit.
     fn has(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
         self.0.iter().any(|actor| decide(actor, module, action, unit.or(actor.unit)) == Decision::Allowed)
     }
@@ -64,7 +64,7 @@ impl Rights {
 }
 
 impl Requests {
-    /// The newest first. Imports that the caller does not see are left out, so a page may be shorter than asked.
+    /// Lists imports, newest first. Imports that the caller may not see are left out, so a page may be shorter than requested.
     ///
     /// # Errors
     /// The caller is no operator and may not import.
@@ -89,7 +89,7 @@ impl Requests {
         Ok(Rights([vec![*actor], self.in_other_roles(actor)?].concat()))
     }
 
-    /// Refuses, and notes the refusal, unless the caller may import.
+    /// Checks that the caller may import, and audits a refusal.
     async fn importer(&self, actor: &Actor) -> Result<Rights, Error> {
         let rights = self.rights_of(actor)?;
         if !rights.may_import() {

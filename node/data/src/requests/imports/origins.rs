@@ -1,4 +1,4 @@
-//! Where another network had imported items from (docs/decisions/application.md).
+//! Records from which sources another cluster had imported the items that move to this cluster (docs/decisions/application.md).
 
 use super::write::Booking;
 use crate::requests::{Error, Requests};
@@ -29,7 +29,7 @@ pub struct ErasedElsewhere<'a> {
 }
 
 impl Booking {
-    /// Of all that a source says about it. It is the same in every network.
+    /// Returns a digest of everything that a source says about the booking. It is the same in every cluster.
     pub fn digest(&self) -> [u8; 32] {
         Sha256::digest(codec::encode_row(&(self.slot, self.state, self.is_confirmed, &self.service))).into()
     }
@@ -37,7 +37,7 @@ impl Booking {
 
 impl Requests {
     /// # Errors
-    /// The caller may not import, the import is not theirs, or a write has no answer.
+    /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
     pub async fn note_origins(
         &self,
         (actor, import): (&Actor, ImportId),
@@ -76,7 +76,7 @@ impl Requests {
         self.propose_about_held(actor, commands).await
     }
 
-    /// The marks of records with this essence that another network had withdrawn from this person's chart.
+    /// Returns the import marks of records with this essence digest that another cluster had withdrawn from this person's chart.
     pub(super) fn withdrawn_elsewhere(&self, patient: PatientId, essence: &[u8]) -> Result<Vec<RecordId>, Error> {
         let mut found = Vec::new();
         for patient in rows::same_person(self.view(), patient)? {
@@ -87,7 +87,7 @@ impl Requests {
         Ok(found)
     }
 
-    /// Whether the source of an item brought this to the network that had the item before.
+    /// Whether the item's source had imported content with this digest into the cluster that had the item before.
     pub(super) fn was_brought(&self, subject: Subject, now: &Standing, digest: &[u8]) -> Result<bool, Error> {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.brought.is_empty()) else {
             return Ok(false);
@@ -97,13 +97,14 @@ impl Requests {
     }
 }
 
-/// Names a record without an id alike in every network. In hexadecimal digits, it is the label of a withdrawn one's mark.
+/// Identifies a record that has no id, in the same way in every cluster. In hexadecimal, the result is the label of a withdrawn
+/// record's import mark.
 pub fn essence_in_chart(patient: PatientId, essence: &[u8]) -> [u8; 32] {
     Sha256::digest([patient.as_bytes(), essence].concat()).into()
 }
 
-/// Masks the digests of one item with a secret key, so that its mark confirms no guess at the content. Masking them again gives
-/// them back, which a further extract needs.
+/// Masks the digests of one item with a secret key, so that its import mark cannot confirm a guess at the content. Masking them
+/// again restores them, which a further extract needs.
 pub(in crate::requests) fn masked(
     keyring: &Keyring,
     subject: Subject,

@@ -1,4 +1,4 @@
-//! Undoes an import in parts. `plantao_domain::imports::Undo` says what becomes of each item; this module seals and sends that.
+//! Undoes an import in parts. `plantao_domain::imports::Undo` decides each item's fate; this module proposes the commands.
 //!
 //! ```text
 //! the next items ─► their fates ─► batches ─► applied here ─► the next items … until the part's time is over
@@ -21,23 +21,23 @@ use tokio::time::Instant;
 
 /// A part takes no further items after this time, so that it ends well within a client's 5 s for one attempt.
 const PART_TIME: Duration = Duration::from_secs(1);
-/// Items that are planned together, and written together unless they may wait for each other.
+/// Items that are planned together. They are also written together, unless one may depend on another.
 const ITEMS_AHEAD: usize = 128;
-/// Ids that one count lists.
+/// Limit on the ids that one `Tally` lists.
 const LISTED_MAX: usize = 20;
-/// Where an undo is while it takes back held items.
+/// The cursor of an undo while it is still removing held items.
 const BEFORE_ALL_ITEMS: ItemCursor = ItemCursor { stage: 0, number: u64::MAX };
-/// Staff read it in the history of each object.
+/// The reason of an undo. It is in Portuguese because staff read it in the history of each object.
 const REASON: &str = "importação desfeita";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum UndoMode {
-    /// Writes nothing.
+    /// Only counts the items, and writes nothing.
     Count,
     Apply,
 }
 
-/// What became of an item.
+/// The result of the undo for one item.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Step {
     Withdrawn,
@@ -45,11 +45,11 @@ pub enum Step {
     Left(Left),
 }
 
-/// The items of one kind that came to one step.
+/// The items of one kind that had the same result.
 #[derive(Default)]
 pub struct Tally {
     pub count: u64,
-    /// The first of those that stay.
+    /// The first ids of the items that the undo leaves unchanged.
     pub ids: Vec<[u8; 16]>,
 }
 
@@ -65,7 +65,7 @@ impl Requests {
     /// Undoes or counts the items beyond `after`, for about a second.
     ///
     /// # Errors
-    /// The caller may not import or does not see this import, or a write has no answer. What was done until then stays done.
+    /// The caller may not import or may not see this import, or a write has an unknown outcome. Earlier writes stay in effect.
     pub async fn undo_import(
         &self,
         actor: &Actor,
@@ -96,14 +96,14 @@ impl Requests {
 struct Undoer {
     requests: Requests,
     actor: Actor,
-    /// The actor has made the import.
+    /// Whether the actor made the import.
     is_author: bool,
     rights: Rights,
     import: ImportId,
     begun_at: ClusterTime,
 }
 
-/// Objects and what became of them.
+/// Objects, each with the result of the undo.
 type Steps = Vec<(Subject, Step)>;
 
 impl Undoer {
@@ -134,7 +134,7 @@ impl Undoer {
         }
     }
 
-    /// Takes back what the import holds, and gives whether all is gone. It stops after `end`, but only once it has made progress.
+    /// Removes the import's held items, and returns whether all are gone. It stops after `end`, once it has made progress.
     async fn clear_held(&self, end: Instant) -> Result<bool, Error> {
         let view = self.requests.view();
         let source = rows::import(view, self.import)?.map(|row| row.source);
@@ -170,7 +170,8 @@ impl Undoer {
         items.into_iter().map(|item| Ok((item.clone(), self.permitted(undo.fate(&item)?)?))).collect()
     }
 
-    /// Reception takes back the clinical columns of its own import, which it has seen, and of no other.
+    /// Denies a fate that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
+    /// seen, but of no other.
     fn permitted(&self, fate: Fate) -> Result<Fate, Error> {
         let reverts = |object, seen, to| self.requests.reverts_hidden(&self.actor, object, (seen, to));
         let is_denied = match &fate {
@@ -207,13 +208,13 @@ impl Undoer {
     fn steps_of(&self, item: &ImportItem, fate: &Fate, refusal: Option<Rejection>) -> Result<Steps, Error> {
         let left = |why| Ok(foreseen(item, &Fate::Leave(why)));
         match (refusal, fate) {
-            // The other bookings of the entry never come up, because their items are gone now.
+            // The entry's other bookings are counted here, because their items are deleted and no later step sees them.
             (None, Fate::ReturnBookings { items, .. }) => {
                 let step = |to: &Earlier| if *to == Earlier::Cancelled { Step::Withdrawn } else { Step::Restored };
                 Ok(items.iter().map(|one| (Subject::Booking(one.appointment), step(&one.to))).collect())
             }
             (None, _) => Ok(foreseen(item, fate)),
-            // Another undo was faster, and counts it.
+            // A concurrent undo has already handled the item, and counts it.
             _ if rows::import_item(self.requests.view(), self.import, item.cursor())?.is_none() => Ok(Steps::new()),
             (Some(Rejection::Denied), _) => left(Left::Denied),
             (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(Left::Taken),
@@ -221,7 +222,7 @@ impl Undoer {
         }
     }
 
-    /// `None` if there is nothing to write.
+    /// Returns the command for a fate, or `None` if there is nothing to write.
     async fn command(&self, fate: Fate) -> Result<Option<Command>, Error> {
         let (requests, reason) = (&self.requests, REASON.to_owned());
         let draft = match fate {
@@ -246,7 +247,7 @@ impl Undoer {
         Ok(Some(requests.command(draft).await?.for_import(self.import, Deed::Undo)))
     }
 
-    /// Gives each command's refusal, if it has one, once this node has applied them.
+    /// Proposes the commands, waits until this node has applied them, and returns each command's rejection, if any.
     async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
         let answers = self.requests.propose_each(self.actor, commands).await?;
         let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
@@ -255,7 +256,7 @@ impl Undoer {
         Ok(answers.into_iter().map(|written| refusal(written.outcome)).collect())
     }
 
-    /// A restore belongs to one actor, and several may undo parts of one import.
+    /// Derives the restore id from the import and the actor. A restore has one actor, but several may undo parts of one import.
     fn restore_id(&self) -> RestoreId {
         let of = [*self.import.as_bytes(), *self.actor.id.as_bytes()].concat();
         let digest = blake3::derive_key("plantao 2026-12 restore of an import", &of);
@@ -277,7 +278,7 @@ impl Undoer {
     }
 }
 
-/// Whether it may need a slot, a CPF or a chart that a newer item has to give up first.
+/// Whether undoing the item may need a slot, a CPF or a chart that a newer item has to release first.
 fn may_wait(item: &ImportItem) -> bool {
     match item.subject {
         Subject::Booking(_) | Subject::Patient(_) => item.before.is_some(),
@@ -286,7 +287,7 @@ fn may_wait(item: &ImportItem) -> bool {
     }
 }
 
-/// What a fate means for the item's own object.
+/// Returns the result that a fate predicts for the item's own object.
 fn foreseen(item: &ImportItem, fate: &Fate) -> Steps {
     let step = match fate {
         _ if !item.is_counted => return Steps::new(),

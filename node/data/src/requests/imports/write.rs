@@ -1,4 +1,4 @@
-//! Seals the writes that only an import makes.
+//! Encrypts the writes that only an import makes.
 
 use crate::requests::clinic::booking_service::named_in;
 use crate::requests::pipeline::seal::of_patient;
@@ -15,7 +15,7 @@ use plantao_domain::{
 use plantao_message::Phrase;
 use plantao_node_store::crypto::Kind;
 
-/// What a source says about a booking, besides its document.
+/// A source's data about a booking, apart from its document.
 #[derive(Clone)]
 pub struct Booking {
     pub patient: PatientId,
@@ -142,7 +142,7 @@ impl Requests {
         rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.document_of(id, &row)? == document))
     }
 
-    /// `None` if there is no such version; the rule then says why.
+    /// Returns a booking's service at `version`, or `None` if there is no such version. The rules then reject the write.
     async fn seen_service(&self, id: AppointmentId, version: u32) -> Result<Option<String>, Error> {
         let seen = self.seen_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
         let both = seen.zip(rows::appointment(self.view(), id)?);

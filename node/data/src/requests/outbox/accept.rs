@@ -1,4 +1,4 @@
-//! Takes a request into the outbox. The forecast checks it first, and what the forecast refuses is refused at once.
+//! Accepts a request into the outbox. The rules first run on the forecast, and the client gets any rejection at once.
 
 use super::entry::{Answer, Entry, Work};
 use super::forecast::Forecast;
@@ -22,11 +22,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tracing::error;
 
-/// The sealed changes that may wait. They are in memory too, and so are their rows in the forecast.
+/// Limit on the total size of the encrypted changes in the outbox. They and their rows in the forecast are also in memory.
 pub(super) const CHANGE_BYTES_MAX: u64 = 64 << 20;
-/// Counted apart from changes, so that a full outbox locks nobody out.
+/// Sign-ins have their own limit, so that an outbox full of changes locks nobody out.
 const SIGN_INS_MAX: u32 = 20_000;
-/// No object has it, so the rule refuses it as stale and names the current one.
+/// No object has this version, so the rules reject it as stale and report the current version.
 const NO_VERSION: u32 = 0;
 
 /// A write on its way to the log or into the outbox.
@@ -39,12 +39,12 @@ pub(in crate::requests) struct Offer {
 
 pub(in crate::requests) enum Taken {
     Answered(Written),
-    /// It goes to the log as any other write.
+    /// The outbox did not take the write, so it goes to the log like any other.
     Passed(Box<Offer>),
 }
 
 impl Requests {
-    /// Keeps the write if its caller opts in and this node is cut off or still delivers.
+    /// Puts the write into the outbox if its caller opts in, and this node is cut off or is still delivering earlier requests.
     pub(in crate::requests) async fn offer(&self, caller: &Caller, offer: Offer) -> Result<Taken, Error> {
         if !caller.accepts_provisional {
             return Ok(Taken::Passed(Box::new(offer)));
@@ -55,7 +55,7 @@ impl Requests {
         if !self.seeing(caller).is_local() {
             return self.pass(offer);
         }
-        // In a task of its own: a client that hangs up must not leave a request on the disk that the queue lacks.
+        // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
         let (requests, certificate) = (self.without_forecast(), caller.leaf.serial.clone());
         work::spawn(async move { requests.take(offer, certificate).await }).await.map_err(|_| Error::Unknown)?
     }
@@ -65,7 +65,8 @@ impl Requests {
         if self.seeing(caller).is_local() && self.is_cut_off() { Err(Error::NeedsMajority) } else { Ok(()) }
     }
 
-    /// A form may still carry a provisional version whose request has been delivered.
+    /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
+    /// request has been delivered.
     fn pass(&self, mut offer: Offer) -> Result<Taken, Error> {
         if let Some(((_, object), seen)) = offer.draft.shape().zip(offer.draft.seen_version())
             && let Some(maker) = self.maker_of(object, seen)
@@ -103,7 +104,7 @@ impl Requests {
         }
     }
 
-    /// `None` if the request touches another unit.
+    /// Checks a request on the forecast, and appends it to the outbox. Returns `None` if the request touches another unit.
     async fn check_and_keep(
         &self,
         forecast: &Arc<Forecast>,
@@ -112,7 +113,7 @@ impl Requests {
         certificate: String,
     ) -> Result<Option<Written>, Error> {
         let Offer { header, tag, actor, .. } = *offer;
-        // Before the kept answers are looked at: a copy that is applied in between is then found in the trail.
+        // The index is read before the stored outcomes are checked, so a copy applied in between is found in the audit trail.
         let since_index = self.consensus().progress().index;
         let mut draft = offer.draft.clone();
         if let Draft::Patient { content, .. } = &mut draft {
@@ -141,7 +142,7 @@ impl Requests {
             Outcome::Confirmed { version, changed: false, .. } => self.unchanged(&draft, object, *version)?,
             _ => Answer::Changed,
         };
-        // Delivery believes a sign-in, so one that the rules refused here must arrive as a failure.
+        // Delivery trusts a stored sign-in, so a sign-in that the rules rejected here must be stored as a failure.
         if let (Answer::SignInRefused, Draft::Plain(Command::Authenticate(Authenticate(_, step, _)))) =
             (&answer, &mut draft)
         {
@@ -165,7 +166,8 @@ impl Requests {
         Ok(Some(answer_of(&waiting)))
     }
 
-    /// The network would keep its own content without a word. Here that would become a pending item, so it is refused now.
+    /// Answers a request that changed nothing. If its content differs, the cluster would silently keep the stored content.
+    /// Delivery would turn that into a pending item, so the request is rejected now.
     fn unchanged(&self, draft: &Draft, object: Object, version: u32) -> Result<Answer, Error> {
         if self.compare(draft)? == Some(false) {
             return Err(Error::Rejected(exists(object), 0));
@@ -173,7 +175,7 @@ impl Requests {
         Ok(Answer::Unchanged(self.shown_version(object, version)))
     }
 
-    /// Puts the forecast's own number into the draft, and returns the request that made this version.
+    /// Translates the draft's provisional version into the forecast's number. Returns the request that created this version.
     fn translate_version(
         &self,
         forecast: &Forecast,
@@ -187,7 +189,7 @@ impl Requests {
             draft.set_seen_version(version.unwrap_or(NO_VERSION));
             return Ok(maker);
         }
-        // The caller saw the network's version of this number, and the forecast has another one.
+        // The caller saw the cluster's version with this number, but the forecast has a different version under the same number.
         if let Some(maker) = forecast.maker(object, seen)
             && self.without_forecast().version_of(maker)? != Some(seen)
         {
@@ -212,10 +214,10 @@ impl Requests {
         Written { late, ..Written::provisional(Outcome::Rejected(rejection)) }
     }
 
-    /// The answer to a request that waits here, or that some outbox has delivered.
+    /// Returns the response for a retry of a request that is in this outbox, or that some outbox has delivered.
     pub(super) fn repeated(&self, request: RequestId, tag: Tag) -> Result<Option<Written>, Error> {
         let reused = || Written::provisional(Outcome::Rejected(Rejection::RequestIdReused));
-        // In this order: a request leaves the queue after it has got its result.
+        // The queue is read before the results, because a request leaves the queue only after it has a result.
         if let Some(waiting) = self.outbox().queue().get(request) {
             return Ok(Some(if waiting.entry.origin.tag == tag { answer_of(&waiting) } else { reused() }));
         }
@@ -247,7 +249,7 @@ impl Requests {
         }
     }
 
-    /// Seals an entry and syncs it at the next position. The caller has the turn, and puts it into the queue.
+    /// Encrypts an entry and syncs it at the next position. The caller must hold the `turn` lock, and add the entry to the queue.
     pub(super) async fn append(&self, entry: Entry) -> Result<Arc<Waiting>, Error> {
         let bytes = self.seal_entry(&entry)?;
         let position = {
@@ -292,7 +294,7 @@ pub(super) fn exists(object: Object) -> Rejection {
     Rejection::Exists { what }
 }
 
-/// Logs the cause once a minute at most: delivery and every desk try again and again.
+/// Converts a disk error. It logs the cause at most once a minute, because delivery and every client keep retrying.
 pub(super) fn disk_fails(fault: FsError) -> Error {
     static LOGGED: Mutex<Option<Instant>> = Mutex::new(None);
     let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);

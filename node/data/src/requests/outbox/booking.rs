@@ -1,4 +1,4 @@
-//! A pending booking: how the unit left it, what stands in its way, and which requests bring it about now.
+//! Resolves a pending booking: the state that the unit wanted, the conflict that prevents it, and the requests that reach it.
 
 use super::derived_id;
 use super::entry::Entry;
@@ -11,7 +11,7 @@ use plantao_domain::outcome::Resource;
 use plantao_domain::rows::{self, AppointmentRow, Occupancy, PendingRow};
 use plantao_domain::{AppointmentId, ClusterTime, Command, PatientId, RequestId};
 
-/// A booking after all requests of its item.
+/// The state of a booking after all requests of its pending item.
 #[derive(Clone)]
 pub struct Wanted {
     pub id: AppointmentId,
@@ -23,7 +23,7 @@ pub struct Wanted {
     pub is_confirmed: bool,
     document: Vec<u8>,
     state_reason: String,
-    /// Which parts the requests have set. The others stay as the network has them.
+    /// The fields that the requests have set. The other fields stay as the cluster has them.
     sets: Sets,
 }
 
@@ -35,13 +35,13 @@ struct Sets {
     confirmation: bool,
 }
 
-/// What holds a wanted slot.
+/// The booking or block that occupies a wanted slot.
 pub struct Holder {
     pub resource: Resource,
-    /// `None` for a block.
+    /// The occupying booking's slot, and when it was booked; `None` for a block.
     pub booking: Option<(Slot, ClusterTime)>,
     pub unit_name: String,
-    /// With the patient, for a booking of the item's own unit.
+    /// The occupying booking's patient, if that booking is in the item's own unit.
     pub patient: Option<(PatientId, String)>,
 }
 
@@ -92,13 +92,14 @@ impl Wanted {
         Occupancy::of(self.state) == Occupancy::Held
     }
 
-    /// An arrival, a no-show and a confirmation are about one time, so they never follow a move of the other side.
+    /// Whether the wanted state is tied to its slot. An arrival, a no-show and a confirmation refer to one time, so they never
+    /// follow a move that the cluster made meanwhile.
     fn concerns_its_slot(&self) -> bool {
         (self.sets.slot || self.sets.state || self.sets.confirmation) && self.state != AppointmentState::Cancelled
     }
 
-    /// A person's other choice. A patient who is to come at another time has neither arrived nor confirmed, unless they are
-    /// waiting in the unit for a later turn.
+    /// Applies the deciding person's choice of another slot or an encaixe. A patient who is to come at another time has neither
+    /// arrived nor confirmed, unless they are waiting in the unit for a later turn.
     pub(super) fn rebook(&mut self, slot: Option<Slot>, encaixe_reason: Option<String>, now: ClusterTime) {
         if let Some(slot) = slot.filter(|slot| *slot != self.slot) {
             let is_near = |slot: Slot| agenda::is_same_visit(slot.interval.start, now);
@@ -113,7 +114,7 @@ impl Wanted {
         }
     }
 
-    /// The requests that lead from the network's booking to this one. Their versions are filled in as they are sent.
+    /// Returns the requests that turn the cluster's booking into this one. Their versions are filled in as they are sent.
     pub(super) fn drafts(self, item: RequestId, current: Option<&AppointmentRow>) -> Vec<Draft> {
         let is_live =
             current.is_some_and(|row| row.patient == self.patient && Occupancy::of(row.state) == Occupancy::Held);
@@ -159,7 +160,7 @@ impl Wanted {
 }
 
 impl Requests {
-    /// `None` while the booking itself waits in another item.
+    /// Returns the booking that the steps lead to, or `None` while the booking's creation waits in another pending item.
     pub(super) fn wanted(&self, id: AppointmentId, steps: &[Entry]) -> Result<Option<Wanted>, Error> {
         let new = |patient, slot, document: Vec<u8>| Wanted {
             id,
@@ -192,7 +193,8 @@ impl Requests {
         Ok(Some(wanted))
     }
 
-    /// Asks about the patient first, because both sides may have made the same booking.
+    /// Finds the booking or block that occupies the wanted slot. It checks the patient first, because the unit and the cluster
+    /// may have made the same booking.
     pub(super) fn holder_of(&self, item: &PendingRow, wanted: &Wanted) -> Result<Option<Holder>, Error> {
         let (view, slot) = (self.view(), wanted.slot);
         let patients = rows::same_person(view, wanted.patient)?.into_iter().map(Resource::Patient);

@@ -1,4 +1,4 @@
-//! Whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
+//! Tracks whether this node has a majority, and for how long it has had none. The task that measures outages reports here.
 
 use super::settings::OFF_TIME_MAX;
 use super::term::millis;
@@ -7,21 +7,21 @@ use plantao_domain::ClusterTime;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A read that has waited longer is not merely on its way.
+/// If a read has waited longer than this for its confirmation, the node assumes that it has no majority.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(2);
 
-/// A clock that is this far before the last entry may have been reset.
+/// A clock that is this far behind the last entry may have been reset.
 const SET_BACK_MIN: Duration = Duration::from_secs(3_600);
 
 /// A request that is overdue by this much was not delayed on its way: one of the two clocks is wrong.
 const WRONG_BY_MS_MIN: i64 = 60_000;
 
 pub(super) struct Contact {
-    /// Set while a read waits for its confirmation.
+    /// Set while a read waits for a majority's confirmation.
     waiting_since: Option<Instant>,
-    /// Running time without a majority before this start. A clock that is set back does not shorten it.
+    /// Running time without a majority before this start. Setting the clock back does not shorten it.
     waited_before: Duration,
-    /// Since this start.
+    /// Whether a majority has confirmed a read since this start.
     was_confirmed: bool,
     confirmed_at: Option<ClusterTime>,
     pub(super) round: Round,
@@ -44,18 +44,18 @@ impl Contact {
 }
 
 impl Requests {
-    /// What an earlier run of this node knew: its last confirmation, and for how long it ran on without another.
+    /// Restores the state of an earlier run of this node: its last confirmation, and how long it then ran without another.
     pub fn recall_contact(&self, confirmed_at: ClusterTime, waited: Duration) {
         let mut contact = self.outbox().contact();
         (contact.confirmed_at, contact.waited_before) = (Some(confirmed_at), waited);
     }
 
-    /// A read has been waiting for a majority since then.
+    /// Records that a read has been waiting for a majority since `since`.
     pub fn note_waiting(&self, since: Instant) {
         self.outbox().contact().waiting_since = Some(since);
     }
 
-    /// A majority has confirmed a read.
+    /// Records that a majority has confirmed a read.
     pub fn note_confirmed(&self, at: ClusterTime) {
         let has_work = self.outbox().queue().has_changes();
         let mut contact = self.outbox().contact();
@@ -69,28 +69,28 @@ impl Requests {
         }
     }
 
-    /// For how long this node has run since a majority last confirmed it, over all its starts.
+    /// Returns how long this node has run since a majority last confirmed a read, summed over restarts.
     pub fn running_unconfirmed(&self) -> Duration {
         let contact = self.outbox().contact();
         contact.waited_before + contact.waited()
     }
 
-    /// Since a majority last confirmed this node's rows: by the clock or by running time, whichever says more.
+    /// Returns the time since a majority last confirmed this node's rows, by the clock or by running time, whichever is longer.
     pub fn data_age_ms(&self) -> i64 {
         let by_clock = self.consensus().time().millis() - self.confirmed_at().millis();
         by_clock.max(i64::try_from(self.running_unconfirmed().as_millis()).unwrap_or(i64::MAX))
     }
 
-    /// The time without a majority that counts towards `outbox.accept_for`: all running time, and the time with the computer
-    /// off beyond [`OFF_TIME_MAX`].
+    /// Returns the time without a majority that counts towards `outbox.accept_for`: all running time, and the time with the
+    /// server off beyond [`OFF_TIME_MAX`].
     pub(in crate::requests) fn cut_off_ms(&self) -> i64 {
         millis(self.running_unconfirmed()).max(self.data_age_ms().saturating_sub(millis(OFF_TIME_MAX)))
     }
 
-    /// Whether only this computer's clock says what day it is. A clock that stood still while the computer was off looks right.
+    /// Whether the date rests only on this server's clock. A clock that stood still while the server was off looks right.
     pub fn is_date_unchecked(&self) -> bool {
         let was_confirmed = self.outbox().contact().was_confirmed;
-        // Network time ahead of the clocks that agree means that they were once ahead, or that all of them were reset.
+        // If cluster time is ahead of clocks that agree, the clocks were once ahead, or all of them were reset.
         let may_be_reset = || self.consensus().status().members.len() == 1 || self.consensus().clock_behind().is_some();
         !was_confirmed || (self.consensus().ahead().is_some_and(|ahead| ahead.by >= SET_BACK_MIN) && may_be_reset())
     }
@@ -100,13 +100,13 @@ impl Requests {
         confirmed_at.unwrap_or_default().max(self.consensus().progress().time)
     }
 
-    /// The time of provisional work. A clock that was reset does not date it before the cut.
+    /// Returns the timestamp for provisional work. It is never before the last confirmation, even if the clock was reset.
     pub(super) fn outbox_time(&self) -> ClusterTime {
         self.consensus().time().max(self.confirmed_at())
     }
 
-    /// The time by which a request with this limit is judged. A clock that nobody has checked since the start may be days ahead,
-    /// so the request has expired only if the last time that a majority agreed on says so too.
+    /// Returns the time against which a request's time limit is checked. A clock that nobody has checked since the start may be
+    /// days ahead, so the request has expired only if the last time that a majority agreed on says so too.
     pub(super) fn time_of_request(&self, not_after: ClusterTime) -> ClusterTime {
         let now = self.outbox_time();
         let was_confirmed = self.outbox().contact().was_confirmed;
@@ -115,7 +115,8 @@ impl Requests {
         if !was_confirmed && is_clock_far_ahead && not_after.millis() >= certain_ms { not_after } else { now }
     }
 
-    /// A node that was cut off when it stopped, or that still has requests, is cut off from its start on.
+    /// Whether the node counts as cut off. If it was cut off when it stopped, or still has requests, it counts as cut off
+    /// immediately after a start.
     pub(super) fn is_cut_off(&self) -> bool {
         let has_requests = !self.outbox().queue().requests.is_empty();
         let was_confirmed = self.outbox().contact().was_confirmed;

@@ -1,7 +1,7 @@
-//! Searches the trail for decisions about waiting requests.
+//! Searches the audit trail for earlier decisions about the requests in the outbox.
 //!
-//! A client may have sent a request just before the link fell, lost the answer, and sent it again into the outbox. The network
-//! keeps answers for minutes only, and the trail for good.
+//! A client may have sent a request just before the link failed, lost the response, and sent it again into the outbox. The
+//! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
 
 use super::queue::Waiting;
 use crate::requests::pipeline::clock_ahead::is_decision;
@@ -12,7 +12,7 @@ use plantao_domain::{Outcome, Rejection, RequestId, View, ViewFault};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// What the rules said to a request.
+/// The rules' decision about a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Decision {
     Confirmed { version: u32 },
@@ -24,24 +24,24 @@ impl From<&Outcome> for Decision {
         match outcome {
             Outcome::Confirmed { version, .. } => Self::Confirmed { version: *version },
             Outcome::ConfirmedWithConflict { .. } => Self::Confirmed { version: 1 },
-            // Only another request under the same id can have had such an answer.
+            // A batch outcome can only belong to another request with the same id.
             Outcome::Batch(_) => Self::Refused { code: Rejection::RequestIdReused.code() },
             Outcome::Rejected(rejection) => Self::Refused { code: rejection.code() },
         }
     }
 }
 
-/// One pass over the trail serves all requests that waited when it began.
+/// The state of the search. One pass over the audit trail serves all requests that were waiting when it began.
 #[derive(Default)]
 pub(super) struct Decisions {
-    /// Each with its object: a client that uses an id twice must not make the second request look decided.
+    /// Each request is matched with its object too, so a client that reuses an id cannot make a second request look decided.
     sought: BTreeMap<RequestId, (Object, Option<Decision>)>,
-    /// The trail is searched up to this log index.
+    /// The audit trail has been searched up to this log index.
     index: u64,
 }
 
 impl Decisions {
-    /// The first decision about a request, up to a log index that is applied here.
+    /// Returns the first decision about a request, searching up to a log index that this node has applied.
     pub(super) async fn find(
         &mut self,
         requests: &Requests,

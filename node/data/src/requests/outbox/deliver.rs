@@ -1,14 +1,14 @@
 //! Delivers the waiting requests in order.
 //!
-//! Requests that need no result of each other go ahead in one batch. Each of them keeps its own id, so the batch is only one more
-//! copy that was applied before. The courier then takes them one at a time, and judges those that have no result.
+//! Requests that do not depend on each other's results are first sent in one batch. Each keeps its own id, so the batch is only
+//! one more copy that was applied before. The `Courier` then takes them one at a time, and judges those that have no result.
 //!
-//! # Why each takes effect once
-//! - **Deliveries among each other**: the entry that applies a request writes its result, and the rule refuses a request that
-//!   has one. A request leaves the disk only after its result is applied here.
-//! - **A copy that was applied before**: the trail is searched up to the applied index.
-//! - **A copy that is still on its way**: it can be applied only until its time limit. While that limit lies ahead, the delivery
-//!   has the same id and the same limit, so the later of the two gets the kept answer of the earlier.
+//! # Why each request takes effect once
+//! - **Repeated deliveries**: the entry that applies a request writes its result, and the rules reject a request that has a
+//!   result. A request leaves the disk only after its result is applied here.
+//! - **A copy that was applied before**: the audit trail is searched up to the applied index.
+//! - **A copy that is still in flight**: it can be applied only until its time limit. While that limit lies ahead, the delivery
+//!   has the same id and the same limit, so the later of the two gets the stored outcome of the earlier.
 
 use super::decisions::{Decision, Decisions};
 use super::entry::Entry;
@@ -34,9 +34,9 @@ use tracing::{info, warn};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_millis(500);
-/// A fault that lasts is logged this often.
+/// A persistent fault is logged at this interval.
 const WARN_EVERY: Duration = Duration::from_secs(60);
-/// While the rows change, the forecast is built again after this time, or after ten times what its building took.
+/// While the rows change, the forecast is rebuilt after this time, or after ten times the duration of the last rebuild.
 const FORECAST_AGE_MIN: Duration = Duration::from_millis(500);
 
 /// Delivers requests and keeps the forecast fresh, for as long as the node runs.
@@ -49,7 +49,7 @@ pub async fn deliver_requests(requests: Requests, identity: Identity) {
         forecast_keys: BTreeMap::new(),
     };
     let mut warned: Option<Instant> = None;
-    // A sealed node cannot read its outbox, and still has to say that it is not empty.
+    // A node without the root key cannot read its outbox, but must still report that the outbox is not empty.
     let has_files = courier.requests.outbox().on_disk(OutboxFiles::has_requests).await.unwrap_or(false);
     loop {
         courier.announce_undelivered(has_files);
@@ -78,7 +78,7 @@ struct Courier {
     identity: Identity,
     decisions: Decisions,
     rebuild_at: Instant,
-    /// Empty, except in the planted build.
+    /// Empty, except in the build with planted bugs.
     forecast_keys: BTreeMap<PatientId, WrappedKey>,
 }
 
@@ -113,7 +113,7 @@ impl Courier {
         Ok(Step::Delivered)
     }
 
-    /// Charts on all nodes warn while this one has work that they lack.
+    /// Announces that this node has undelivered work, so that charts on all nodes show a warning.
     fn announce_undelivered(&self, has_files: bool) {
         let has_work = {
             let queue = self.requests.outbox().queue();
@@ -149,7 +149,7 @@ impl Courier {
         let (mut room, mut objects, mut run) = (EntryRoom::default(), BTreeSet::new(), Vec::new());
         for waiting in &first {
             let entry = &waiting.entry;
-            // Its sealing would read, or a verdict would judge, an object that the batch changes.
+            // The batch ends before a request whose encryption or verdict would read an object that the batch changes.
             let needs_earlier = entry.patient.is_some_and(|patient| objects.contains(&Object::Patient(patient)));
             if needs_earlier || !objects.insert(entry.object()) {
                 break;
@@ -167,7 +167,7 @@ impl Courier {
         requests.applied(answer).await.map(drop)
     }
 
-    /// The envelope of a request that the network has never decided. `None` if the request needs more than that.
+    /// Returns the envelope for a request that the cluster has never decided, or `None` if it must be delivered on its own.
     async fn first_delivery(&mut self, waiting: &Waiting) -> Result<Option<Envelope>, Error> {
         let (requests, entry) = (self.requests.clone(), &waiting.entry);
         if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
@@ -185,7 +185,8 @@ impl Courier {
         }
     }
 
-    /// The draft with the version that it builds on; or else the fate, if any, of the request that was to make that version.
+    /// Returns the draft with the real version that it builds on. If the request that was to create that version was not
+    /// confirmed, returns that request's fate, if any.
     fn draft_of(&self, entry: &Entry) -> Result<Result<Draft, Option<Fate>>, Error> {
         let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
         if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
@@ -197,7 +198,7 @@ impl Courier {
         Ok(Ok(draft))
     }
 
-    /// Returns once the request has its result in this node's rows.
+    /// Delivers one request, and returns once this node's rows have its result.
     async fn deliver(&mut self, waiting: &Arc<Waiting>, entry: &Entry) -> Result<(), Error> {
         let requests = self.requests.clone();
         let draft = match self.draft_of(entry)? {
@@ -214,7 +215,7 @@ impl Courier {
             return Ok(());
         }
         let verdict = match requests.verdict(entry, &draft, decision) {
-            // The network's own copy does not open. That must not stop the requests behind this one.
+            // The cluster's stored content cannot be decrypted. The request is held, so it does not block later ones.
             Err(error) if error.is_final() => requests.hold(entry, error.code(), None)?,
             other => other?,
         };
@@ -228,9 +229,9 @@ impl Courier {
             Some(decision) => decision,
             None => requests.propose_and_apply(self.seal(entry, draft.clone(), progress).await?).await?,
         };
-        // A duplicate was the answer to a copy from before the cut. A delivery registers the patient all the same.
+        // A rejection as a duplicate was the outcome of a copy from before the cut. A delivery registers the patient anyway.
         let duplicate = Rejection::Duplicate { patient: PatientId::default(), token: Default::default() };
-        // The patient's key was under an epoch that a rotation had ended. This node has applied that rotation by now.
+        // This rejection means that a rotation ended the epoch of the patient's key. This node has applied it by now.
         let old_key = Rejection::Invalid { field: Field::Content };
         let is_mended = [duplicate, old_key].iter().any(|it| decision == (Decision::Refused { code: it.code() }));
         if matches!(draft, Draft::Patient { .. }) && is_mended {
@@ -241,7 +242,7 @@ impl Courier {
         Ok(decision)
     }
 
-    /// What the rules said to a copy of the request, up to `progress`.
+    /// Returns the rules' decision about an earlier copy of the request, searching up to `progress`.
     async fn earlier(
         &mut self,
         waiting: &Waiting,
@@ -252,7 +253,7 @@ impl Courier {
         if is_searched { self.decisions.find(&self.requests, waiting, progress.index).await } else { Ok(None) }
     }
 
-    /// `progress` is the one up to which the trail was searched.
+    /// Builds the envelope for a delivery. `progress` is the point up to which the audit trail was searched.
     async fn seal(&mut self, entry: &Entry, draft: Draft, progress: Progress) -> Result<Envelope, Error> {
         let now = self.requests.consensus().time();
         let is_alive = (progress.time..=later(now, Envelope::AHEAD_MS_MAX)).contains(&entry.not_after);
@@ -260,7 +261,7 @@ impl Courier {
         self.sealer(entry).delivery(entry, draft, not_after).await
     }
 
-    /// The network's keys seal a delivery: both sides may have registered one patient, each with a key of its own.
+    /// A delivery uses the cluster's keys, because the unit and the cluster may each have a different key for one patient.
     fn sealer(&mut self, entry: &Entry) -> Requests {
         if planted(Bug::ForecastKeyKept)
             && let Some(patient) = entry.patient
@@ -274,7 +275,7 @@ impl Courier {
         self.requests.clone()
     }
 
-    /// Other nodes must know whose work this one takes, to warn before they book for that unit.
+    /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
     async fn announce_unit(&self) -> Result<(), Error> {
         let (requests, view) = (&self.requests, &**self.requests.state());
         let named = requests.outbox().settings.unit.as_deref();
@@ -290,7 +291,7 @@ impl Courier {
 impl Requests {
     async fn propose_and_apply(&self, envelope: Envelope) -> Result<Decision, Error> {
         match Decision::from(&self.applied(self.propose(envelope).await?).await?.outcome) {
-            // An expiry is no decision. It has moved the network's time, so the next try gets another limit.
+            // An expiry is not a decision. Its entry has advanced cluster time, so the next attempt gets a new time limit.
             Decision::Refused { code } if !is_decision(code) && code != Rejection::RequestIdReused.code() => {
                 Err(Error::Busy)
             }
@@ -298,10 +299,10 @@ impl Requests {
         }
     }
 
-    /// Waits until this node's rows have what was written.
+    /// Waits until this node has applied the write.
     ///
     /// # Errors
-    /// That takes too long.
+    /// The wait timed out.
     pub async fn applied(&self, written: Written) -> Result<Written, Error> {
         self.wait_applied(written.index).await.map(|()| written).map_err(|_| Error::Unknown)
     }

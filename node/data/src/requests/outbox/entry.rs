@@ -1,9 +1,9 @@
-//! One provisional request, and how it is sealed. Its field numbers are a stored format (docs/formats.md).
+//! One provisional request, and how it is encrypted. Its field numbers are a stored format (docs/formats.md).
 //!
 //! ```text
 //! file of a request = "PLTO" | version u8 (1) | unit[16] | request[16] | frame of the entry, under the unit's key
 //! ```
-//! The frame names no node, so every unit's node of the network can import it.
+//! The frame names no node, so the node of any unit in the cluster can import it.
 
 use super::shape::Action;
 use crate::requests::pipeline::content::{self, ImageContent, ImageFound};
@@ -31,19 +31,19 @@ pub struct Entry {
     pub patient: Option<PatientId>,
     #[n(3)]
     pub work: Work,
-    /// Until then, a copy that the client sent before the cut may still be applied.
+    /// Until this time, a copy that the client sent before the cut may still be applied.
     #[n(4)]
     pub(crate) not_after: ClusterTime,
-    /// No copy was applied up to this log index.
+    /// No copy of the request was applied up to this log index.
     #[n(5)]
     pub(crate) since_index: u64,
-    /// The request that made the version which this one saw. Its real version replaces the draft's.
+    /// The provisional request that created the draft's seen version. At delivery, its real version replaces the draft's.
     #[n(6)]
     pub(crate) after: Option<RequestId>,
-    /// The key that the forecast gave a new patient. It stays, unless the network has another one by then.
+    /// The key that the forecast gave a new patient. Delivery uses it, unless the cluster has another key by then.
     #[n(7)]
     pub(crate) key: Option<WrappedKey>,
-    /// What the client was told, for a retry.
+    /// The response that the client got, kept for a retry.
     #[n(8)]
     pub(crate) answer: Answer,
 }
@@ -59,7 +59,7 @@ pub enum Work {
 /// An image or a document. Its bytes are in the parts beside the entry.
 #[derive(Clone, Encode, Decode)]
 pub struct WaitingFile {
-    /// Without its sealed content.
+    /// The image's fields, without its encrypted content.
     #[n(0)]
     pub image: NewImage,
     #[n(1)]
@@ -75,7 +75,7 @@ pub struct WaitingFile {
 pub(crate) enum Answer {
     #[n(0)]
     Changed,
-    /// The forecast had everything as asked, at this version.
+    /// The request changed nothing, because the forecast already had this content at this version.
     #[n(1)]
     Unchanged(#[n(0)] u32),
     /// A failed sign-in, which is kept so that it counts.
@@ -122,15 +122,15 @@ impl Entry {
         }
     }
 
-    /// Whether people count it as a change, which a sign-in is not.
+    /// Whether the entry counts as a change in reports for people. A sign-in does not.
     pub(super) fn is_change(&self) -> bool {
         !matches!(self.action(), Some(Action::SignIn | Action::NoteName))
     }
 }
 
-/// Why the file of a request does not open.
+/// Why the file of a request cannot be decrypted.
 pub(super) enum Unopened {
-    /// This node's rows may still be catching up.
+    /// The request's unit is unknown, perhaps because this node is still catching up.
     UnknownUnit,
     Damaged,
 }
@@ -173,7 +173,7 @@ fn split(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {
     Some((UnitId::from_bytes(*unit), RequestId::from_bytes(*request), frame))
 }
 
-/// Reads any bytes as the file of a request and as an opened entry. Whether either fits.
+/// Decodes arbitrary bytes as a request's file and as a decrypted entry, for fuzzing. Returns whether either succeeds.
 #[doc(hidden)]
 pub fn fuzz_decode(bytes: &[u8]) -> bool {
     split(bytes).is_some() | content::decode::<Entry>(bytes).is_some_and(|entry| entry.action().is_some())

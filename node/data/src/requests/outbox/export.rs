@@ -1,4 +1,4 @@
-//! Gives a backup the files of the outbox, sealed as they are on the disk. `load` imports them again.
+//! Gives a backup the files of the outbox, encrypted as they are on the disk. `load` imports them again.
 
 use super::accept::disk_fails;
 use crate::requests::{Error, Requests};
@@ -7,7 +7,7 @@ use plantao_node_store::outbox::Name;
 use std::ops::Bound::{Excluded, Unbounded};
 
 impl Requests {
-    /// The request after this one, with its parts.
+    /// Returns the file name of the request that follows `after`, and the names of its parts.
     pub fn next_outbox_file(&self, after: Option<Name>) -> Option<(Name, Vec<Name>)> {
         let from = if let Some(Name::Request { position, request }) = after {
             Excluded((position, request))
@@ -21,7 +21,7 @@ impl Requests {
         Some((next.name(), parts.collect()))
     }
 
-    /// `None` if no copy of the file opens, so that damage never replaces a good backup.
+    /// Reads an outbox file. Returns `None` if no copy of it can be decrypted, so that damage never replaces a good backup.
     pub async fn read_outbox_file(&self, name: Name) -> Result<Option<Vec<u8>>, Error> {
         let (this, Some(waiting)) = (self.clone(), self.outbox().queue().get(name.request())) else { return Ok(None) };
         let opens = move |bytes: &Vec<u8>| match (name, waiting.entry.file()) {
@@ -36,7 +36,7 @@ impl Requests {
             .map_err(disk_fails)
     }
 
-    /// A file that waits for a person, or for its upload, has its bytes only in its parts.
+    /// Whether the cluster has the request. A held or approved file is not delivered: only its parts have its bytes.
     pub fn is_delivered(&self, name: Name) -> Result<bool, Error> {
         let result = rows::request_result(&**self.state(), name.request())?;
         Ok(result

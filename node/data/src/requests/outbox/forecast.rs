@@ -21,7 +21,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 pub(super) struct Forecast {
     below: Arc<dyn StateStore>,
-    /// The log index at which its building began.
+    /// The applied log index when the building of this forecast began.
     pub(super) index: u64,
     layer: RwLock<Layer>,
 }
@@ -29,26 +29,26 @@ pub(super) struct Forecast {
 #[derive(Default)]
 struct Layer {
     rows: Changes,
-    /// The version that each request came to.
+    /// The version that each request resulted in.
     versions: BTreeMap<RequestId, u32>,
     /// The position and the request that made each provisional version.
     makers: BTreeMap<(Object, u32), (u32, RequestId)>,
-    /// New writes queue behind these, until a forecast without any takes over.
+    /// Whether the forecast includes requests. If so, new writes queue behind them until a forecast without requests takes over.
     has_requests: bool,
     has_files: bool,
     /// When the last entry was made.
     time: ClusterTime,
 }
 
-/// What one call sees.
+/// The forecast that one call reads from.
 #[derive(Clone)]
 pub(in crate::requests) struct Sight {
     forecast: Arc<Forecast>,
-    /// The call asks no leader: the node is cut off, or requests still wait.
+    /// Whether the call skips the leader, because the node is cut off or requests are still waiting.
     is_local: bool,
 }
 
-/// Changes on top of rows at one index.
+/// A view of changes on top of the rows at one log index.
 struct Over<'a>(&'a Changes, &'a dyn View);
 
 impl View for Over<'_> {
@@ -82,7 +82,7 @@ impl Forecast {
 
     pub(super) fn add_request(&self, waiting: &Waiting, outcome: &Outcome, rows: Changes) {
         let request = waiting.entry.origin.request;
-        // Results and pending items are the network's alone.
+        // The forecast leaves out results and pending items, because only the cluster decides them.
         let is_own = |key: &[u8]| {
             key.first().is_none_or(|first| !(prefix::REQUEST_RESULT..=prefix::PENDING_STEP).contains(first))
         };
@@ -108,7 +108,7 @@ impl Forecast {
         self.layer().makers.get(&(object, version)).map(|(_, request)| *request)
     }
 
-    /// Held files alone show in no list.
+    /// Whether the forecast shows provisional work. Held files do not count, because they appear in no list.
     fn shows_work(&self) -> bool {
         let layer = self.layer();
         layer.has_requests || layer.has_files
@@ -120,7 +120,7 @@ impl Forecast {
 }
 
 impl Requests {
-    /// The handle for one call. It sees the forecast if the caller opts in and there is provisional work, or could be.
+    /// Returns the handle for one call. It sees the forecast if the caller opts in and there is, or could be, provisional work.
     #[must_use]
     pub fn seeing(&self, caller: &Caller) -> Self {
         if self.1.is_some() || !caller.accepts_provisional {
@@ -133,7 +133,7 @@ impl Requests {
         Self(Arc::clone(&self.0), forecast.map(|forecast| Sight { forecast, is_local }))
     }
 
-    /// The handle that sees only what the network has decided.
+    /// Returns a handle that sees only the committed state.
     #[must_use]
     pub(crate) fn without_forecast(&self) -> Self {
         Self(Arc::clone(&self.0), None)
@@ -143,12 +143,12 @@ impl Requests {
         Self(Arc::clone(&self.0), Some(Sight { forecast: Arc::clone(forecast), is_local: true }))
     }
 
-    /// A handle with a forecast of its own, for sealing one batch. It asks no leader.
+    /// Returns a handle with a private, empty forecast, for encrypting one batch. It never contacts the leader.
     pub(in crate::requests) fn sketch(&self) -> Self {
         self.with_forecast(&self.empty_forecast())
     }
 
-    /// Lets a [`Self::sketch`] see what the envelope would write. Gives the outcome that it foresees.
+    /// Applies the envelope to a [`Self::sketch`], so that the sketch sees its writes. Returns the predicted outcome.
     pub(in crate::requests) fn add_to_sketch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
         let (outcome, rows) = foresee(self.view(), envelope)?;
         if let (Some(sight), Outcome::Confirmed { changed: true, .. }) = (&self.1, &outcome) {
@@ -170,7 +170,7 @@ impl Requests {
         }
     }
 
-    /// Runs short reads at one index, and says when the last change that they see was made.
+    /// Runs short reads at one log index, and returns the time of the last change that they see.
     pub(in crate::requests) fn read_at_once(&self, reader: &mut dyn FnMut(&dyn View)) -> ClusterTime {
         let Some(sight) = &self.1 else {
             self.state().read(&mut |view, _| reader(view));
@@ -194,18 +194,19 @@ impl Requests {
         self.1.as_ref().is_some_and(|sight| sight.is_local)
     }
 
-    /// Whether its answers may show what the network does not have.
+    /// Whether this handle's responses may include provisional work.
     pub(in crate::requests) fn is_provisional(&self) -> bool {
         self.1.as_ref().is_some_and(|sight| sight.is_local || sight.forecast.shows_work())
     }
 
-    /// The number by which clients know a version. The forecast's version 2 need not become the network's version 2.
+    /// Returns the version number that clients see. A provisional version has a separate number, because the forecast's version 2
+    /// need not become the cluster's version 2.
     pub fn shown_version(&self, object: Object, version: u32) -> u32 {
         let maker = self.1.as_ref().and_then(|sight| sight.forecast.layer().makers.get(&(object, version)).copied());
         maker.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
     }
 
-    /// The version that a provisional request came to, in this handle's forecast or else in the network.
+    /// Returns the version that a provisional request resulted in: in this handle's forecast, or else in the cluster.
     pub(super) fn version_of(&self, request: RequestId) -> Result<Option<u32>, Error> {
         if let Some(version) = self.1.as_ref().and_then(|sight| sight.forecast.layer().versions.get(&request).copied())
         {
@@ -223,7 +224,7 @@ impl Requests {
         state.is_able() && (self.is_cut_off() || forecast.is_some_and(|forecast| forecast.has_requests()))
     }
 
-    /// Builds a forecast on the rows as they are now. Requests are accepted meanwhile, and added at the end.
+    /// Builds a new forecast on the current rows. Requests are still accepted meanwhile, and are added at the end.
     pub(super) async fn rebuild_forecast(&self) -> Result<(), Error> {
         let _building = self.outbox().building.lock().await;
         let forecast = self.empty_forecast();
@@ -246,7 +247,8 @@ impl Requests {
         Ok(())
     }
 
-    /// Leaves out a request that the rules refuse by now. It stays in the outbox, and its delivery decides.
+    /// Applies a waiting request to a new forecast. A request that the rules now reject is left out; it stays in the outbox, and
+    /// its delivery decides.
     pub(super) async fn replay(&self, forecast: &Forecast, waiting: &Waiting) -> Result<(), Error> {
         let entry = &waiting.entry;
         let replayed = match &entry.work {
@@ -274,7 +276,7 @@ impl Requests {
         Ok(Some(foresee(self.view(), &Envelope { proposed_at: entry.origin.made_at, ..delivery })?))
     }
 
-    /// Seals a request with the keys that this handle sees, under its own id and actor.
+    /// Builds a request's delivery, encrypted with the keys that this handle sees, under the request's own id and actor.
     pub(super) async fn delivery(
         &self,
         entry: &Entry,
@@ -290,7 +292,7 @@ impl Requests {
         Ok(envelope(self.node(), header, entry.origin.tag, entry.actor, delivery))
     }
 
-    /// A file that waits for a person is in no list, and opens by its id so that the person can look at it.
+    /// Adds a waiting file to the forecast. A held file appears in no list, but the deciding person can read it by its id.
     pub(super) async fn foresee_file(
         &self,
         forecast: &Forecast,

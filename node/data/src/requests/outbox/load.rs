@@ -1,4 +1,4 @@
-//! Between the queue and the disk: reads the outbox at a start, imports requests of another one, and removes what is delivered.
+//! Keeps the queue and the disk in step: loads the outbox at a start, imports another outbox, and removes delivered requests.
 
 use super::entry::{Entry, Unopened};
 use super::parts::Parts;
@@ -17,22 +17,22 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use tracing::{error, info};
 
-/// An import may fill the outbox this far, beyond the limits of new work.
+/// An import may fill the outbox up to this many requests, beyond the limits for new work.
 const IMPORTED_MAX: usize = 100_000;
 
-/// What became of one request of another outbox.
+/// The result of importing one request of another outbox.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Imported {
     Taken,
     AlreadyWaiting,
     AlreadyDelivered,
-    /// The file of this name must come first.
+    /// The part with this file name must be sent first.
     NeedsPart(String),
-    /// Damaged, or of another network.
+    /// The request is damaged, or belongs to another cluster.
     Unreadable,
 }
 
-/// What a directory holds beyond the queue.
+/// The files in the outbox directory that the queue does not have yet.
 #[derive(Default)]
 struct Found {
     entries: Vec<Arc<Waiting>>,
@@ -79,7 +79,7 @@ impl Requests {
                 continue;
             }
             match self.read_entry(files, *name)? {
-                // The same request at a second position, from a mirror and from an import.
+                // The request is a duplicate at a second position, as when both a mirror and an import supplied it.
                 Some(_) if !seen.insert(request) || known.is_some() => files.remove(*name),
                 Some((entry, bytes)) => {
                     let fate = rows::request_result(&**self.state(), request)?.map(|row| row.fate);
@@ -92,12 +92,12 @@ impl Requests {
         }
         seen.extend(found.damaged.iter().map(|name| name.request()));
         seen.extend(self.outbox().queue().arrivals.keys());
-        // Parts of a file whose sender never got an answer.
+        // Remove the parts of unfinished files, whose sender never got a response.
         names.iter().filter(|name| !seen.contains(&name.request())).for_each(|name| files.remove(*name));
         Ok(found)
     }
 
-    /// `None` if no copy of the file opens.
+    /// Reads an entry. Returns `None` if no copy of its file can be decrypted.
     fn read_entry(&self, files: &OutboxFiles, name: Name) -> Result<Option<(Entry, usize)>, Error> {
         let opened = files.read(name, |bytes| match self.open_entry(&bytes) {
             Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
@@ -110,12 +110,12 @@ impl Requests {
         opened.map_err(accept::disk_fails)?.transpose()
     }
 
-    /// A node that has just joined finds the mirror of its predecessor before it has any row.
+    /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
     fn may_lag(&self) -> bool {
         !self.has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
     }
 
-    /// Loads what a start could not, mends the mirror, and drops files that nobody finishes.
+    /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
     pub(super) async fn tend_files(&self) -> Result<(), Error> {
         let is_failing = self.outbox().files.mirror() == Mirror::Failing && self.outbox().queue().is_mending_due();
         let has_more = is_failing && self.outbox().on_disk(OutboxFiles::mend_mirror).await?;
@@ -126,14 +126,14 @@ impl Requests {
         Ok(())
     }
 
-    /// A file that does not open is kept aside, and a pending item says that work may be lost.
+    /// Sets aside each file that cannot be decrypted, and opens a pending item which says that work may be lost.
     pub(super) async fn report_damaged(&self, identity: &Identity) -> Result<(), Error> {
         let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
         let (view, now) = (&**self.state(), self.consensus().time());
         let unit = self.outbox_state()?.1.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
         if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
             error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
-            // An id of its own, so that a good copy of the request can still be imported.
+            // The item gets a derived id, so that a good copy of the request can still be imported.
             let id = derived_request("damaged", &[name.request().as_bytes()]);
             let written_at = self.outbox().on_disk(move |files| files.written_at(name)).await?.unwrap_or(now).min(now);
             self.note_lost(
@@ -152,7 +152,7 @@ impl Requests {
         Ok(())
     }
 
-    /// Removes an entry that has its result.
+    /// Removes an entry from the outbox once the cluster has its result.
     pub(crate) async fn forget(&self, waiting: &Arc<Waiting>) -> Result<(), Error> {
         let (name, request) = (waiting.name(), waiting.entry.origin.request);
         let parts = waiting.entry.file().map_or(0, |file| file.parts());
@@ -170,7 +170,7 @@ impl Requests {
         self.outbox().queue().remove(waiting);
         drop(turn);
         if parts > 0 {
-            // Readers of the old forecast still need the parts.
+            // The forecast is rebuilt before the parts are removed, because readers of the old forecast still need them.
             self.rebuild_forecast().await?;
             let remove =
                 move |files: &OutboxFiles| (0..parts).for_each(|number| files.remove(Name::Part { request, number }));
@@ -179,7 +179,7 @@ impl Requests {
         Ok(())
     }
 
-    /// Takes one request of another outbox. `part` is the file that the previous answer asked for, or empty.
+    /// Imports one request of another outbox. `part` is the file that the previous response asked for, or empty.
     ///
     /// # Errors
     /// This node has no keys, or the outbox has no room.
@@ -201,7 +201,7 @@ impl Requests {
             None => {}
         }
         match rows::request_result(&**self.state(), self.under_own_id(&entry)?.origin.request)?.map(|row| row.fate) {
-            // A file that waits for a person, or was approved, has its bytes nowhere else.
+            // A held or approved file is still imported, because its bytes exist nowhere else.
             Some(Fate::Held { .. } | Fate::Resolved) if entry.file().is_some() => {}
             Some(_) => return Ok(Imported::AlreadyDelivered),
             None => {}
@@ -223,7 +223,7 @@ impl Requests {
                 return Ok(Imported::NeedsPart(Name::Part { request: parts.request, number: next }.to_string()));
             }
         }
-        // A recovered quorum may have a shorter log than the node that took the request.
+        // After a quorum recovery, the log may be shorter than that of the node that accepted the request.
         let since_index = entry.since_index.min(self.consensus().progress().index);
         let waiting = self.append(Entry { since_index, ..entry }).await?;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());

@@ -7,8 +7,9 @@
 //!                                                         ▼ the link is back
 //!          deliver: one at a time, sealed anew ─► log ─► result, or pending item ─► pending, resolve: a person decides
 //! ```
-//! The outbox keeps requests, not commands: keys and versions may be others by the time of delivery. A [`Requests`] handle sees
-//! either the node's rows or one forecast, so all reads and all sealing work on both. `crate::images` takes in and delivers files.
+//! The outbox keeps requests, not commands, because keys and versions may differ by the time of delivery. A [`Requests`] handle
+//! sees either the node's rows or one forecast, so all reads and all encryption work on both. `crate::images` receives and
+//! delivers files.
 
 mod accept;
 mod booking;
@@ -64,7 +65,7 @@ pub struct Outbox {
     files: Arc<OutboxFiles>,
     queue: Mutex<queue::Queue>,
     contact: Mutex<contact::Contact>,
-    /// Held from a request's check until it is on disk and in the forecast, so that the next one is checked against it.
+    /// Held from a request's check until it is on disk and in the forecast, so that the next request is checked against it.
     turn: tokio::sync::Mutex<()>,
     /// Held while a forecast is built.
     building: tokio::sync::Mutex<()>,
@@ -73,7 +74,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Reads nothing yet: see [`Requests::load_outbox`].
+    /// Creates the outbox without reading the disk; see [`Requests::load_outbox`].
     pub fn new(settings: OutboxSettings, files: OutboxFiles) -> Self {
         Self {
             settings,
@@ -110,7 +111,7 @@ impl Requests {
     }
 }
 
-/// An id that follows from others, so that a second attempt finds what the first one did.
+/// Derives an id deterministically from other ids, so that a retry finds the result of the first attempt.
 pub(crate) fn derived_id(purpose: &str, from: &[&[u8]]) -> [u8; 16] {
     let digest =
         blake3::derive_key("plantao 2026-12 provisional work", &[&[purpose.as_bytes()], from].concat().concat());

@@ -1,5 +1,5 @@
-//! Images and documents in the outbox. Their bytes wait in parts, sealed with the unit's key and outside of the chunk store, which
-//! deletes chunks that no image names.
+//! Images and documents in the outbox. Their bytes are stored in parts, encrypted with the unit's key. The parts are outside the
+//! chunk store, because that store deletes chunks that no image refers to.
 
 use super::accept::{answer_of, disk_fails, exists};
 use super::entry::{Answer, Entry, WaitingFile, Work};
@@ -21,12 +21,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// All files together.
+/// Limit on the total size of all files in the outbox.
 pub(super) const FILE_BYTES_MAX: u64 = 2 << 30;
 pub(super) const FILES_MAX: usize = 5_000;
-/// Files leave this much of the disk to requests, the journal of reads and the log.
+/// Files must leave this much disk space free for requests, the journal of reads and the log.
 const FREE_BYTES_MIN: u64 = 512 << 20;
-/// The parts of a file whose sender does not come back are dropped.
+/// The parts of an unfinished file are dropped after this idle time.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 
 /// Names the parts of one file.
@@ -34,7 +34,7 @@ const IDLE_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 pub(crate) struct Parts {
     pub(crate) request: RequestId,
     pub(crate) unit: UnitId,
-    /// Of the whole file.
+    /// The size of the whole file.
     pub(crate) bytes: u64,
 }
 
@@ -49,7 +49,7 @@ impl Parts {
     }
 }
 
-/// A file whose parts are still coming. Its size is reserved.
+/// A file whose parts are still arriving. Its full size is reserved.
 pub(super) struct Arrival {
     bytes: u64,
     next: u32,
@@ -57,7 +57,8 @@ pub(super) struct Arrival {
 }
 
 impl Requests {
-    /// The actor in the role that may add this file, if the outbox takes it now. `None`: it takes the ordinary way.
+    /// Returns the actor in the role that may add this file, if the outbox accepts files now. `None` means that the file must use
+    /// an ordinary upload.
     pub(crate) fn keeper_of_file(&self, actor: &Actor, image: &NewImage) -> Result<Option<Actor>, Error> {
         let (state, unit) = self.outbox_state()?;
         let is_own = unit == Some(image.unit) && actor.unit.is_none_or(|own| own == image.unit);
@@ -70,7 +71,7 @@ impl Requests {
         }
     }
 
-    /// The answer to a file that the forecast refuses, or has already.
+    /// Returns the response for a file that the forecast rejects or already has.
     pub(crate) fn known_file(
         &self,
         request: RequestId,
@@ -117,13 +118,13 @@ impl Requests {
         self.outbox().queue().arrivals.get(&parts.request).map_or(0, |arrival| arrival.next)
     }
 
-    /// Part 0 begins the file anew.
+    /// Writes one part. Part 0 restarts the file.
     pub(crate) async fn write_part(&self, parts: &Parts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
         let _turn = self.outbox().turn.lock().await;
         self.store_part(parts, number, plaintext).await
     }
 
-    /// The caller has the turn.
+    /// Writes one part. The caller must hold the `turn` lock.
     pub(super) async fn store_part(&self, parts: &Parts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
         let is_waiting = self.outbox().queue().get(parts.request).is_some();
         if is_waiting || (number > 0 && number != self.next_part(parts)) {
@@ -156,7 +157,7 @@ impl Requests {
         Ok(())
     }
 
-    /// From the outbox, or else from its mirror.
+    /// Reads a part from the outbox, or else from its mirror.
     pub(crate) async fn read_part(&self, parts: &Parts, number: u32) -> Result<Bytes, Error> {
         let (requests, parts) = (self.clone(), *parts);
         let name = Name::Part { request: parts.request, number };
@@ -169,7 +170,7 @@ impl Requests {
         Ok(Bytes::copy_from_slice(&self.open(&key, parts.binding(number), &Sealed(frame))?))
     }
 
-    /// Whether there were any. The next load removes their parts.
+    /// Drops idle unfinished files, and returns whether there were any. The next load removes their parts.
     pub(super) fn drop_idle_arrivals(&self) -> bool {
         let arrivals = &mut self.outbox().queue().arrivals;
         let before = arrivals.len();
@@ -177,7 +178,7 @@ impl Requests {
         arrivals.len() < before
     }
 
-    /// Makes a file whose parts are all synced wait.
+    /// Adds a file to the queue, once all its parts are synced.
     pub(crate) async fn keep_file(
         &self,
         request: RequestId,
@@ -221,18 +222,18 @@ impl Requests {
         queue.files.values().find(|waiting| waiting.entry.file().is_some_and(|file| file.image.image == id)).cloned()
     }
 
-    /// The files that may be delivered now. They follow last, because they name patients and consents of the requests.
+    /// Returns the deliverable files. Files go last, because they refer to patients and consents that the requests create.
     pub(crate) fn files_to_deliver(&self) -> Vec<Arc<Waiting>> {
         let queue = self.outbox().queue();
         queue.files.values().filter(|_| queue.is_loaded && queue.changes == 0).cloned().collect()
     }
 
-    /// A held file leaves the lists, and an approved one returns to them.
+    /// Marks a file as held or approved. A held file leaves the lists, and an approved file returns to them.
     pub(crate) async fn set_file_held(&self, waiting: &Waiting, is_held: bool) -> Result<(), Error> {
         if waiting.set_held(is_held) { self.rebuild_forecast().await } else { Ok(()) }
     }
 
-    /// The file without a visit that the network has refused: the photograph must not wait for that booking.
+    /// Removes the file's visit if the cluster has rejected that booking, because the photograph must not wait for the booking.
     pub(crate) fn without_lost_visit(&self, image: &NewImage) -> Result<NewImage, Error> {
         let Some((visit, patient)) = image.visit.zip(image.patient) else { return Ok(image.clone()) };
         let own = rows::same_person(self.view(), patient)?;
@@ -240,7 +241,7 @@ impl Requests {
         Ok(NewImage { visit: is_there.then_some(visit), ..image.clone() })
     }
 
-    /// The file as a person approves it: under another consent of its patient, if its own has ended.
+    /// Returns the file as a person approves it. If its consent has ended, it uses another consent of its patient.
     pub(crate) fn as_approved(&self, image: &NewImage) -> Result<NewImage, Error> {
         let (view, now, image) = (self.view(), self.consensus().time(), self.without_lost_visit(image)?);
         let Some(patient) = image.patient.filter(|_| image.shelf() == Shelf::Images) else { return Ok(image) };

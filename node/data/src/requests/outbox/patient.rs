@@ -1,4 +1,4 @@
-//! Pending items as they bear on one patient: the registration that the unit wanted, and what the chart must say meanwhile.
+//! The pending items of one patient: the registration that the unit wanted, and the warnings that the chart shows meanwhile.
 
 use super::entry::Entry;
 use crate::requests::people::or_erased;
@@ -9,17 +9,17 @@ use plantao_domain::provisional::Topic;
 use plantao_domain::rows::{self, PAGE_ROWS_MAX, PendingRow};
 use plantao_domain::{Actor, PatientId};
 
-/// What a chart lacks until people have decided.
+/// The data that a chart may lack until people have decided the patient's pending items.
 #[derive(Default)]
 pub struct Undecided {
-    /// A record or a consent waits in an item.
+    /// Whether a record or a consent waits in a pending item.
     pub has_writing: bool,
     /// Other registrations that may be of the same person.
     pub same_cpf: Vec<PatientId>,
 }
 
 impl Requests {
-    /// Looks at the items of all units: an allergy that was corrected in one unit matters in each.
+    /// Checks the pending items of all units, because an allergy that was corrected in one unit matters in every unit.
     pub(in crate::requests) fn undecided(&self, patient: PatientId) -> Result<Undecided, Error> {
         let (own, mut found) = (rows::same_person(self.view(), patient)?, Undecided::default());
         let mut after = None;
@@ -42,7 +42,7 @@ impl Requests {
         }
     }
 
-    /// Of an item about a registration: the other patient who has the CPF that the unit typed.
+    /// For a pending item about a registration, returns the other patient who has the CPF that the unit entered.
     fn holder_of_corrected_cpf(&self, item: &PendingRow) -> Result<Option<PatientId>, Error> {
         if item.topic != Topic::Patient {
             return Ok(None);
@@ -54,8 +54,8 @@ impl Requests {
         }
     }
 
-    /// Whether a colleague's booking in the reader's unit waits in an item. It opens the chart as it did while the unit was cut
-    /// off, because the patient may be in the room when the link returns.
+    /// Whether a colleague's booking in the reader's unit waits in a pending item. Such a booking grants access to the chart, as
+    /// it did while the unit was cut off, because the patient may be in the room when the link returns.
     pub(in crate::requests) fn has_pending_booking(
         &self,
         reader: &Actor,
@@ -80,7 +80,7 @@ impl Requests {
         Ok(false)
     }
 
-    /// The network's registration with the unit's corrections. `None` unless the item begins with a correction of a known version.
+    /// Returns the cluster's registration with the unit's corrections, if the item begins by correcting a known version.
     pub(super) fn wanted_patient(&self, steps: &[Entry]) -> Result<Option<DemographicsContent>, Error> {
         let (first, last) = (steps.first().and_then(Entry::draft), steps.last().and_then(Entry::draft));
         let (Some(Draft::AmendPatient { id, seen_version, .. }), Some(Draft::AmendPatient { content, .. })) =

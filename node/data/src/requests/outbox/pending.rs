@@ -1,4 +1,4 @@
-//! Lists pending items. Who may decide about an item sees its content, as an audited read. Others see only that it is there.
+//! Lists pending items. A caller who may decide an item sees its content, as an audited read. Others see only that it exists.
 
 use super::booking::{Holder, Wanted};
 use super::entry::{Entry, Work};
@@ -14,7 +14,7 @@ use plantao_domain::{Actor, ActorId, PatientId, RequestId, Role, UnitId};
 use plantao_node_store::crypto::SearchTerm;
 
 const OPENED_MAX: usize = 20;
-/// With one more item of the largest size, an answer stays below the 4 MiB of a message.
+/// With one more item of the largest size, a response stays below the message limit of 4 MiB.
 const OPENED_BYTES_MAX: usize = 2 << 20;
 
 #[derive(Clone, Copy)]
@@ -39,7 +39,7 @@ pub struct PendingContent {
     pub contact: crate::requests::clinic::days::Contact,
     pub steps: Vec<Entry>,
     pub wanted: Option<Wanted>,
-    /// With its service.
+    /// The cluster's current booking, with its service.
     pub current: Option<(AppointmentRow, String)>,
     pub holder: Option<Holder>,
     pub existing_patient: Option<PatientId>,
@@ -104,8 +104,8 @@ impl Requests {
         Ok(count)
     }
 
-    /// The actor in a role that may apply the item, or discard it. What belongs in a chart is for its author, and for the
-    /// professionals to whom that chart is open. Nobody treats an erased patient, so any professional decides then.
+    /// Returns the actor in a role that may apply the item, or discard it. Chart content may be decided by its author, and by the
+    /// professionals with access to that chart. Nobody treats an erased patient, so any professional may decide then.
     pub(super) fn decider(&self, actor: &Actor, item: &PendingRow, discard: bool) -> Result<Option<Actor>, Error> {
         let may = |role| if discard { item.may_discard(role) } else { item.may_apply(role) };
         let actor = self.in_role(actor, may)?;
@@ -139,7 +139,7 @@ impl Requests {
         }
         for step in &mut content.steps {
             match &mut step.work {
-                // The officer decides about the copy of a photograph, and has no right to what describes it.
+                // The data protection officer decides about the copy of a photograph, but may not read its metadata.
                 Work::File(file) if reader.role == Role::Dpo => file.content = ImageContent::default(),
                 Work::File(_) => {}
                 Work::Request(draft) => {
@@ -160,7 +160,7 @@ impl Requests {
         if let Object::Appointment(id) = row.object {
             content.wanted = self.wanted(id, &content.steps)?;
             content.holder = content.wanted.as_ref().map(|wanted| self.holder_of(row, wanted)).transpose()?.flatten();
-            // A booking that has moved to another unit shows its time there, and not what it is for.
+            // If the booking has moved to another unit, the item shows its time there, but not its service.
             if let Some(current) =
                 rows::appointment(self.view(), id)?.filter(|current| Some(current.patient) == row.patient)
             {

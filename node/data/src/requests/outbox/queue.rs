@@ -1,4 +1,4 @@
-//! What waits, in memory. The files on disk are the truth, and a start reads this from them.
+//! The in-memory queue of the outbox. The files on disk are authoritative, and a start rebuilds the queue from them.
 
 use super::entry::{Answer, Entry};
 use super::forecast::Forecast;
@@ -14,20 +14,20 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A form that is still open may name a provisional version after its delivery. An older one counts as stale.
+/// Limit on remembered deliveries. An open form may name a provisional version after its delivery; a forgotten one is stale.
 const DELIVERED_KEPT: usize = 20_000;
 const MEND_EVERY: Duration = Duration::from_secs(30);
 
-/// The position, and the request. Two requests share a position only if they come from two copies of one outbox.
+/// A queue key: the position and the request id. Two requests share a position only if they come from two copies of one outbox.
 pub(super) type Place = (u32, RequestId);
 
-/// An entry in its place.
+/// An outbox entry with its position in the queue.
 pub(crate) struct Waiting {
     pub(super) position: u32,
-    /// Of its sealed request, without the parts of a file.
+    /// The size of the encrypted request, without the parts of a file.
     pub(super) bytes: u64,
     pub(crate) entry: Entry,
-    /// A file that the network has refused. It stays here until a person decides.
+    /// Whether the entry is a file that the cluster has rejected. It stays in the outbox until a person decides.
     is_held: AtomicBool,
 }
 
@@ -48,7 +48,7 @@ impl Waiting {
         self.is_held.load(Ordering::Relaxed)
     }
 
-    /// Whether that is news.
+    /// Sets the flag, and returns whether it changed.
     pub(super) fn set_held(&self, is_held: bool) -> bool {
         self.is_held.swap(is_held, Ordering::Relaxed) != is_held
     }
@@ -60,25 +60,25 @@ impl Waiting {
 
 #[derive(Default)]
 pub(super) struct Queue {
-    /// Until then the node takes nothing: it could not keep the order.
+    /// Until the files are loaded, the node accepts no provisional work, because it could not keep the order.
     pub(super) is_loaded: bool,
     pub(super) requests: BTreeMap<Place, Arc<Waiting>>,
     pub(super) files: BTreeMap<Place, Arc<Waiting>>,
     by_request: BTreeMap<RequestId, Arc<Waiting>>,
-    /// Files whose parts are still coming.
+    /// Files whose parts are still arriving.
     pub(super) arrivals: BTreeMap<RequestId, Arrival>,
-    /// Requests that do not open, until a pending item says so.
+    /// Requests that cannot be decrypted, and that no pending item reports yet.
     pub(super) damaged: BTreeSet<Name>,
     delivered: BTreeMap<Place, Object>,
     pub(super) last_position: u32,
-    /// Of `requests`: those that are changes, and their bytes.
+    /// The number of `requests` that are changes and not sign-ins. The next field is their size.
     pub(super) changes: u32,
     pub(super) change_bytes: u64,
-    /// When a manager last extended the work, and to which term.
+    /// When a manager last extended provisional work, and the new time limit in milliseconds.
     pub(super) extension: Option<(ClusterTime, i64)>,
-    /// `None` while nothing waits.
+    /// `None` while the outbox is empty.
     pub(super) forecast: Option<Arc<Forecast>>,
-    /// Grows whenever the forecast shows something else.
+    /// Incremented whenever the forecast changes.
     pub(super) revision: u64,
     /// When a failing mirror was last tried.
     mended_at: Option<Instant>,
@@ -129,7 +129,7 @@ impl Queue {
         waiting.chain(delivered).find(|(_, found)| *found == object).map(|((_, request), _)| *request)
     }
 
-    /// Requests and files in the order in which they were made, beyond a position.
+    /// Returns the requests and files after `position`, in the order in which they were made.
     pub(super) fn after(&self, position: Option<u32>) -> Vec<Arc<Waiting>> {
         let from = (position.map_or(0, |position| position.saturating_add(1)), RequestId::default());
         let mut all: Vec<_> = self.requests.range(from..).chain(self.files.range(from..)).collect();
@@ -137,7 +137,7 @@ impl Queue {
         all.into_iter().map(|(_, waiting)| Arc::clone(waiting)).collect()
     }
 
-    /// Says yes once in [`MEND_EVERY`].
+    /// Returns `true` at most once per [`MEND_EVERY`].
     pub(super) fn is_mending_due(&mut self) -> bool {
         let is_due = self.mended_at.is_none_or(|at| at.elapsed() >= MEND_EVERY);
         if is_due {

@@ -1,4 +1,4 @@
-//! What the outbox says about itself: whether it takes work, what waits, and what became of a request.
+//! The outbox's status: whether it accepts work, which entries are waiting, and the state of a request.
 
 use super::Mirror;
 use super::accept::CHANGE_BYTES_MAX;
@@ -12,29 +12,30 @@ use plantao_domain::rows::{self, Fate, ResultRow};
 use plantao_domain::{ClusterTime, RequestId, UnitId};
 use plantao_node_raft::consensus::is_removed;
 
-/// One busy hour says little about a day, unless it fills a quarter of the outbox.
+/// The fill rate is averaged over at least this time, because one busy hour says little about a day. This ends once a quarter of
+/// the outbox is full.
 const PACE_MS_MIN: i64 = 8 * 3_600_000;
 const FORECAST_MS_MAX: i64 = 90 * 86_400_000;
 
-/// Whether a node takes provisional work.
+/// Whether a node accepts provisional work.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum State {
-    /// It has a majority, and would take work without one.
+    /// The node has a majority, and would accept provisional work if it lost it.
     Ready,
-    /// It is cut off, and takes work.
+    /// The node is cut off, and accepts provisional work.
     Accepting,
     TurnedOff,
     NoUnit,
-    /// It cannot open its outbox.
+    /// The node cannot decrypt or load its outbox.
     Sealed,
-    /// The network has refused or removed this directory, so nothing would ever be delivered from here.
+    /// The cluster has refused or removed this data directory, so its outbox could never be delivered.
     OldCopy,
     CutOffTooLong,
     Full,
 }
 
 impl State {
-    /// In the other states, a call that opts in gets the same answers as any other.
+    /// Whether the node can accept provisional work. If not, a call that opts in gets the same responses as any other.
     pub const fn is_able(self) -> bool {
         matches!(self, Self::Ready | Self::Accepting | Self::CutOffTooLong | Self::Full)
     }
@@ -44,18 +45,18 @@ impl State {
 pub struct Report {
     pub state: State,
     pub unit: Option<UnitId>,
-    /// The last confirmation, while the node is cut off.
+    /// The time of the last confirmation by a majority, if the node is cut off.
     pub cut_off_since: Option<ClusterTime>,
-    /// When work ends or has ended, while the node is cut off. The network's only unit has no such time.
+    /// When provisional work ends or has ended, if the node is cut off. The cluster's only unit has no such limit.
     pub until: Option<ClusterTime>,
     /// The whole time from the last confirmation to `until`.
     pub term_ms: i64,
     pub is_extended: bool,
-    /// What `until` would become if a manager extended it now.
+    /// The value that `until` would get if a manager extended provisional work now.
     pub extension_until: Option<ClusterTime>,
-    /// When the outbox will be full at the pace of this outage, if that comes first.
+    /// When the outbox will be full at this outage's fill rate, if that is before `until`.
     pub full_at: Option<ClusterTime>,
-    /// Changes, without files and sign-ins.
+    /// The number of waiting changes, without files and sign-ins.
     pub requests: u32,
     pub files: u32,
     pub file_bytes: u64,
@@ -76,7 +77,7 @@ pub struct Round {
     pub held: u32,
 }
 
-/// An entry, without anything personal.
+/// An outbox entry without personal data.
 #[derive(Clone, Copy, Debug)]
 pub struct Listed {
     pub position: u32,
@@ -87,7 +88,7 @@ pub struct Listed {
     pub is_held: bool,
 }
 
-/// What one node knows of a provisional request.
+/// The state of a provisional request, as one node knows it.
 #[derive(Clone, Copy, Debug)]
 pub enum RequestState {
     Unknown,
@@ -100,7 +101,7 @@ impl Queue {
         self.changes >= settings.requests_max || self.change_bytes >= CHANGE_BYTES_MAX
     }
 
-    /// How long the fullest limit lasts, if the work goes on as in the last `age_ms`.
+    /// Estimates the time until the first limit is reached, if the outbox keeps filling as in the last `age_ms`.
     fn room_ms(&self, settings: &OutboxSettings, age_ms: i64) -> Option<i64> {
         let limits = [
             (self.changes.into(), settings.requests_max.into()),
@@ -119,7 +120,7 @@ fn lasts_ms(used: u64, max: u64, age_ms: i64) -> Option<u64> {
 }
 
 impl Requests {
-    /// With the node's home unit.
+    /// Returns the outbox's state, and the node's home unit.
     pub(super) fn outbox_state(&self) -> Result<(State, Option<UnitId>), Error> {
         let (view, settings) = (&**self.state(), &self.outbox().settings);
         let named = settings.unit.as_deref().filter(|_| !self.keyring().is_sealed());
@@ -131,7 +132,7 @@ impl Requests {
             let queue = self.outbox().queue();
             (queue.is_loaded, queue.is_full(settings), !queue.requests.is_empty())
         };
-        // A peer that notices a restart late suspends this node for a moment. New writes must not overtake what waits meanwhile.
+        // A peer that notices a restart late suspends this node for a moment. New writes must not overtake queued ones.
         let recognition = self.consensus().recognition();
         let is_refused =
             recognition.suspension().is_some() && !(has_requests && recognition.may_be_taken_for_a_clone());
@@ -223,7 +224,7 @@ impl Requests {
     /// # Errors
     /// The state cannot be read.
     pub fn request_state(&self, request: RequestId) -> Result<RequestState, Error> {
-        // In this order: a request leaves the queue after it has got its result.
+        // The queue is read before the results, because a request leaves the queue only after it has a result.
         let waiting = self.outbox().queue().get(request);
         Ok(match (rows::request_result(&**self.state(), request)?, waiting) {
             // An approved file still has to be uploaded.
@@ -239,7 +240,7 @@ impl Requests {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_burst_counts_at_its_own_pace_once_it_has_filled_a_quarter() {
+    fn a_burst_is_extrapolated_at_its_own_rate_once_the_outbox_is_a_quarter_full() {
         let lasts = [0, 10, 30].map(|used| super::lasts_ms(used, 60, 30_000));
         assert_eq!(lasts, [None, Some(40 * 3_600_000), Some(30_000)]);
     }

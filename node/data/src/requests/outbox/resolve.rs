@@ -1,5 +1,5 @@
-//! Resolves a pending item. To apply it, the node sends its requests again as ordinary ones of the person who decides, and then
-//! closes the item. If that is interrupted, the item stays open, and a second attempt skips what already holds.
+//! Resolves a pending item. To apply an item, the node resends its requests as ordinary requests of the deciding person, and then
+//! closes the item. After an interruption the item stays open, and a retry skips the changes that are already in effect.
 
 use super::entry::Entry;
 use super::shape::head;
@@ -18,10 +18,10 @@ use plantao_domain::rows::{self, PendingRow};
 use plantao_domain::{Actor, Command, ConsentId, Outcome, RecordId, Rejection};
 use plantao_message::Phrase;
 
-/// What a person has decided.
+/// A person's decision about a pending item.
 pub struct Resolution {
     pub resolve: Resolve,
-    /// For a booking: instead of the one that the unit wanted.
+    /// For a booking, a slot that replaces the one that the unit wanted.
     pub slot: Option<Slot>,
     pub encaixe_reason: Option<String>,
 }
@@ -41,7 +41,7 @@ impl Requests {
         let mut actor = self.caller(caller).await?;
         self.catch_up().await?;
         let resolve = resolution.resolve;
-        // Without an item the rule answers, or the answer that was kept for a retry.
+        // If the item is missing, the rules reject the command, or a retry gets its stored outcome.
         if let Some(item) = rows::pending_item(self.view(), resolve.id)?.filter(|item| item.count == resolve.seen_count)
         {
             let is_own =
@@ -90,8 +90,8 @@ impl Requests {
         Ok(())
     }
 
-    /// A check-in stays that of the person who saw the patient arrive, unless they may not make it. As the professional's own, it
-    /// would not open the chart to them.
+    /// Returns the original author of a check-in, who stays its author unless they lack the permission. If the deciding
+    /// professional were the author, the check-in would not give them access to the chart.
     fn checked_in_by(&self, item: &PendingRow, steps: &[Entry], draft: &Draft) -> Result<Option<Actor>, Error> {
         let Draft::State { id, state: Arrived, .. } = draft else { return Ok(None) };
         let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
@@ -132,7 +132,7 @@ impl Requests {
                 let merge = |main| Draft::Plain(Command::MergePatients(Merge { duplicate, main, undo: false }));
                 Ok(Vec::from_iter(item.other_patient.map(merge)))
             }
-            // The node that has the bytes uploads them once the item is closed.
+            // The node that has the file's bytes uploads them once the item is closed.
             (Topic::File, _) => {
                 for (step, file) in steps.iter().filter_map(|step| Some((step, step.file()?))) {
                     let refusal =
@@ -159,7 +159,8 @@ fn is_created(steps: &[Entry]) -> bool {
     steps.first().and_then(Entry::draft).is_some_and(Draft::is_creation)
 }
 
-/// Whoever books reads the whole document until it is replaced. The person who decides has not written it, so it is replaced by itself.
+/// The actor who books may read the whole document until it is replaced. The deciding person did not write the document, so this
+/// replaces it with an identical copy.
 fn disown_document(drafts: &mut Vec<Draft>) {
     if let Some(Draft::Book { id, document, .. }) = drafts.first()
         && has_hidden_parts(document)
@@ -168,7 +169,7 @@ fn disown_document(drafts: &mut Vec<Draft>) {
     }
 }
 
-/// The chart shows the person who decides as the author of the new version, so its reason must say who wrote it.
+/// Adds the real author to the reason, because the chart shows the deciding person as the author of the new version.
 fn naming(mut draft: Draft, author: Option<&str>) -> Draft {
     if let (Draft::AmendRecord { reason, .. } | Draft::WithdrawRecord { reason, .. }, Some(author)) =
         (&mut draft, author)
@@ -178,7 +179,8 @@ fn naming(mut draft: Draft, author: Option<&str>) -> Draft {
     draft
 }
 
-/// A text that a person chose must be seen, also if the other side has withdrawn its record. If not, this holds already.
+/// Returns a draft that undoes a withdrawal: a text that a person has accepted must be visible, even if the cluster has withdrawn
+/// its record. If the record is not withdrawn, the draft is skipped.
 fn return_to_chart(drafts: &[Draft]) -> Option<Draft> {
     let Draft::AmendRecord { id, reason, .. } = drafts.last()? else { return None };
     let is_withdrawn_here = drafts.iter().any(|draft| matches!(draft, Draft::WithdrawRecord { .. }));
@@ -186,7 +188,8 @@ fn return_to_chart(drafts: &[Draft]) -> Option<Draft> {
     (!is_withdrawn_here).then_some(draft)
 }
 
-/// Both sides have used one id for different contents. A patient is corrected, and a record or a consent gets an id of its own.
+/// Adapts a draft whose id the cluster has used for different content. A registration becomes a correction, and a record or a
+/// consent gets a derived id.
 fn beside_the_other(item: &PendingRow, mut draft: Draft) -> Draft {
     let own = derived_id("beside", &[item.id.as_bytes()]);
     match &mut draft {

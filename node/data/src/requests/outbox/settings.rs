@@ -7,15 +7,15 @@ use std::time::Duration;
 
 /// For this much running time, a person who was dismissed elsewhere can still sign in at a unit that is cut off.
 const ACCEPT_FOR_MAX: Duration = Duration::from_secs(7 * 86_400);
-/// So much time with the computer off, in all since the last contact, does not count towards `accept_for`. It covers any holiday.
+/// This much total downtime since the last contact does not count towards `accept_for`. It covers any holiday.
 pub(super) const OFF_TIME_MAX: Duration = Duration::from_secs(30 * 86_400);
-/// With all extensions, a unit that has others beside it works for this long.
+/// Limit on provisional work with all extensions, in a cluster with more than one unit.
 pub(super) const EXTENDED_MAX: Duration = Duration::from_secs(14 * 86_400);
-/// No such unit takes provisional work for longer after its last contact.
+/// In a cluster with more than one unit, no unit accepts provisional work for longer than this after its last contact.
 pub const PROVISIONAL_SPAN_MAX: Duration = EXTENDED_MAX.saturating_add(OFF_TIME_MAX);
 
 settings! {
-    /// What a unit may do while its node has no majority.
+    /// Limits on a unit's work while its node has no majority.
     pub struct OutboxSettings in "outbox" {
         /// Short name of the unit whose work this node accepts while it is cut off. If unset, it is the unit named like the node's site, or like the node.
         unit: Option<String> = "unit", optional("\"jardins\""), text("the short name of a unit", |text| {

@@ -1,4 +1,4 @@
-//! What the outbox needs to know of a draft: what it does, to which object, and which version it saw.
+//! The properties of a draft that the outbox needs: its action, its object, and the version that it saw.
 
 use crate::requests::Draft;
 use plantao_domain::agenda::Slot;
@@ -8,19 +8,19 @@ use plantao_domain::{Command, PatientId, View, ViewFault, rows};
 pub use plantao_domain::provisional::Action;
 
 impl Draft {
-    /// `None` for a draft that always needs a majority. The object is the one that the trail names.
+    /// Returns the draft's action, and the object that the audit trail names. It is `None` if the draft needs a majority.
     pub(super) fn shape(&self) -> Option<(Action, Object)> {
         let description = self.description();
         let action = description.outbox.filter(|action| !matches!(self, Self::Plain(_)) || may_be_plain(*action));
         action.zip(description.object)
     }
 
-    /// Whether it makes version 1 of its object.
+    /// Whether the draft creates version 1 of its object.
     pub(super) fn is_creation(&self) -> bool {
         self.description().is_creation
     }
 
-    /// The slot that it asks for.
+    /// Returns the slot that the draft asks for.
     pub fn slot(&self) -> Option<Slot> {
         match self {
             Self::Book { slot, .. } | Self::Move { slot, .. } => Some(*slot),
@@ -84,7 +84,7 @@ impl Draft {
     }
 }
 
-/// Whether an outbox takes the action as a finished command. The others are sealed at delivery, for the version that
+/// Whether an outbox accepts the action as a finished command. Other actions are encrypted at delivery, for the version that
 /// their object has then.
 const fn may_be_plain(action: Action) -> bool {
     match action {
@@ -104,7 +104,7 @@ const fn may_be_plain(action: Action) -> bool {
     }
 }
 
-/// The version that an object has in these rows, and whose data it is.
+/// Returns an object's current version in `view`, and its patient.
 pub(super) fn head(view: &dyn View, object: Object) -> Result<Option<(u32, PatientId)>, ViewFault> {
     Ok(match object {
         Object::Patient(id) => rows::patient(view, id)?.map(|row| (row.version, id)),
@@ -115,7 +115,7 @@ pub(super) fn head(view: &dyn View, object: Object) -> Result<Option<(u32, Patie
     })
 }
 
-/// Whose data a draft concerns.
+/// Returns the patient whose data a draft concerns.
 pub(super) fn patient_of(view: &dyn View, draft: &Draft, object: Object) -> Result<Option<PatientId>, ViewFault> {
     Ok(match draft.description().patient {
         None => head(view, object)?.map(|(_, patient)| patient),
@@ -132,7 +132,7 @@ mod tests {
     use plantao_domain::records::Withdraw;
     use std::collections::BTreeSet;
 
-    /// The draft that is sealed to this command, with empty content.
+    /// Returns the draft that would produce this command, with empty content.
     fn draft_of(command: Command) -> Draft {
         let (reason, document, encaixe_reason) = (String::new(), Vec::new(), None);
         match command {
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn each_draft_is_described_as_its_command_and_takes_another_version_in_an_outbox() {
+    fn each_draft_matches_its_command_and_an_outbox_can_change_its_version() {
         let mut sampled = BTreeSet::new();
         for command in sample_commands() {
             let stored = minicbor::to_vec(draft_of(command.clone())).unwrap();

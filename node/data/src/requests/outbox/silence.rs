@@ -1,5 +1,5 @@
-//! Which units may be booking provisionally right now. Other units are warned, never refused: a silent node may as well be dead,
-//! and its staff working through another one.
+//! Finds the units that may be booking provisionally right now. Other units get a warning, never a refusal: a silent node may
+//! just as well be dead, with its staff working through another node.
 
 use super::settings::PROVISIONAL_SPAN_MAX;
 use crate::requests::{Error, Requests};
@@ -10,9 +10,9 @@ use plantao_domain::{ClusterTime, Interval, NodeId, UnitId};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// Half of what a unit usually waits before it takes work, and longer than a restart.
+/// Half of the time that a unit usually waits before it accepts provisional work, and longer than a restart.
 const SILENCE_MIN: Duration = Duration::from_secs(5);
-/// A professional works in a unit that has a booking of theirs this close to the slot.
+/// A professional counts as working in a unit if they have a booking there within this time of the slot.
 const WORKS_WITHIN_MS: i64 = 30 * 86_400_000;
 
 impl Requests {
@@ -30,7 +30,7 @@ impl Requests {
         Ok(units)
     }
 
-    /// Each with the length of its silence. Its work may still wait there, however long that is.
+    /// Returns all silent units, each with the length of its silence. Their work may still be waiting, however long that is.
     pub(in crate::requests) fn all_silent_units(&self) -> Result<BTreeMap<UnitId, Duration>, Error> {
         let (view, status, mut units) = (&**self.state(), self.consensus().status(), BTreeMap::new());
         let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
@@ -39,9 +39,9 @@ impl Requests {
             let to_it = || links.iter().filter(|link| link.to == node);
             let is_reached = to_it().any(|link| link.reachable);
             let lasting = match to_it().find(|link| link.from == status.node) {
-                // On slow lines a silent node's last report can look fresh, and its link merely cut.
+                // On slow links, a silent node's last report can look fresh, so that only its link to this node seems to be cut.
                 Some(own) => (!(own.reachable || (own.cut && is_reached))).then_some(own.lasting),
-                // A learner calls no other learner, and hears of it from the voters.
+                // A learner does not call other learners, so it relies on the voters' reports about them.
                 None => to_it().map(|link| link.lasting).max().filter(|_| !is_reached),
             };
             if let Some(lasting) = lasting.filter(|lasting| *lasting >= SILENCE_MIN.min(self.outbox().settings.after))

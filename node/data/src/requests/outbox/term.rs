@@ -1,10 +1,10 @@
-//! For how long a unit works without a majority, and what its staff may read in each phase.
+//! The time limit of provisional work (its *term*, unrelated to a Raft term), and the data that staff may read in each phase.
 //!
 //! ```text
 //! last contact ── usual ──► accept_for ── extended, by a manager ──► at most 14 days ── overdue ──►
 //!                 all that a role allows  other units' charts need an emergency          the day's agenda and allergies
 //! ```
-//! An extension is a request in the outbox. So it outlasts a restart, reaches the trail, and ends with its outage.
+//! An extension is a request in the outbox. So it survives a restart, reaches the audit trail, and ends with its outage.
 
 use super::settings::EXTENDED_MAX;
 use crate::requests::programs::ALLERGY;
@@ -17,9 +17,9 @@ use plantao_domain::rows::{self, AgendaOf, AgendaShow, PAGE_ROWS_MAX, PersonRow}
 use plantao_domain::{Actor, ClusterTime, Interval, PatientId, Role};
 use std::time::Duration;
 
-/// A long weekend. It is the term without a setting, and the length of one extension.
+/// The default time limit, and the length of one extension. It covers a long weekend.
 pub const USUAL_TERM_MS: i64 = 3 * DAY_MS;
-/// The node works in no time zone. Today lies within this distance from now in each.
+/// The node uses no time zone. In every time zone, all of today is within this distance of now.
 const TODAY_WITHIN_MS: i64 = 25 * 3_600_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,18 +34,19 @@ pub(super) fn millis(time: Duration) -> i64 {
 }
 
 impl Requests {
-    /// What the operator has set on this node.
+    /// Returns this node's `outbox.accept_for` setting.
     pub fn accept_for_ms(&self) -> Option<i64> {
         self.outbox().settings.accept_for.map(millis)
     }
 
-    /// The term of a unit with this setting. The only unit has none, because no other can dismiss anybody or take a time.
+    /// Returns the time limit for a unit with this setting. By default a cluster's only unit has none, because no other unit can
+    /// dismiss a person or book a slot.
     pub fn term_with(&self, accept_for_ms: Option<i64>) -> Option<i64> {
         let units = || self.consensus().status().members.iter().filter(|one| one.member.keyed).count();
         accept_for_ms.or_else(|| (units() != 1).then_some(USUAL_TERM_MS))
     }
 
-    /// The term that managers have given in this outage.
+    /// Returns the extended time limit that managers have granted in this outage.
     pub(super) fn extended_ms(&self) -> Option<i64> {
         let since = self.confirmed_at();
         self.outbox().queue().extension.filter(|(made_at, _)| *made_at >= since).map(|(_, term_ms)| term_ms)
@@ -57,7 +58,8 @@ impl Requests {
 
     pub(in crate::requests) fn phase(&self) -> Phase {
         let has_requests = !self.outbox().queue().requests.is_empty();
-        // While requests wait, new ones are taken from the first moment of a start on. A restart must not bring more time.
+        // While requests are waiting, the node accepts new ones right from its start. So the limit must apply at once, or a
+        // restart would gain time.
         let is_alone = self.is_cut_off() || (has_requests && !self.has_majority());
         let is_past = |term_ms: Option<i64>| term_ms.is_some_and(|term_ms| term_ms > 0 && self.cut_off_ms() > term_ms);
         match () {
@@ -67,7 +69,7 @@ impl Requests {
         }
     }
 
-    /// The term that an extension would give now. A form that is sent twice extends once.
+    /// Returns the time limit that an extension would grant now. A form that is sent twice extends only once.
     pub(super) fn next_term_ms(&self) -> Option<i64> {
         let (settings, used_ms) = (&self.outbox().settings, self.cut_off_ms());
         let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
@@ -85,7 +87,8 @@ impl Requests {
         self.next_term_ms().filter(|_| may_extend).ok_or(Error::Denied)
     }
 
-    /// A provisional booking does not count, because a dismissed person could have made it.
+    /// Whether the patient is registered or treated in this node's home unit. A provisional booking does not count, because a
+    /// dismissed person could have made it.
     pub(in crate::requests) fn is_of_home_unit(
         &self,
         actor: &Actor,
@@ -113,7 +116,8 @@ impl Requests {
         Ok(false)
     }
 
-    /// The term limits sessions. Programs read with their certificates, as on any node without a majority.
+    /// Whether the expired time limit restricts this actor. It restricts sessions only: programs read with their certificates, as
+    /// on any node without a majority.
     pub(in crate::requests) fn is_overdue_for(&self, actor: &Actor) -> bool {
         actor.through.is_some_and(|through| !through.is_asserted) && self.phase() == Phase::Overdue
     }

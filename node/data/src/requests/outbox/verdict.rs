@@ -20,11 +20,11 @@ use std::borrow::Cow;
 impl Requests {
     pub(super) fn verdict(&self, entry: &Entry, draft: &Draft, decision: Decision) -> Result<Verdict, Error> {
         match decision {
-            // The id was taken on both sides. The rules keep the first content and cannot see that this one differs.
+            // The unit and the cluster both used this id. The rules keep the first content, and cannot see the difference.
             Decision::Confirmed { .. } if draft.is_creation() && self.compare(draft)? == Some(false) => {
                 self.hold(entry, exists(entry.object()).code(), None)
             }
-            // What built on it has seen version 1, whatever the network has made of the object since.
+            // Later requests built on version 1, regardless of how the cluster has changed the object since.
             Decision::Confirmed { .. } if draft.is_creation() => Ok(Verdict::Confirmed(1)),
             Decision::Confirmed { version } => Ok(Verdict::Confirmed(version)),
             Decision::Refused { .. } if self.holds_already(draft)? => {
@@ -34,7 +34,7 @@ impl Requests {
         }
     }
 
-    /// For a request whose version was made by one that failed.
+    /// Holds a request that builds on the version of a request that failed.
     pub(super) fn hold_behind(&self, entry: &Entry, failed: Option<Fate>) -> Result<Verdict, Error> {
         let has_left = has_lost_access(&**self.state(), &entry.actor, &entry.origin.certificate)?;
         let rejection = if has_left { Rejection::NeedsApproval } else { Rejection::StaleVersion { current: 0 } };
@@ -42,7 +42,8 @@ impl Requests {
         self.hold(entry, rejection.code(), joins)
     }
 
-    /// Seals the request with its patient's key where the network may use one, so that it ends with that key.
+    /// Holds a request as a pending item. It is encrypted with its patient's key if that key is usable, so that erasing the key
+    /// erases the request.
     pub(crate) fn hold(&self, entry: &Entry, code: u32, joins: Option<RequestId>) -> Result<Verdict, Error> {
         let Some(topic) = entry.action().and_then(Action::topic) else { return Ok(Verdict::Refused(code)) };
         let view = &**self.state();
@@ -57,7 +58,7 @@ impl Requests {
         Ok(Verdict::Held(Box::new(Held { topic, code, author, patient, object, joins, owner, content })))
     }
 
-    /// Whether the object is now as this change wants it.
+    /// Whether the object is already in the state that this draft asks for.
     pub(super) fn holds_already(&self, draft: &Draft) -> Result<bool, Error> {
         let view = self.view();
         let booking = |id, fits: &dyn Fn(&rows::AppointmentRow) -> bool| {
@@ -121,7 +122,8 @@ impl Requests {
         }
     }
 
-    /// The entry under an id whose result is its own. Two units may have taken two requests from a client that reuses ids.
+    /// Returns the entry, with a derived id if its own id has another request's result. Two units may have accepted different
+    /// requests from a client that reuses ids.
     pub(crate) fn under_own_id<'a>(&self, entry: &'a Entry) -> Result<Cow<'a, Entry>, Error> {
         let Origin { request, tag, .. } = entry.origin;
         if rows::request_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
@@ -131,7 +133,7 @@ impl Requests {
         Ok(Cow::Owned(Entry { origin: Origin { request, ..entry.origin.clone() }, ..entry.clone() }))
     }
 
-    /// Returns once this node's rows have the result.
+    /// Records a request's verdict in the log, and returns once this node's rows have the result.
     pub(crate) async fn note_delivery(
         &self,
         identity: &Identity,
@@ -143,7 +145,7 @@ impl Requests {
         self.propose_note(identity, NoteDelivery { origin: entry.origin.clone(), verdict, is_after_approval }).await
     }
 
-    /// Opens an item which says that the work of a removed node may be lost. A second call changes nothing.
+    /// Opens a pending item which says that the work of a removed node may be lost. A second call changes nothing.
     ///
     /// # Errors
     /// As [`Requests::write`].
@@ -179,8 +181,8 @@ impl Requests {
     }
 }
 
-/// The items about what each unit may have done in the `gap` between a backup and its restore onto the node `restored`.
-/// Only the restore knows where the backup ends, so the running network cannot note them later.
+/// Returns pending items for the work that each unit may have done in the `gap` between a backup and its restore onto the node
+/// `restored`. Only the restore knows where the backup ends, so the running cluster cannot add them later.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -188,12 +190,12 @@ pub fn lost_before_restore(view: &dyn View, restored: NodeId, gap: Interval) -> 
     let (standings, mut items) = (layout::standings(view)?, Vec::new());
     let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == Standing::Voter && *id != node);
     for (&node, _) in standings.iter().filter(|(_, standing)| **standing != Standing::Removed) {
-        // A lone voter always has its majority, and takes no provisional work.
+        // A lone voter always has its majority, so it accepts no provisional work.
         let Some(unit) = rows::home_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
-        // A unit that was already silent at the backup has worked alone for longer. Only a network with e-mail has this row.
+        // A unit already silent at the backup has worked alone for longer. Only a cluster with e-mail alerts has this row.
         let silence = rows::incident(view, &format!("silent-{}", node.0))?.filter(|one| one.ended.is_none());
         let period = Interval { start: silence.map_or(gap.start, |one| one.since.min(gap.start)), ..gap };
-        // The restored node keeps its number, and may be lost again.
+        // The restored node keeps its id and may be lost again, so its item's id includes the time.
         let request = if node == restored {
             derived_request("lost computer", &[&node.0.to_be_bytes(), &gap.end.millis().to_be_bytes()])
         } else {

@@ -13,23 +13,23 @@ use plantao_domain::{Actor, ActorId, Command, ImportId, Role, UnitId, rows};
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// Who calls the public port.
+/// The caller of a request on the public port.
 #[derive(Clone)]
 pub struct Caller {
     pub leaf: Arc<Leaf>,
     pub person: Option<Named>,
     /// The short name of the unit in which the person acts.
     pub unit: Option<String>,
-    /// The call opts in to provisional work.
+    /// Whether the call opts in to provisional work.
     pub accepts_provisional: bool,
-    /// The import that its writes belong to. Such a call never opts in to provisional work.
+    /// The import that the call's writes belong to. Such a call never opts in to provisional work.
     pub import: Option<ImportId>,
 }
 
 #[derive(Clone)]
 pub enum Named {
     Session(Token),
-    /// No person: a program that has signed in with its secret.
+    /// A program that has signed in with its secret, and not a person.
     Program(Token),
     Asserted {
         id: String,
@@ -39,19 +39,19 @@ pub enum Named {
 }
 
 impl Caller {
-    /// What the tag of a request covers. The same message in another import is another request.
+    /// Returns the bytes that a request's tag covers. The same message in another import is a different request.
     pub(crate) fn canonical<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
         self.import.map_or(Cow::Borrowed(message), |import| [message, import.as_bytes()].concat().into())
     }
 
-    /// Only our own page handles passwords and sessions.
+    /// Refuses every caller except the web app, because only the web app may handle passwords and sessions.
     pub fn check_is_page(&self) -> Result<(), Error> {
         if self.leaf.identity.kind() == Some(Kind::Web) { Ok(()) } else { Err(Error::Denied) }
     }
 }
 
 impl Requests {
-    /// The actor of a call. A unit that this node does not know may be new, so it catches up once.
+    /// Returns the actor of a call. If the call's unit is unknown, the node catches up once, because the unit may be new.
     pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
         Box::pin(async move {
             if let Some(program) = self.calling_program(caller).await? {
@@ -63,7 +63,7 @@ impl Requests {
                 Err(Error::UnknownUnit) => seeing.catch_up().await.and_then(|_| seeing.acting(caller))?,
                 other => other?,
             };
-            // Without a leader and without an outbox, a later call brings the name.
+            // Record the asserted person's name. With neither a leader nor an outbox, that is left to a later call.
             if let Some(Named::Asserted { id, name, .. }) = &caller.person
                 && rows::asserted_name(seeing.view(), actor.id)?.is_none()
                 && (seeing.is_local() || self.consensus().status().leader.is_some())

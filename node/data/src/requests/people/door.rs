@@ -1,14 +1,14 @@
-//! Seals and opens the secrets of the door. They are sealed like those of people, so only a unit reads them.
+//! Encrypts and decrypts the gateway's secrets. They are encrypted like people's secrets, so only a unit can read them.
 
 use crate::requests::{Error, Requests};
 use minicbor::{Decode, Encode};
 use plantao_domain::{ActorId, Sealed};
 
-/// No person has this id, and no part of a person this number.
+/// The secrets are bound to an id that no person has, and to a part number that no person's data uses.
 const NOBODY: ActorId = ActorId::from_bytes([0; 16]);
 const DOOR: u32 = 0xd8;
 
-/// Without `Debug`, so that no log gets them.
+/// The gateway's secrets. The type has no `Debug`, so that they cannot reach a service log.
 #[derive(Clone, Default, Encode, Decode)]
 pub struct DoorSecrets {
     /// Empty until the first certificate has arrived.
@@ -16,7 +16,7 @@ pub struct DoorSecrets {
     pub certificate_pem: String,
     #[n(1)]
     pub key_pem: String,
-    /// Pages seal passes with it.
+    /// The key with which the web app encrypts session tokens for the gateway.
     #[cbor(n(2), with = "minicbor::bytes")]
     pub pass_key: [u8; 32],
     /// `None` if the operator supplies the certificate.
@@ -35,13 +35,13 @@ pub struct DoorSecrets {
 pub struct AcmeAccount {
     #[n(0)]
     pub directory: String,
-    /// For an authority whose own server the system does not trust.
+    /// Root certificates for a CA whose server the system does not trust.
     #[n(1)]
     pub roots_pem: String,
-    /// Its URL and its key, as JSON.
+    /// The account's URL and key, as JSON.
     #[n(2)]
     pub credentials: String,
-    /// The generation of the network's keys in which it was made.
+    /// The generation of the cluster's keys in which the account was created.
     #[n(3)]
     pub generation: u32,
 }

@@ -1,4 +1,4 @@
-//! Seals and opens the data of people and of emergency accesses.
+//! Encrypts and decrypts the data of people and of emergency accesses.
 //!
 //! The modules below decide who calls, and in which role.
 
@@ -23,20 +23,20 @@ use plantao_domain::{Actor, ActorId, ClusterTime, Command, Rejection, Sealed};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind, Owner};
 use zeroize::Zeroizing;
 
-/// The two sealed parts of a person, as the version of their binding.
+/// A person has two encrypted parts. Each part's number serves as the version in its encryption binding.
 pub(super) const PROFILE: u32 = 1;
 pub(super) const SECRETS: u32 = 2;
-/// No version of a patient has this number, so no other reason opens in an emergency's place.
+/// No version of a patient has this number, so no other encrypted reason can be substituted for an emergency's.
 pub(super) const EMERGENCY_VERSION: u32 = 0;
 
-/// Who a person is.
+/// A person's login and name.
 #[derive(Clone, Default, Encode, Decode)]
 pub struct Profile {
     #[n(0)]
     pub login: String,
     #[n(1)]
     pub name: String,
-    /// From format level 5 on.
+    /// Stored from format level 5 on.
     #[n(2)]
     pub former_names: FormerNames,
 }
@@ -61,7 +61,7 @@ impl Requests {
         Ok(found)
     }
 
-    /// A reason may speak of health, so only those that still wait for their review are opened, each as an audited read.
+    /// Lists emergency accesses. A reason may reveal health data, so only unreviewed ones are decrypted, each as an audited read.
     pub async fn emergencies(&self, actor: &Actor) -> Result<Vec<OpenEmergency>, Error> {
         let actor = &self.in_role_for(actor, Module::People, Action::Review)?;
         if decide(actor, Module::People, Action::Review, None) == Decision::Denied {
@@ -92,7 +92,7 @@ impl Requests {
         Ok(found)
     }
 
-    /// When each was declared. No two share a time.
+    /// Returns the declaration time of each unreviewed emergency. No two share a time.
     pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
         let all = rows::emergencies(self.view(), ClusterTime::default())?;
         Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
@@ -102,7 +102,8 @@ impl Requests {
         self.open_person(row.id, PROFILE, &row.profile)
     }
 
-    /// Only the same person may get an ended login back. A namesake would appear as the author of its old notes.
+    /// Builds an invitation. Only the same person may get an ended login back: another person with that login would appear as the
+    /// author of its old notes.
     pub(super) async fn invite_command(&self, invite: Invite, mut profile: Profile) -> Result<Command, Error> {
         let id = self.person_id("login", &profile.login)?;
         self.catch_up().await?;
@@ -117,7 +118,8 @@ impl Requests {
         Ok(Command::InvitePerson(Invite { id, profile: self.seal_person(id, PROFILE, &profile)?, ..invite }))
     }
 
-    /// The rule refuses a person who is not known, after it has checked the caller's right.
+    /// Builds the command that changes a person. If the person is unknown, the rules reject it after they have checked the
+    /// caller's permission.
     pub(super) async fn amend_command(&self, mut amend: Amend, name: Option<String>) -> Result<Command, Error> {
         self.catch_up().await?;
         let profile = rows::person(self.view(), amend.id)?.map(|row| self.profile(&row)).transpose()?;
@@ -132,12 +134,12 @@ impl Requests {
         profile
     }
 
-    /// Empty for an actor who is no known person.
+    /// Returns a person's name, or an empty string if the actor is not a known person.
     pub(super) fn name_of(&self, id: ActorId) -> Result<String, Error> {
         Ok(self.profile_of(id)?.unwrap_or_default().name)
     }
 
-    /// Of a person of the page, or of one whom a program named.
+    /// Returns the profile of a web app user, or of a person whom a program has named.
     pub(super) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
         let sealed = rows::person(self.view(), id)?.map(|row| row.profile).or(rows::asserted_name(self.view(), id)?);
         sealed.map(|sealed| self.open_person(id, PROFILE, &sealed)).transpose()
@@ -171,7 +173,7 @@ impl Requests {
     }
 }
 
-/// The key that seals profiles and secrets.
+/// Returns the key that encrypts profiles and secrets.
 pub(super) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
     let material = keyring.people_digest("key", &[])?;
     keyring.newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
@@ -181,7 +183,7 @@ pub(super) fn binding(id: &ActorId, version: u32) -> Binding<'_> {
     Binding { owner: Owner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
 }
 
-/// One erased patient must not hide a whole list.
+/// Returns the default value if the patient is erased, so that one erased patient does not fail a whole list.
 pub(super) fn or_erased<T: Default>(opened: Result<T, Error>) -> Result<T, Error> {
     if matches!(opened, Err(Error::Erased)) { Ok(T::default()) } else { opened }
 }

@@ -10,7 +10,7 @@ use plantao_domain::audit::{Action, Module};
 use plantao_domain::{Actor, Envelope, Role, is_allowed, rows};
 
 impl Requests {
-    /// The actor in each other role of the person. Certificates, and people whom a program names, have none.
+    /// Returns the actor in each of the person's other roles. Certificates, and people whom a program names, have no other roles.
     pub(in crate::requests) fn in_other_roles(&self, actor: &Actor) -> Result<Vec<Actor>, Error> {
         if actor.through.is_none_or(|through| through.is_asserted) {
             return Ok(Vec::new());
@@ -20,7 +20,7 @@ impl Requests {
         Ok(roles.into_iter().filter(|role| *role != actor.role).map(|role| Actor { role, ..*actor }).collect())
     }
 
-    /// The actor in a role that `fits`. If none does, the actor stays as it is, and the caller's check refuses it.
+    /// Returns the actor in a role that `fits`. If no role fits, returns the actor unchanged, and the caller's check refuses it.
     pub fn in_role(&self, actor: &Actor, fits: impl Fn(Role) -> bool) -> Result<Actor, Error> {
         if fits(actor.role) {
             return Ok(*actor);
@@ -28,7 +28,7 @@ impl Requests {
         Ok(self.in_other_roles(actor)?.into_iter().find(|other| fits(other.role)).unwrap_or(*actor))
     }
 
-    /// As [`Self::in_role`], for a right.
+    /// As [`Self::in_role`], for a role that has the given permission.
     pub(in crate::requests) fn in_role_for(
         &self,
         actor: &Actor,

@@ -18,17 +18,18 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
 
-/// A node that is cut off does not learn who has left. With provisional work, `outbox::term` sets the limits instead.
+/// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
+/// provisional work, `outbox::term` sets the limits instead.
 const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
 const CHECKS_AT_ONCE: usize = 2;
-/// The lockout of a node that cannot count failures in the log.
+/// Failed attempts before a local lockout, on a node that cannot count failures in the log.
 const ALONE_TRIES_MAX: u32 = 10;
 const ALONE_LOCKOUT: Duration = Duration::from_secs(15 * 60);
 
 /// The sign-in state that one node keeps in memory.
 pub(in crate::requests) struct Local {
     checks: Arc<Semaphore>,
-    /// One entry for each person with a session at most.
+    /// Failed attempts while cut off. The map has at most one entry for each person with a session.
     tries_alone: Mutex<BTreeMap<ActorId, (u32, Instant)>>,
 }
 
@@ -38,7 +39,7 @@ impl Default for Local {
     }
 }
 
-/// A session or an invitation.
+/// The token of a session or an invitation.
 #[derive(Clone, Copy)]
 pub struct Token {
     pub person: ActorId,
@@ -63,9 +64,9 @@ pub struct Attempt {
     pub claim: Claim,
     pub password: Zeroizing<String>,
     pub is_outside: bool,
-    /// The browser, if it comes through the gateway from a foreign address.
+    /// Identifies the browser, if the attempt comes through the gateway from an address outside the clinic.
     pub away_browser: Option<Tag>,
-    /// The person also wants to extend provisional work.
+    /// Whether the person also wants to extend provisional work.
     pub extends: bool,
 }
 
@@ -78,7 +79,7 @@ pub enum Claim {
 struct TriedPassword {
     id: ActorId,
     row: Option<PersonRow>,
-    /// The digest of those secrets.
+    /// The digest of the secrets against which the password was checked.
     checked: Tag,
     secrets: Secrets,
     fits: bool,
@@ -112,7 +113,7 @@ impl Requests {
         self.require_majority(call.caller)?;
         let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
         let row = match self.invitation(&token).await {
-            // The first try may have used the invitation and lost its answer.
+            // The first attempt may have used up the invitation and lost its response.
             Err(Error::NoSession) => return self.first_answer(call)?.ok_or(Error::NoSession),
             other => other?,
         };
@@ -132,12 +133,12 @@ impl Requests {
             .await
     }
 
-    /// Every attempt costs one hash and one log entry, whatever is wrong with it.
+    /// Signs a person in. Every attempt costs one password hash and one log entry, regardless of why it fails.
     pub async fn sign_in(&self, call: Call<'_>, attempt: Attempt) -> Result<(Written, ActorId), Error> {
-        // The right to come in from outside is checked against what the network knows now.
+        // The permission to sign in from outside must be checked against the cluster's current state.
         let seeing = self.seeing(call.caller);
         if attempt.is_outside && matches!(attempt.claim, Claim::New { .. }) && seeing.is_local() {
-            // With slow round trips, a node is cut off before its last confirmation has run out.
+            // With slow round trips, a node can count as cut off while its last confirmation is still valid.
             self.require_majority(call.caller)?;
             if !self.has_majority() {
                 return Err(Error::NeedsMajority);
@@ -150,7 +151,7 @@ impl Requests {
         let Attempt { claim, password, is_outside, away_browser, extends } = attempt;
         let is_inside = !is_outside && away_browser.is_none();
         let mut tried = self.try_password(&claim, &password, None).await?;
-        // The rule checks a sign-in again, so only a failure has to be judged by current rows. All failures take equally long.
+        // The rules recheck a success, so only a failure must be judged on current rows. All failures take equally long.
         if matches!(claim, Claim::New { .. }) && !(is_inside && self.will_sign_in(&claim, &tried)?) {
             self.catch_up().await?;
             tried = self.try_password(&claim, &password, Some(tried)).await?;
@@ -169,8 +170,8 @@ impl Requests {
                 (Some(step.map_or(Factor::Recovery(self.recovery_digest(code)?), Factor::Code)), *session)
             }
         };
-        // The rules below level 8 know no readmission. A right password must not count as a failure here, or staff would be locked
-        // out at the moment of their confirmation.
+        // The rules below format level 8 know no readmission. A correct password must not count as a failure here, or staff would
+        // be locked out at the moment of their confirmation.
         let waiting = row.as_ref().filter(|row| row.awaits_readmission());
         if fits && is_inside && waiting.is_some_and(|row| self.time_of_day().is_ok_and(|now| !row.is_locked(now))) {
             return Ok((Written::new(Outcome::Rejected(Rejection::NeedsManager), 0), id));
@@ -178,7 +179,7 @@ impl Requests {
         let step = match (factor.filter(|_| fits && waiting.is_none()), &row) {
             (Some(factor), _) if !extends => Step::SignIn { checked, factor, session },
             (Some(factor @ (Factor::Code(_) | Factor::Recovery(_))), Some(row)) => match self.extension_by(row) {
-                // Another answer would confirm the password, also during a lockout.
+                // A distinct error would confirm the password, even during a lockout.
                 Err(Error::Denied) => Step::Fail,
                 term_ms => Step::Extend { checked, factor, session, term_ms: term_ms? },
             },
@@ -219,7 +220,7 @@ impl Requests {
         Ok(TriedPassword { id, row, checked, secrets, fits })
     }
 
-    /// Whether this node's rows let the person in.
+    /// Whether the sign-in would succeed according to this node's rows.
     fn will_sign_in(&self, claim: &Claim, tried: &TriedPassword) -> Result<bool, Error> {
         let (Claim::New { code, .. }, Some(row), true) = (claim, &tried.row, tried.fits) else { return Ok(false) };
         let step = tried.secrets.step_of(code, self.consensus().clock_time().millis());
@@ -227,7 +228,7 @@ impl Requests {
         Ok(has_factor && row.ended_at.is_none() && !row.awaits_readmission() && !row.is_locked(self.time_of_day()?))
     }
 
-    /// A wrong old password counts as a failed sign-in, so an unlocked page is no way to guess it.
+    /// Changes a password. A wrong old password counts as a failed sign-in, so an unlocked session cannot be used to guess it.
     pub async fn change_password(&self, call: Call<'_>, change: PasswordChange) -> Result<Written, Error> {
         let PasswordChange { token, password, new_password } = change;
         self.require_majority(call.caller)?;
@@ -291,7 +292,7 @@ impl Requests {
         Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| Written::new(stored.outcome, index)))
     }
 
-    /// Not bound to this node: a retry through another one must get the same answer.
+    /// Returns the request's tag. It is the same on all nodes, because a retry through another must get the same outcome.
     fn tag_of(&self, call: Call<'_>) -> Result<Tag, Error> {
         self.with_keys(|| self.keyring().people_digest("request", call.canonical))
     }
@@ -300,7 +301,7 @@ impl Requests {
         self.with_keys(|| self.keyring().people_digest("recovery", code.as_bytes()))
     }
 
-    /// The permit goes with the work, which continues if the caller hangs up.
+    /// Runs a password hash. The permit moves into the task, because the task continues if the caller disconnects.
     async fn run_password_hash<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,

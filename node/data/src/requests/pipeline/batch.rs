@@ -1,8 +1,8 @@
 //! Many writes in one log entry: a program's batch, and the writes of an undo.
 //!
-//! A write may need the key or the content that an earlier write of its batch brings. The node then foresees that earlier
-//! write, and seals against the result. The part names its base, and the rules refuse it if the base turns out otherwise.
-//! If the node foresees that the earlier write is refused, it refuses the later one itself.
+//! A write may need the key or the content that an earlier write of its batch creates. The node then predicts the result of that
+//! earlier write, and encrypts against it. The part names its base, and the rules reject it if the base turns out differently. If
+//! the node predicts that the earlier write is rejected, it rejects the later one itself.
 
 use super::write::{envelope, tag};
 use crate::requests::imports::ImportDraft;
@@ -18,8 +18,8 @@ use plantao_node_base::work::may_block_throughout;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The import then writes less than a node's engine moves from memory to disk. It never stops, because the memory may be taken
-/// by something that does not end.
+/// Pause before each import batch while some node is low on memory. The import then writes more slowly than the storage engine
+/// flushes. It never stops completely, because something else may hold the memory indefinitely.
 const LOW_MEMORY_PAUSE: Duration = Duration::from_millis(250);
 
 /// One validated write of a batch.
@@ -38,7 +38,7 @@ impl BatchDraft {
         }
     }
 
-    /// The objects whose rows its sealing may read: its own, and the patient that it names.
+    /// Returns the objects whose rows may be read to encrypt the draft: its own object, and the patient that it names.
     fn needs(&self) -> impl Iterator<Item = Object> + use<> {
         let patient = match self {
             Self::Write(draft) => draft.description().patient,
@@ -49,7 +49,7 @@ impl BatchDraft {
     }
 }
 
-/// Counts what fits into one entry.
+/// Tracks how much of one log entry a batch has filled.
 #[derive(Default)]
 pub(in crate::requests) struct EntryRoom {
     parts: usize,
@@ -60,7 +60,7 @@ impl EntryRoom {
     /// More than the envelope of a batch needs for itself.
     const HEAD_BYTES: usize = 512;
 
-    /// Counts the envelope in, and gives whether all so far fit. A part is never longer than its envelope.
+    /// Adds the envelope's size, and returns whether everything so far fits. A part is never longer than its envelope.
     pub(in crate::requests) fn take(&mut self, envelope: &Envelope) -> bool {
         (self.parts, self.bytes) = (self.parts + 1, self.bytes + codec::encode_envelope(envelope).len());
         self.parts <= Batch::PARTS_MAX && self.bytes + Self::HEAD_BYTES <= codec::ENTRY_BYTES_MAX
@@ -68,7 +68,7 @@ impl EntryRoom {
 }
 
 impl Requests {
-    /// As [`Requests::write`], with one answer for each draft.
+    /// As [`Requests::write`], with one outcome for each draft.
     ///
     /// # Errors
     /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
@@ -96,8 +96,8 @@ impl Requests {
             let sending = self.send_batch(&outer, grouping, drafts.iter().collect(), caller);
             let mut answers = may_block_throughout(Box::pin(sending)).await?;
 
-            // A rotation has ended the epoch of a new patient's key. What failed goes again, under an id that a retry of
-            // the caller finds too. Other refusals go along, because they hold back the writes that build on them.
+            // A rotation has ended the epoch of a new patient's key. The rejected writes are resent under a derived id, which the
+            // caller's retry finds too. Other rejected writes are included, because they hold back the writes that build on them.
             let is = |answer: &Written, rejection| answer.outcome == Outcome::Rejected(rejection);
             let has_old_key = |at: &usize| {
                 matches!(drafts[*at], BatchDraft::Write(Draft::Patient { .. }))
@@ -108,7 +108,7 @@ impl Requests {
                 let again = Vec::from_iter(again);
                 outer.request_id = derived_request("batch after a rotation", &[header.request_id.as_bytes()]);
                 let drafts = again.iter().map(|at| &drafts[*at]).collect();
-                // Other writes of the batch may be done, so no failure here is certain.
+                // Other writes of the batch may have taken effect, so any failure here is an unknown outcome.
                 let second = self.send_batch(&outer, grouping, drafts, caller).await.or(Err(Error::Unknown))?;
                 again.into_iter().zip(second).for_each(|(at, answer)| answers[at] = answer);
             }
@@ -123,7 +123,7 @@ impl Requests {
         drafts: Vec<&BatchDraft>,
         caller: &Caller,
     ) -> Result<Vec<Written>, Error> {
-        // Once for all writes, instead of once for each that names something unknown.
+        // Catch up once for all writes, instead of once for each write that names an unknown object.
         self.catch_up().await?;
         let (sketch, mut parts) = (self.sketch(), Vec::with_capacity(drafts.len()));
         let needs = drafts.iter().enumerate().flat_map(|(at, draft)| draft.needs().map(move |object| (object, at)));
@@ -151,7 +151,8 @@ impl Requests {
             if let Some(object) = draft.object().filter(|object| last_need[object] > usize::from(at)) {
                 match sketch.add_to_sketch(&alone)? {
                     Outcome::Confirmed { changed: true, .. } => drop(bases.insert(object, at)),
-                    // Another request has won a race for this id. It may be about another person, whose chart must get nothing.
+                    // Another request has won a race for this patient id. It may be for another person, whose chart must not get
+                    // this batch's writes.
                     Outcome::Confirmed { .. } if is_programs_patient => {
                         refused.insert(object);
                         parts.push(Part::Refused(Rejection::Exists { what: What::Patient }));
@@ -176,7 +177,7 @@ impl Requests {
         }
     }
 
-    /// Proposes it with the header and the actor of `outer`, and gives one answer for each part.
+    /// Proposes the batch with the header and the actor of `outer`, and returns one outcome for each part.
     pub(in crate::requests) async fn propose_batch(
         &self,
         outer: &Envelope,
@@ -193,8 +194,8 @@ impl Requests {
         }
     }
 
-    /// Proposes commands that are harmless to repeat, in as few entries as possible.
-    /// They must not depend on each other's order. Gives one answer for each.
+    /// Proposes idempotent commands in as few entries as possible, and returns one outcome for each. The commands must not depend
+    /// on each other's order.
     pub(in crate::requests) async fn propose_each(
         &self,
         actor: Actor,
@@ -226,7 +227,7 @@ impl Requests {
         self.propose_batch(&first, Batch { grouping: Grouping::Each, parts }).await
     }
 
-    /// A refusal that this node finds by itself is an answer too.
+    /// Proposes an envelope. A rejection that this node finds before proposing is returned as an outcome too.
     async fn propose_or_refuse(&self, envelope: Envelope) -> Result<Written, Error> {
         match self.propose(envelope).await {
             Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),

@@ -1,33 +1,34 @@
-//! Keeps writes working while network time is ahead of the clocks. That happens after nodes ran with clocks that were
-//! hours ahead, because network time never goes back. Clients set a request's time limit by the time of day, so every
-//! request would be rejected as expired until the clocks catch up. The node that receives a request therefore
-//! translates its limit into network time.
+//! Keeps writes working while cluster time is ahead of the clocks. That happens after nodes ran with clocks that were hours
+//! ahead, because cluster time never goes back. Clients set a request's time limit by the time of day, so every request would be
+//! rejected as expired until the clocks catch up. The node that receives a request therefore translates its limit into cluster
+//! time.
 //!
 //! ```text
-//! not_after ≥ network time                      as it came
+//! not_after ≥ cluster time                      as it came
 //! not_after < the time of day                   as it came: expired
 //! decided before, and still kept                the limit that is kept with it, or else the answer itself
 //! maybe decided before, and forgotten           as it came: expired
-//! else                                          network time + 10 minutes
+//! else                                          cluster time + 10 minutes
 //! ```
 //!
 //! # Why no request is ever applied twice
-//! `apply` answers a copy from the outcome of the first, which is kept until network time has passed the first copy's limit.
-//! So a copy could be applied anew only if its own limit were later than that of one that was applied before it.
+//! `apply` answers a repeated copy of a request with the first copy's outcome, which is kept until cluster time has passed the
+//! first copy's limit. So a copy could be applied again only if its limit were later than that of a copy applied before it.
 //!
-//! - **Copies that keep their limit `N`** are applied only while network time is at most `N`. A node translates a request only
-//!   when its own rows have reached a network time after `N`: then it has all such copies that there will ever be.
-//! - **Is there an outcome?** Then the new copy gets the very limit that is kept with it, or, if that has passed, the answer.
-//! - **There is none, and purging has not come as far as `N`** (`purged_time`, read after the outcome): no copy was ever
-//!   applied, because each has a limit of `N` or later.
-//! - **There is none, and purging has passed `N`**: it may have been forgotten, by a jump forwards while all nodes were
-//!   stopped. The trail knows each request that was decided: [`DecidedRequests`] has those from before the present network time. If
-//!   there are too many to remember, a request counts as new only if no program can have sent it before they were read.
-//! - **Translated copies among each other**: while network time is ahead it stands still, so all nodes give the same limit,
-//!   whatever their own clocks say, and purging does not reach it. If it does move on (another stop, another jump), a node that
-//!   sees the new time sees also what was applied before, and starts again at the first question.
-//! - **Copies under way** have their limit in the entry, and the leader decides their order. One would have to travel for ten
-//!   minutes after network time began to move to miss the outcome of another; nodes give a request up after ten seconds.
+//! - **Copies that keep their limit `N`** are applied only while cluster time is at most `N`. A node translates a request only
+//!   when its own rows have reached a cluster time after `N`, so it has already applied every such copy.
+//! - **An outcome is stored**: the new copy gets the limit that is stored with it, or the outcome itself if that limit has
+//!   passed.
+//! - **No outcome is stored, and purging has not reached `N`** (`purged_time`, read after the outcome): no copy was ever applied,
+//!   because each has a limit of `N` or later.
+//! - **No outcome is stored, and purging has passed `N`**: a jump forwards while all nodes were stopped may have purged it. The
+//!   audit trail has every decided request, and [`DecidedRequests`] holds those from before the current cluster time. If they are
+//!   too many, a request counts as new only if no program can have sent it before the trail was read.
+//! - **Several translated copies**: cluster time stands still while it is ahead, so all nodes assign the same limit, whatever
+//!   their own clocks say, and purging does not reach it. If cluster time does advance (another stop, another jump), a node that
+//!   sees the new time also sees all earlier entries, and starts again by looking for a stored outcome.
+//! - **Copies in flight** have their limit in the entry, and the leader decides their order. To miss another copy's outcome, a
+//!   copy would have to travel for ten minutes after cluster time began to move. Nodes abandon a request after ten seconds.
 
 use crate::requests::{Error, Requests, Written};
 use plantao_domain::command::Envelope;
@@ -38,33 +39,34 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Clocks of healthy nodes are this far apart at times; nobody's request expires for that.
+/// Limits are translated only if cluster time is this far ahead. Healthy clocks can differ this much, and no request expires
+/// because of it.
 pub(crate) const AHEAD_MS_MIN: i64 = 5_000;
-/// Entries of the trail that are looked at for earlier requests: hours of a busy clinic, and less than a second.
+/// Limit on the audit entries searched for earlier requests. It covers hours of a busy clinic, and takes under a second.
 const EARLIER_MAX: usize = 100_000;
 const PAGE: usize = 1_000;
-/// How long what was read is used at least, should network time move on meanwhile.
+/// Minimum time between two reads of the audit trail, even if cluster time advances meanwhile.
 const READ_AGAIN_AFTER: Duration = Duration::from_secs(10);
 
-/// Network time and the time of day, as one node knows them.
+/// Cluster time and the time of day, as one node knows them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::requests) struct Times {
-    /// Of the last entry that is applied here.
+    /// The cluster time of the last entry that this node has applied.
     pub(in crate::requests) network: ClusterTime,
-    /// By the clocks of the network.
+    /// The time of day, according to the clocks of the cluster's nodes.
     pub(in crate::requests) day: ClusterTime,
 }
 
-/// A request's time limit, translated into network time.
+/// A request's time limit, translated into cluster time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::requests) enum Limit {
-    /// What it says.
+    /// The request keeps its own limit.
     AsItCame,
-    /// This instead.
+    /// The request gets this limit instead.
     NotAfter(ClusterTime),
-    /// It was decided long ago by network time, and this is the answer.
+    /// The request was decided and its stored limit has passed in cluster time. This is its outcome.
     Decided(StoredOutcome),
-    /// [`DecidedRequests`] must say whether it was decided before.
+    /// [`DecidedRequests`] must say whether the request was decided before.
     Doubtful,
 }
 
@@ -73,7 +75,7 @@ pub(in crate::requests) fn translated(times: Times) -> ClusterTime {
     ClusterTime::saturating_from_millis(times.network.millis().saturating_add(Envelope::LIFETIME_MS))
 }
 
-/// Looks at rows that have reached `times.network`, and may be newer.
+/// Decides a request's limit. `view` must have reached `times.network`, and may be newer.
 pub(in crate::requests) fn limit(
     view: &dyn View,
     times: Times,
@@ -89,16 +91,16 @@ pub(in crate::requests) fn limit(
         let is_kept_on = kept.not_after >= times.network;
         return Ok(if is_kept_on { Limit::NotAfter(kept.not_after) } else { Limit::Decided(kept) });
     }
-    // After the outcome: one that was purged in between shows here.
+    // The purge time is read after the outcome, so that an outcome which was purged in between is detected.
     let purged = rows::trail_head(view)?.purged_time;
     let is_forgotten = purged.is_some_and(|purged| purged >= not_after);
     Ok(if is_forgotten { Limit::Doubtful } else { Limit::NotAfter(translated(times)) })
 }
 
-/// The requests that were decided before network time reached its current value.
+/// The requests that were decided before cluster time reached its current value.
 struct DecidedRequests {
     network: ClusterTime,
-    /// No request of a program whose limit is this or later is missing, if `is_whole`.
+    /// If `is_whole` is set, the set has every decided request of a program whose limit is this time or later.
     from: ClusterTime,
     is_whole: bool,
     read_at: Instant,
@@ -117,7 +119,7 @@ impl DecidedRequests {
             is_whole = page.len() < wanted;
             for (place, entry) in page {
                 (before, seen) = (Some(place), seen + 1);
-                // Reads have the times of the nodes that served them.
+                // Reads are skipped, because they carry the clock times of the nodes that served them.
                 let Some(request) = entry.request_id else { continue };
                 if entry.at.millis() < oldest {
                     is_whole = true;
@@ -131,7 +133,7 @@ impl DecidedRequests {
         Ok(Self { network: times.network, from: times.day, is_whole, read_at, requests })
     }
 
-    /// Whether it speaks of this request at this time.
+    /// Whether this set is valid for a request with this limit at the current cluster time.
     fn covers(&self, times: Times, not_after: ClusterTime) -> bool {
         self.network == times.network && self.from <= not_after
     }
@@ -147,20 +149,21 @@ impl DecidedRequests {
     }
 }
 
-/// Whether an entry with this code means that the rules decided, so that the answer was kept: the others are refused at the
-/// door, and may come again.
+/// Whether an audit entry with this code means that the rules decided the request, so that its outcome was stored. The other
+/// codes are rejections before the rules run, and such a request may be sent again.
 pub(in crate::requests) fn is_decision(refusal: u32) -> bool {
     let at_the_door =
         [Rejection::Expired, Rejection::RequestIdReused, Rejection::LifetimeTooLong, Rejection::TimeOutOfRange];
     !at_the_door.iter().any(|rejection| rejection.code() == refusal)
 }
 
-/// Caches [`DecidedRequests`]. It is empty unless network time is ahead.
+/// Caches [`DecidedRequests`]. It is empty unless cluster time is ahead.
 #[derive(Default)]
 pub(in crate::requests) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
 
 impl DecidedRequestsCache {
-    /// Reads at most once in a while, and blocks meanwhile.
+    /// Whether the request was certainly not decided before. It rereads the audit trail at most once per `READ_AGAIN_AFTER`, and
+    /// blocks meanwhile.
     fn is_new(
         &self,
         view: &dyn View,
@@ -181,7 +184,7 @@ impl DecidedRequestsCache {
 }
 
 impl Requests {
-    /// The time by which sessions, lockouts and other terms end.
+    /// Returns the time against which sessions, lockouts and other time limits expire.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -189,9 +192,9 @@ impl Requests {
         plantao_domain::time_of_day::time_of_day(&**self.state(), self.consensus().time())
     }
 
-    /// Says in network time until when a request may be applied; or gives the answer, if it has one already.
+    /// Translates the envelope's time limit into cluster time. Returns the request's outcome instead if it already has one.
     pub(in crate::requests) async fn in_network_time(&self, envelope: &mut Envelope) -> Result<Option<Written>, Error> {
-        // In this order: the rows are at least as new as the time.
+        // The time is read before the rows, so that the rows are at least as new as the time.
         let progress = self.consensus().progress();
         if envelope.not_after >= progress.time {
             return Ok(None);

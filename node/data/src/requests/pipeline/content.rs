@@ -1,5 +1,5 @@
-//! The plaintext inside sealed frames: small CBOR structures around the client's own bytes. Their field indexes are
-//! part of the stored format.
+//! The plaintext inside encrypted frames: small CBOR structures around the client's own bytes. Their field indexes are part of
+//! the stored format.
 
 use crate::requests::clinic::former_names::FormerNames;
 use minicbor::{Decode, Encode};
@@ -12,19 +12,19 @@ pub(in crate::requests) const SCHEMA: u16 = 1;
 pub struct DirectoryContent {
     #[n(0)]
     pub name: String,
-    /// The label by which a clinic knows it; may be empty.
+    /// The clinic's own label for the object; may be empty.
     #[n(1)]
     pub label: String,
-    /// The sender's bytes.
+    /// The document as the client sent it.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub document: Vec<u8>,
-    /// From format level 5 on.
+    /// Stored from format level 5 on.
     #[n(3)]
     pub former_names: FormerNames,
 }
 
-/// Who a patient is.
+/// A patient's demographics.
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub struct DemographicsContent {
     /// Full name.
@@ -33,7 +33,7 @@ pub struct DemographicsContent {
     /// 11 digits, or empty.
     #[n(1)]
     pub cpf: String,
-    /// Digits.
+    /// Telephone numbers, as digits only.
     #[n(2)]
     pub phones: Vec<String>,
     /// May be empty.
@@ -42,7 +42,7 @@ pub struct DemographicsContent {
     /// `YYYY-MM-DD`, or empty.
     #[n(4)]
     pub birth_date: String,
-    /// The sender's bytes.
+    /// The document as the client sent it.
     #[n(5)]
     #[cbor(with = "minicbor::bytes")]
     pub document: Vec<u8>,
@@ -50,7 +50,7 @@ pub struct DemographicsContent {
     /// In the draft of an amendment, `None` keeps the stored name and an empty one removes it.
     #[n(6)]
     pub social_name: Option<String>,
-    /// A day, or `unknown`. A draft treats it as it treats the social name.
+    /// The day of death, or `unknown`. In a draft, `None` keeps the stored value and an empty string removes it.
     #[n(7)]
     pub death: Option<String>,
 }
@@ -61,14 +61,14 @@ impl DemographicsContent {
         self.social_name.as_deref().unwrap_or(&self.name)
     }
 
-    /// As staff or the document say it.
+    /// Returns the day of death that staff have entered, or that the document states.
     pub fn day_of_death(&self) -> Option<String> {
         plantao_client_core::clinical::death(self.death.as_deref(), &self.document)
     }
 
-    /// Takes the optional fields that this draft leaves out, because a program that knows nothing of them must not remove them.
+    /// Copies from `stored` the optional fields that this draft leaves out, so a program unaware of them does not remove them.
     pub(in crate::requests) fn inherit(&mut self, stored: Self) {
-        // Other programs find the patient by the identifiers in that document.
+        // The stored document is kept, because other programs find the patient by its identifiers.
         if self.document.is_empty() && crate::requests::programs::identifier_values(&stored.document).next().is_some() {
             self.document = stored.document;
         }
@@ -76,7 +76,8 @@ impl DemographicsContent {
         self.death = self.death.take().or(stored.death);
     }
 
-    /// In a later version, staff may have removed the suffix on purpose.
+    /// Appends a name suffix that only the document has. It does so only in version 1, because staff may have removed the suffix
+    /// on purpose later.
     pub(in crate::requests) fn with_whole_name(self, version: u32) -> Self {
         match plantao_client_core::clinical::lost_suffix(&self.name, &self.document) {
             Some(suffix) if version == 1 => Self { name: format!("{} {suffix}", self.name), ..self },
@@ -84,13 +85,13 @@ impl DemographicsContent {
         }
     }
 
-    /// An empty optional field is none.
+    /// Turns empty optional fields into `None`.
     pub(in crate::requests) fn drop_empty(&mut self) {
         self.social_name.take_if(|name| name.is_empty());
         self.death.take_if(|day| day.is_empty());
     }
 
-    /// Takes from another registration of this person what this one lacks.
+    /// Fills this registration's missing fields from another registration of the same person.
     pub fn complete(&mut self, other: Self) {
         self.death = self.death.take().or_else(|| other.day_of_death());
         for (ours, theirs) in
@@ -109,16 +110,16 @@ impl DemographicsContent {
     }
 }
 
-/// What describes an image, as its sender says.
+/// An image's metadata, as its sender gave it.
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub struct ImageContent {
-    /// Of the file; may be empty.
+    /// The file name; may be empty.
     #[n(0)]
     pub name: String,
     /// May be empty.
     #[n(1)]
     pub remarks: String,
-    /// SHA-256 of the whole, 32 bytes; empty where the sender said it at the end only.
+    /// SHA-256 of the whole file, 32 bytes; empty if the sender gave it only at the end of the upload.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub sha256: Vec<u8>,
@@ -128,7 +129,7 @@ pub struct ImageContent {
 }
 
 impl ImageContent {
-    /// Empty if there is none.
+    /// Returns the FHIR document, which is empty if there is none.
     pub fn document(&self) -> &[u8] {
         self.document.as_ref().map_or(&[], |bytes| bytes.as_slice())
     }
@@ -138,14 +139,14 @@ impl ImageContent {
     }
 }
 
-/// What the node that took an image found in its bytes.
+/// The digests that the receiving node computed from an image's bytes.
 #[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub struct ImageFound {
-    /// SHA-256 of the whole, 32 bytes.
+    /// SHA-256 of the whole file, 32 bytes.
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub sha256: Vec<u8>,
-    /// SHA-256 of what an export gives, where that differs: DICOM whose preamble is zeroed. Empty otherwise.
+    /// SHA-256 of the exported file if that differs, as for DICOM, whose preamble an export zeroes. Empty otherwise.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub export_sha256: Vec<u8>,

@@ -1,4 +1,4 @@
-//! A request after its form was checked and before its content is sealed: domain ids and plain content.
+//! A request after validation and before encryption: domain ids and plaintext content.
 
 use super::content::{DemographicsContent, DirectoryContent};
 use minicbor::{Decode, Encode};
@@ -11,31 +11,28 @@ use plantao_domain::rows::Purpose;
 use plantao_domain::*;
 use plantao_domain::{agenda, directory, people};
 
-/// A validated write request. Its content is plaintext here, in memory, and nowhere else. An outbox keeps drafts sealed, so their
-/// numbers are a stored format.
+/// A validated write request. Its content is plaintext here, in memory, and nowhere else. An outbox stores drafts encrypted, so
+/// their variant and field numbers are a stored format.
 #[derive(Clone, Encode, Decode)]
 pub enum Draft {
-    /// A clinic.
+    /// Registers a unit.
     #[n(0)]
     Unit {
         #[n(0)]
         id: UnitId,
-        /// Its short name.
+        /// The unit's short name.
         #[n(1)]
         slug: String,
-        /// What describes it.
         #[n(2)]
         content: DirectoryContent,
     },
-    /// A professional.
+    /// Registers a professional.
     #[n(1)]
     Practitioner {
         #[n(0)]
         id: PractitionerId,
-        /// Where they work.
         #[n(1)]
         unit: UnitId,
-        /// What describes them.
         #[n(2)]
         content: DirectoryContent,
     },
@@ -43,25 +40,23 @@ pub enum Draft {
     Room {
         #[n(0)]
         id: RoomId,
-        /// Where it is.
         #[n(1)]
         unit: UnitId,
-        /// What describes it.
         #[n(2)]
         content: DirectoryContent,
     },
-    /// A new patient.
+    /// Registers a patient.
     #[n(3)]
     Patient {
         #[n(0)]
         id: PatientId,
-        /// Who registers them.
+        /// The unit that registers the patient.
         #[n(1)]
         unit: UnitId,
         #[n(2)]
         content: DemographicsContent,
     },
-    /// New demographics.
+    /// Replaces a patient's demographics.
     #[n(4)]
     AmendPatient {
         #[n(0)]
@@ -71,11 +66,11 @@ pub enum Draft {
         seen_version: u32,
         #[n(2)]
         content: DemographicsContent,
-        /// Why; may be empty.
+        /// The reason for the change; may be empty.
         #[n(3)]
         reason: String,
     },
-    /// A booking.
+    /// Creates a booking.
     #[n(5)]
     Book {
         #[n(0)]
@@ -84,15 +79,15 @@ pub enum Draft {
         patient: PatientId,
         #[n(2)]
         slot: Slot,
-        /// For an encaixe.
+        /// Set if the booking is an encaixe (an overbooking).
         #[n(3)]
         encaixe_reason: Option<String>,
-        /// The sender's bytes.
+        /// The document as the client sent it.
         #[n(4)]
         #[cbor(with = "minicbor::bytes")]
         document: Vec<u8>,
     },
-    /// Another slot for a booking.
+    /// Moves a booking to another slot.
     #[n(6)]
     Move {
         #[n(0)]
@@ -102,11 +97,11 @@ pub enum Draft {
         seen_version: u32,
         #[n(2)]
         slot: Slot,
-        /// For an encaixe.
+        /// Set if the booking becomes an encaixe.
         #[n(3)]
         encaixe_reason: Option<String>,
     },
-    /// The next state of a booking.
+    /// Changes the state of a booking.
     #[n(7)]
     State {
         #[n(0)]
@@ -114,14 +109,13 @@ pub enum Draft {
         /// The version that the caller saw.
         #[n(1)]
         seen_version: u32,
-        /// What it becomes.
         #[n(2)]
         state: AppointmentState,
-        /// Why; may be empty.
+        /// The reason for the change; may be empty.
         #[n(3)]
         reason: String,
     },
-    /// Another service for a booking.
+    /// Changes the service of a booking.
     #[n(8)]
     Service {
         #[n(0)]
@@ -133,7 +127,7 @@ pub enum Draft {
         #[n(2)]
         service: String,
     },
-    /// Another document for a booking.
+    /// Replaces the document of a booking.
     #[n(31)]
     BookingDocument {
         #[n(0)]
@@ -144,27 +138,27 @@ pub enum Draft {
         #[cbor(with = "minicbor::bytes")]
         document: Vec<u8>,
     },
-    /// A document about a patient.
+    /// Creates a patient record.
     #[n(9)]
     Record {
         #[n(0)]
         id: RecordId,
         #[n(1)]
         patient: PatientId,
-        /// Who keeps it.
+        /// The unit that keeps the record.
         #[n(2)]
         unit: UnitId,
         #[n(3)]
         kind: String,
-        /// When it was written.
+        /// When the record was written, according to its author.
         #[n(4)]
         authored_at: ClusterTime,
-        /// The sender's bytes.
+        /// The document as the client sent it.
         #[n(5)]
         #[cbor(with = "minicbor::bytes")]
         document: Vec<u8>,
     },
-    /// A correction of one.
+    /// Corrects a record.
     #[n(10)]
     AmendRecord {
         #[n(0)]
@@ -174,15 +168,15 @@ pub enum Draft {
         seen_version: u32,
         #[n(2)]
         reason: String,
-        /// The sender's bytes.
+        /// The document as the client sent it.
         #[n(3)]
         #[cbor(with = "minicbor::bytes")]
         document: Vec<u8>,
-        /// Another date.
+        /// A new date for the record, if the date changes.
         #[n(4)]
         authored_at: Option<ClusterTime>,
     },
-    /// A record leaves the chart, or returns to it.
+    /// Withdraws a record from the chart, or undoes a withdrawal.
     #[n(11)]
     WithdrawRecord {
         #[n(0)]
@@ -194,19 +188,18 @@ pub enum Draft {
         reason: String,
         #[n(3)]
         undo: bool,
-        /// The version whose document the new one gets. A restore names an earlier one than it saw.
+        /// The version whose document the new version gets. A restore names an earlier version than the one that it saw.
         #[n(4)]
         document_of: u32,
     },
-    /// A patient agrees.
+    /// Records a patient's consent.
     #[n(12)]
     Consent {
         #[n(0)]
         id: ConsentId,
-        /// Who agrees.
         #[n(1)]
         patient: PatientId,
-        /// Who asked.
+        /// The unit that asked for the consent.
         #[n(2)]
         unit: UnitId,
         #[n(3)]
@@ -215,12 +208,12 @@ pub enum Draft {
         valid_from: ClusterTime,
         #[n(5)]
         valid_until: Option<ClusterTime>,
-        /// The sender's bytes.
+        /// The document as the client sent it.
         #[n(6)]
         #[cbor(with = "minicbor::bytes")]
         document: Vec<u8>,
     },
-    /// A patient takes a consent back.
+    /// Revokes a consent.
     #[n(13)]
     RevokeConsent {
         #[n(0)]
@@ -228,23 +221,23 @@ pub enum Draft {
         /// The version that the caller saw.
         #[n(1)]
         seen_version: u32,
-        /// Why; may be empty.
+        /// The reason for the revocation; may be empty.
         #[n(2)]
         reason: String,
     },
     /// The withdrawal of an image or a document, and its reason.
     #[n(14)]
     WithdrawFile(#[n(0)] ImageId, #[n(1)] String),
-    /// A command without content to seal.
+    /// A command without content to encrypt.
     #[n(15)]
     Plain(#[n(0)] Command),
-    /// An invitation, whose id and sealed profile follow from the profile.
+    /// An invitation. Its id and its encrypted profile are derived from the profile.
     #[n(16)]
     Invite(#[n(0)] people::Invite, #[n(1)] crate::requests::people::Profile),
     /// A change of a person, and their new name if there is one.
     #[n(17)]
     AmendPerson(#[n(0)] people::Amend, #[n(1)] Option<String>),
-    /// Another name for a unit, a professional or a room.
+    /// Renames a unit, a professional or a room.
     #[n(18)]
     Rename(#[n(0)] directory::EntryId, #[n(1)] String),
     /// Emergency access, and its reason.
@@ -259,12 +252,12 @@ pub enum Draft {
 }
 
 impl Draft {
-    /// Of a registration or its correction.
+    /// Returns the demographics of a registration or of its correction.
     pub(in crate::requests) fn demographics_mut(&mut self) -> Option<&mut DemographicsContent> {
         if let Self::Patient { content, .. } | Self::AmendPatient { content, .. } = self { Some(content) } else { None }
     }
 
-    /// The description of the command that sealing makes of it. Debug builds compare the two at each write.
+    /// Describes the command that this draft will become. Debug builds compare the two descriptions at each write.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn description(&self) -> Description {
         use plantao_domain::imports::Deed::{Retract, Undo, Write};

@@ -8,15 +8,15 @@ use plantao_node_store::journal::NoteError;
 /// Why a request failed. Each variant calls for a different reaction from the caller.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The form of the request is wrong.
+    /// The request is malformed.
     #[error("{}", text!("code-INVALID_VALUE.field", field, why))]
     Invalid {
-        /// Which field of the message.
+        /// The invalid field of the message.
         field: &'static str,
-        /// What is wrong with it, without quoting it.
+        /// The problem with the field, without quoting its value.
         why: Phrase,
     },
-    /// The caller's role does not allow it. Audited.
+    /// The caller's role does not allow the request. The refusal is audited.
     #[error("{}", Phrase("code-DENIED"))]
     Denied,
     /// The certificate names a unit that is not registered.
@@ -25,7 +25,7 @@ pub enum Error {
     /// No such object.
     #[error("{}", text!("code-UNKNOWN_OBJECT.unknown", what = _0))]
     NotFound(plantao_domain::outcome::What),
-    /// Decided without the log, as reading shows: nothing was proposed.
+    /// A read showed that the rules would reject the request, so nothing was proposed.
     #[error("{0}")]
     Rejected(Rejection, u64),
     /// This node has no root key.
@@ -34,37 +34,37 @@ pub enum Error {
     /// No leader answers, or this node lags too far; nothing was proposed.
     #[error("{why}")]
     Unavailable {
-        /// What is missing.
+        /// The reason why the node is unavailable.
         why: Phrase,
     },
-    /// This node's copy is older than the caller allows.
+    /// This node's state is staler than the caller allows.
     #[error("{}", text!("code-TOO_STALE.detail", age_ms, bound_ms))]
     TooStale {
-        /// How old it is.
+        /// The age of this node's state.
         age_ms: u64,
-        /// What is allowed.
+        /// The staleness that the caller allows.
         bound_ms: u64,
     },
-    /// Too much is under way; nothing was proposed.
+    /// Too many requests are in progress; nothing was proposed.
     #[error("{}", Phrase("code-BUSY"))]
     Busy,
     /// The index of names and telephones is not complete yet.
     #[error("{}", Phrase("code-INDEXING"))]
     Indexing,
-    /// A majority of the voters has no room for more; nothing was proposed.
+    /// A majority of the voters is out of disk space; nothing was proposed.
     #[error("{}", text!("code-DISKS_FULL.detail", low, voters))]
     DisksFull {
-        /// Voters that are low on room.
+        /// The number of voters that are low on disk space.
         low: usize,
         voters: usize,
     },
-    /// A time to restore that lies ahead.
+    /// The requested restore time is in the future.
     #[error("{}", text!("code-STILL_TO_COME.detail", now = format_time(*now)))]
     StillToCome {
-        /// The network's time.
+        /// The current cluster time.
         now: ClusterTime,
     },
-    /// Something changed since the caller saw what a restore would do; nothing was done.
+    /// The restore plan has changed since the caller saw it; nothing was done.
     #[error("{}", Phrase("code-OTHER_PLAN"))]
     OtherPlan,
     /// A drill needs a disk or a bucket.
@@ -73,28 +73,28 @@ pub enum Error {
     /// The patient is erased or hidden, or a restore has lost their key.
     #[error("{}", Phrase("code-CONTENT_ERASED.detail"))]
     Erased,
-    /// A typing error, or another paper.
+    /// The recovery key is mistyped, or is not the right one.
     #[error("{}", Phrase("code-WRONG_RECOVERY_KEY.detail"))]
     WrongPaper,
-    /// It may take effect, now or later.
+    /// The outcome is unknown: the write may take effect, now or later.
     #[error("{}", Phrase("code-WRITE_UNKNOWN"))]
     Unknown,
-    /// The read cannot be noted, so it is not answered.
+    /// The read cannot be recorded for the audit trail, so it is not served.
     #[error(transparent)]
     Journal(#[from] NoteError),
     /// The state cannot be read.
     #[error("{}", Phrase("code-STATE_UNREADABLE"))]
     State(#[from] ViewFault),
-    /// Something sealed does not open although its key is here.
+    /// Stored content cannot be decrypted, although this node has its key.
     #[error("{}", Phrase("code-CONTENT_DAMAGED.detail"))]
     Damaged,
-    /// Unknown, over, signed out, or on a node that was cut off for too long.
+    /// The session is unknown, expired or signed out, or the node has been cut off for too long.
     #[error("{}", Phrase("code-NO_SESSION"))]
     NoSession,
-    /// For a call that opts in to provisional work, and cannot be provisional.
+    /// The call opts in to provisional work, but this request needs a majority.
     #[error("{}", Phrase("code-NEEDS_MAJORITY.detail"))]
     NeedsMajority,
-    /// Nothing was kept.
+    /// The outbox is full, and did not store the request.
     #[error("{}", text!("code-OUTBOX_FULL.detail", why))]
     OutboxFull { why: Phrase },
     #[error("{}", Phrase("code-CUT_OFF_TOO_LONG.detail"))]
@@ -141,7 +141,7 @@ impl Error {
         )
     }
 
-    /// Whether nothing was proposed, for certain.
+    /// Whether it is certain that nothing was proposed.
     pub const fn is_not_done(&self) -> bool {
         !matches!(self, Self::Unknown)
     }

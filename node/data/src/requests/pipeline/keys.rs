@@ -6,7 +6,7 @@ use plantao_domain::{View, ViewFault, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring};
 use std::sync::Arc;
 
-/// Hands the keyring what the rows say of the epoch and of the network's own keys.
+/// Loads the current epoch and the cluster's own keys from the rows into the keyring.
 ///
 /// # Errors
 /// The rows cannot be read.
@@ -37,7 +37,7 @@ pub(in crate::requests) fn usable(view: &dyn View, owner: KeyOwner) -> Result<Op
 }
 
 impl Requests {
-    /// Tells the keyring what the state holds.
+    /// Loads the epoch and the cluster's own keys from this node's state into the keyring.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -45,7 +45,7 @@ impl Requests {
         install(self.keyring(), &**self.state())
     }
 
-    /// Does so if the rows have had a rotation that the keyring does not know. Otherwise it reads one cached row.
+    /// Reloads the keyring if the rows have a rotation that it does not know. Otherwise this costs one read of a cached row.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -75,7 +75,7 @@ impl Requests {
         made: Option<WrappedKey>,
     ) -> Result<(Arc<DataKey>, WrappedKey), Error> {
         self.follow_rotations()?;
-        // A unit that was cut off may have made it under an epoch that is gone.
+        // A unit that was cut off may have created the key under an epoch that has ended.
         let made = made.filter(|key| key.epoch == self.keyring().generation());
         match usable(self.view(), owner)?.or(made) {
             Some(wrapped) => Ok((self.open_key(owner, &wrapped)?, wrapped)),
@@ -83,7 +83,7 @@ impl Requests {
         }
     }
 
-    /// Runs something that needs keys, once more after a look at the state if an epoch was not known yet.
+    /// Runs an operation that needs keys. If the keyring did not know an epoch yet, reloads the keyring and retries once.
     pub(in crate::requests) fn with_keys<T>(&self, run: impl Fn() -> Result<T, KeyError>) -> Result<T, Error> {
         self.follow_rotations()?;
         match run() {

@@ -1,5 +1,5 @@
-//! Recognises requests that were rejected for their time limit only because the client's clock is wrong. The answer
-//! names both times. It also gives the network's clock if the client may resend the request under the same id.
+//! Recognises requests that were rejected for their time limit only because the client's clock is wrong. The response names both
+//! times. It also gives the cluster's clock if the client may resend the request under the same id.
 
 use crate::deadline;
 use crate::requests::Requests;
@@ -8,24 +8,24 @@ use plantao_domain::rows;
 use plantao_domain::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault};
 use std::time::Duration;
 
-/// How long a refusal waits until this node's rows have it.
+/// How long the node waits to apply the rejected entry before it searches the audit trail.
 const APPLIED_TIME_MAX: Duration = Duration::from_secs(1);
 const PAGE: usize = 1_000;
-/// Entries of the trail that are looked through: far more than a busy clinic writes while a request may be repeated.
+/// Limit on the audit entries that are searched. It is far more than a busy clinic writes while a request may be retried.
 const ENTRIES_MAX: usize = 20_000;
 
-/// The two times of such a refusal.
+/// The two times that explain a rejection for a time limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Late {
     /// The request's limit.
     pub not_after: ClusterTime,
-    /// The clocks of the network.
+    /// The time according to the cluster's clocks.
     pub now: ClusterTime,
 }
 
 impl Requests {
-    /// The times, if the limit is why a request was refused, and no copy of it was done: the answer to a first one may have been
-    /// lost on the way.
+    /// Returns the two times if the request was rejected for its time limit and no copy of it was decided. The response to an
+    /// earlier copy may have been lost.
     pub(in crate::requests) async fn late(
         &self,
         request: RequestId,
@@ -34,7 +34,7 @@ impl Requests {
     ) -> Option<Late> {
         let late = Late { not_after, now: self.consensus().clock_time() };
         match outcome {
-            // What is too far ahead now was so before.
+            // A limit that is too far ahead now was also too far ahead for any earlier copy.
             Outcome::Rejected(Rejection::LifetimeTooLong) => Some(late),
             Outcome::Rejected(Rejection::Expired) if not_after < late.now => {
                 self.consensus().wait_applied(index, deadline::bounded(APPLIED_TIME_MAX)).await.ok()?;
@@ -62,7 +62,7 @@ pub(in crate::requests) fn was_never_decided(
         let page = rows::audit_newest(view, before, PAGE)?;
         for (place, entry) in &page {
             before = Some(*place);
-            // Reads have the times of the nodes that served them.
+            // Reads are skipped, because they carry the clock times of the nodes that served them.
             let Some(decided) = entry.request_id else { continue };
             if entry.at.millis() < oldest {
                 return Ok(true);

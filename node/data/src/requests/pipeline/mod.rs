@@ -1,4 +1,4 @@
-//! The path that every request takes: its draft, its keys, sealing, the proposal, and the audited read.
+//! The path that every request takes: its draft, its keys, encryption, the proposal, and the audited read.
 
 pub(super) mod batch;
 pub(super) mod clock_ahead;

@@ -1,5 +1,5 @@
-//! Opens the content of any row, without access checks and without audit entries. `plantaod extract` uses it, whose
-//! caller has the paper passphrase, and so do drills, which show the content to nobody.
+//! Decrypts the content of any row, without access checks and without audit entries. It is used by `plantaod extract`, whose
+//! caller has the recovery key, and by drills, which show the content to nobody.
 
 use super::content::{self, DemographicsContent, DirectoryContent, ImageContent, ImageFound};
 use super::keys;
@@ -21,40 +21,39 @@ use plantao_node_store::crypto::{DataKey, Keyring, Kind, open_chunk};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// Rows with their keys. Each method fails if the rows cannot be read or a frame does not open.
+/// Rows with their keys. Each method fails if the rows cannot be read or a frame cannot be decrypted.
 pub struct Plaintext<'a> {
     pub(in crate::requests) keyring: &'a Keyring,
     view: &'a dyn View,
 }
 
 impl<'a> Plaintext<'a> {
-    /// `keyring` has the root key.
+    /// `keyring` must have the root key.
     pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> Result<Self, ViewFault> {
         keys::install(keyring, view)?;
         Ok(Self { keyring, view })
     }
 
-    /// The rows.
     pub fn view(&self) -> &'a dyn View {
         self.view
     }
 
-    /// A unit, or one of its professionals or rooms.
+    /// Decrypts the content of a unit, or of one of its professionals or rooms.
     pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
         decoded(&self.open(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
     }
 
-    /// One version of a patient.
+    /// Decrypts one version of a patient's demographics.
     pub fn demographics(&self, patient: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent, Error> {
         decoded(&self.of_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
     }
 
-    /// The login and the name of a person of the page.
+    /// Decrypts the login and the name of a web app user.
     pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
         self.profile_in(row.id, &row.profile)
     }
 
-    /// The same from its frame, which a person whom a program named has too.
+    /// Decrypts a profile from its frame. This also works for a person whom a program has named.
     pub fn profile_in(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
         let key = people::people_key(self.keyring).map_err(|_| Error::Damaged)?;
         let context = people::binding(&person, PROFILE).context(self.keyring.cluster());
@@ -66,12 +65,12 @@ impl<'a> Plaintext<'a> {
         crate::requests::privacy::tokens::erasure_keys(self.keyring, self.view())
     }
 
-    /// Why a booking may overlap others.
+    /// Decrypts the reason why a booking may overlap others.
     pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.open(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, Kind::Reason, frame)
     }
 
-    /// What describes an image, with the SHA-256 of its bytes.
+    /// Decrypts an image's metadata, with the SHA-256 of its bytes.
     pub fn image(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
         let open = |version, frame| self.open(row.owner(), id.as_bytes(), version, Kind::Image, frame);
         let mut image: ImageContent = decoded(&open(CONTENT_VERSION, &row.content)?)?;
@@ -81,7 +80,7 @@ impl<'a> Plaintext<'a> {
         Ok(image)
     }
 
-    /// Why an image or a document was withdrawn; empty if it was not, or without a reason.
+    /// Decrypts the reason why a file was withdrawn; empty if it was not withdrawn, or no reason was given.
     pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>, Error> {
         match row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref()) {
             Some(frame) => self.open(row.owner(), id.as_bytes(), REASON_VERSION, Kind::Image, frame),
@@ -98,13 +97,13 @@ impl<'a> Plaintext<'a> {
         rows::pending_steps(self.view, item.id)?.into_iter().map(open).collect()
     }
 
-    /// What an importer keeps for the next run of a source.
+    /// Decrypts the notes that an importer keeps for the next import of a source.
     pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>, Error> {
         let object = crate::requests::imports::memory::object(source);
         self.open(KeyOwner::Unit(notes.unit), &object, 1, Kind::Directory, &notes.content)
     }
 
-    /// The service of a booking. `corrected` is that of the wanted version.
+    /// Decrypts the service of a booking. `corrected` is the correction in the wanted version, if any.
     pub fn service(
         &self,
         id: AppointmentId,
@@ -118,12 +117,12 @@ impl<'a> Plaintext<'a> {
         })
     }
 
-    /// The id that this network derives from a label.
+    /// Returns the id that this cluster derives from a label.
     pub fn secret_id(&self, label: &str) -> Result<[u8; 16], Error> {
         self.keyring.patient_id(label).map_err(|_| Error::Damaged)
     }
 
-    /// The digests that an item's origin keeps.
+    /// Returns the unmasked digests that an imported item's origin keeps.
     pub fn brought(&self, subject: Subject, origin: &Origin) -> Result<Vec<[u8; 32]>, Error> {
         masked(self.keyring, subject, origin.brought.iter().map(|tag| tag.0)).map_err(|_| Error::Damaged)
     }
@@ -139,13 +138,13 @@ impl<'a> Plaintext<'a> {
         self.open(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, Kind::Computer, frame)
     }
 
-    /// A piece of an image or a document.
+    /// Decrypts a chunk of an image or a document.
     pub fn chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
         let key = self.key(owner)?;
         open_chunk(self.keyring.cluster(), owner, &key, frame).map_err(|_| Error::Damaged)
     }
 
-    /// A document or a reason; empty if the frame is.
+    /// Decrypts a patient's document or reason. An empty frame gives an empty result.
     pub fn of_patient(
         &self,
         patient: PatientId,

@@ -25,9 +25,9 @@ use plantao_node_store::journal::Read;
 pub enum Consistency {
     /// Sees every write acknowledged before the read began.
     Linearizable,
-    /// As this node has it, if it heard from a leader within so many milliseconds; `None`: however old.
+    /// Reads this node's own state, which may be stale.
     Local {
-        /// The bound.
+        /// The read fails unless the node has heard from a leader within this time. `None` allows any staleness.
         staleness_ms_max: Option<u64>,
         /// The node first waits until it has applied this index.
         index_min: u64,
@@ -37,26 +37,24 @@ pub enum Consistency {
 /// The log position that an answer reflects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reading {
-    /// Applied up to here.
+    /// The applied log index.
     pub index: u64,
-    /// The cluster's time then.
+    /// The cluster time at that index.
     pub time: ClusterTime,
-    /// As asked.
+    /// The consistency that the caller requested.
     pub consistency: Consistency,
     /// Milliseconds since a leader was heard; 0 for linearizable.
     pub staleness_ms: u64,
-    /// The answer shows a forecast.
+    /// Whether the response includes provisional work from the forecast.
     pub is_provisional: bool,
 }
 
-/// A patient, opened.
+/// A patient with decrypted demographics.
 pub struct OpenPatient {
     pub id: PatientId,
-    /// Registered where.
+    /// The unit that registered the patient.
     pub unit: UnitId,
-    /// Which version this is.
     pub version: u32,
-    /// Demographics.
     pub content: DemographicsContent,
     /// The main registration, if this one is a duplicate.
     pub merged_into: Option<PatientId>,
@@ -66,23 +64,22 @@ pub struct OpenPatient {
     pub combined: Option<DemographicsContent>,
 }
 
-/// A version of a record, opened.
+/// A decrypted version of a record.
 pub struct OpenRecord {
     pub id: RecordId,
-    /// Its head.
+    /// The record's head row.
     pub row: rows::RecordRow,
-    /// Which version this is.
     pub version: u32,
-    /// When it was written.
+    /// When this version was written.
     pub written_at: ClusterTime,
     pub author: ActorId,
-    /// At this version, it is not part of the chart.
+    /// Whether the record is withdrawn from the chart at this version.
     pub is_withdrawn: bool,
-    /// When a unit that was cut off took this version.
+    /// When a cut-off unit accepted this version, if it was provisional.
     pub made_at: Option<ClusterTime>,
-    /// Of an amendment.
+    /// The reason, if this version is an amendment.
     pub reason: String,
-    /// The sender's bytes.
+    /// The document as the client sent it.
     pub document: Vec<u8>,
 }
 
@@ -94,7 +91,7 @@ const fn lags(_: plantao_node_raft::consensus::NotApplied) -> Error {
 }
 
 impl Requests {
-    /// Waits until this node has applied what any node had committed when the call began. A forecast does not wait.
+    /// Waits until this node has applied every entry that was committed when the call began. A forecast does not wait.
     pub async fn catch_up(&self) -> Result<u64, Error> {
         if self.is_local() {
             return Ok(self.consensus().progress().index);
@@ -114,15 +111,15 @@ impl Requests {
         Ok(index)
     }
 
-    /// Waits until this node has applied the index that a write was answered with.
+    /// Waits until this node has applied the log index that a write returned.
     pub(crate) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
         self.consensus().wait_applied(index, deadline::bounded(REQUEST_TIME_MAX)).await.map(drop).map_err(lags)
     }
 
-    /// Makes this node fresh enough.
+    /// Waits until this node is fresh enough for `consistency`.
     ///
     /// # Errors
-    /// No leader answers, or this node is older than allowed.
+    /// No leader answers, or this node is staler than allowed.
     pub fn settle(&self, consistency: Consistency) -> BoxFuture<'_, Result<Reading, Error>> {
         Box::pin(async move {
             let any_age = Consistency::Local { staleness_ms_max: None, index_min: 0 };
@@ -156,7 +153,7 @@ impl Requests {
         })
     }
 
-    /// Refuses, and notes the refusal, unless the caller may read this.
+    /// Checks that the caller may read the object, and audits a refusal.
     ///
     /// # Errors
     /// `Denied`.
@@ -172,11 +169,11 @@ impl Requests {
             && actor.role == Role::Clinician
             && matches!(module, Module::Records | Module::Images | Module::Documents | Module::Consents);
         let is_allowed = match patient.filter(|_| is_chart) {
-            // Nobody treats an erased patient, and a refusal would offer an emergency access.
+            // The erasure is checked first: nobody treats an erased patient, and a plain refusal would offer an emergency access.
             Some(patient) => self.check_not_erased(patient).and_then(|()| self.treats(actor, patient))?,
             None => decide(actor, module, Action::Read, unit) == Decision::Allowed,
         };
-        // A clinician's right depends on the patient, so it is never a fallback.
+        // A clinician's permission depends on the patient, so that role is never a fallback.
         let may_instead = |other: &Actor| {
             other.role != Role::Clinician && decide(other, module, Action::Read, unit) == Decision::Allowed
         };
@@ -184,14 +181,15 @@ impl Requests {
             self.note(actor, object, patient, None).await?;
             return Err(Error::Denied);
         }
-        // The list of a chart tells a person something already.
+        // Even the list of a chart's items reveals something to a person, so it is audited.
         if is_chart && matches!(object, Object::Patient(_)) {
             self.note(actor, Object::Many, patient, Some(0)).await?;
         }
         Ok(())
     }
 
-    /// A list without content still tells a program that this patient was treated, and when. An incident must find that.
+    /// Audits a program's list. Even without content, the list reveals that and when this patient was treated, and an incident's
+    /// investigation must find that.
     pub(in crate::requests) async fn note_list_of_program(
         &self,
         actor: &Actor,
@@ -209,7 +207,7 @@ impl Requests {
         if is_erased_or_hidden(self.view(), patient)? { Err(Error::Erased) } else { Ok(()) }
     }
 
-    /// Whether the chart is open to this professional today.
+    /// Whether this professional has access to the patient's chart today.
     pub(in crate::requests) fn treats(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let reach_ms = i64::try_from(self.0.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().time();
@@ -223,7 +221,7 @@ impl Requests {
             || self.has_pending_booking(actor, patient, reach_ms)?)
     }
 
-    /// `shown` is the version that the answer opens; `None`: the read is refused.
+    /// Records a read for the audit trail. `shown` is the version that the response shows; `None` records a refused read.
     pub(in crate::requests) async fn note(
         &self,
         actor: &Actor,
@@ -242,7 +240,7 @@ impl Requests {
         Ok(self.journal().note(read).await?)
     }
 
-    /// A unit's name and what describes it. Directory content is about staff, not patients: rights yes, note no.
+    /// Decrypts a unit, a professional or a room. That is not patient data, so it needs a permission but no audit entry.
     ///
     /// # Errors
     /// See [`Error`].
@@ -250,7 +248,7 @@ impl Requests {
         self.open_directory(unit, object, frame)
     }
 
-    /// One patient; `version` 0 is the current one.
+    /// Reads one patient; `version` 0 is the current version.
     ///
     /// # Errors
     /// See [`Error`].
@@ -308,7 +306,7 @@ impl Requests {
         Ok(OpenPatient { id, unit: row.unit, version, content, merged_into, duplicates: Vec::new(), combined: None })
     }
 
-    /// Patients without content.
+    /// Lists patients without their content.
     ///
     /// # Errors
     /// See [`Error`].
@@ -320,7 +318,7 @@ impl Requests {
     ) -> Result<Vec<(PatientId, rows::PatientRow)>, Error> {
         self.may_read(actor, Module::Patients, None, Object::Many, None).await?;
         let (view, mut visible) = (self.view(), Vec::new());
-        // A short page ends the list, so others take the places of hidden patients.
+        // A short page would end the list, so further patients fill the places of hidden ones.
         while visible.len() < limit.min(rows::PAGE_ROWS_MAX) {
             let page = rows::patients(view, after, limit - visible.len())?;
             let Some((last, _)) = page.last() else { break };
@@ -332,7 +330,7 @@ impl Requests {
         Ok(visible)
     }
 
-    /// A booking, with its document and service when `content`. These need the right to read patients.
+    /// Reads a booking. If `content` is set, includes its document and service, which need the permission to read patients.
     ///
     /// # Errors
     /// See [`Error`].
@@ -357,8 +355,8 @@ impl Requests {
         Ok((row, document, service))
     }
 
-    /// A page of an agenda, without content, and its last booking when there may be more: bookings of other units are
-    /// left out for a caller of one unit, so a page may be shorter than asked.
+    /// Returns a page of an agenda without content, and its last booking if there may be more. A caller of one unit does not get
+    /// other units' bookings, so a page may be shorter than requested.
     ///
     /// # Errors
     /// See [`Error`].
@@ -375,15 +373,15 @@ impl Requests {
             AgendaOf::Unit(unit) => Some(unit),
             AgendaOf::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
             AgendaOf::Room(id) => rows::room(view, id)?.map(|row| row.unit),
-            // Their bookings may be in several units: each one that is shown is checked below.
+            // A patient's bookings may be in several units, so each booking is checked below.
             AgendaOf::Patient(_) => actor.unit,
         };
         self.may_read(actor, Module::Agenda, unit, Object::Many, None).await?;
         if let (AgendaOf::Patient(patient), None) = (of, after) {
             self.note_list_of_program(actor, Object::Patient(patient), patient).await?;
         }
-        // At one index: a page is many reads, and a booking that is moved or cancelled between them would show twice, or as
-        // it never was beside the others.
+        // The page is read at one log index. It takes many reads, and a booking that is moved or cancelled between them could
+        // appear twice, or in a state that never coexisted with the others.
         let mut page = Ok(Vec::new());
         self.read_at_once(&mut |view| {
             let list = |of| rows::agenda(view, of, interval, AgendaShow::All, after, limit);
@@ -411,7 +409,7 @@ impl Requests {
         let mut found = page?;
         let last = found.last().filter(|_| found.len() == limit).cloned();
         if actor.unit.is_some() {
-            // A professional who works in two units: the other unit's bookings are not this caller's to see.
+            // A professional may work in two units, and this caller may not see the other unit's bookings.
             found.retain(|(_, row)| {
                 decide(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == Decision::Allowed
             });
@@ -419,7 +417,8 @@ impl Requests {
         Ok((found, last))
     }
 
-    /// One version of a record as this node has it; `version` 0 is the current one. Noted, synced, then opened.
+    /// Reads one version of a record from this node's state; `version` 0 is the current one. The audit entry is synced before the
+    /// content is decrypted.
     ///
     /// # Errors
     /// See [`Error`].
@@ -429,9 +428,9 @@ impl Requests {
         self.open_record(id, row, version)
     }
 
-    /// As [`Requests::begin`] and [`Requests::record`] one after the other, and faster: what the answer will show unless the record
-    /// changes right now is noted while the leader is asked. If it did change, both versions are in the trail; if no leader
-    /// answers, a read is that came to nothing. Neither is ever missing there.
+    /// Equivalent to [`Requests::begin`] followed by [`Requests::record`], but faster: it audits the expected version while it
+    /// waits for the leader. If the record changed meanwhile, the audit trail has both versions. If no leader answers, the trail
+    /// has a read that returned nothing. A real read is never missing from the trail.
     ///
     /// # Errors
     /// See [`Error`].
@@ -463,7 +462,7 @@ impl Requests {
         Ok((self.open_record(id, row, version)?, reading))
     }
 
-    /// Who will see which version of whose record, as far as this node's rows tell.
+    /// Predicts the read's actor, patient and version from this node's current rows.
     fn foreseen(&self, caller: &Caller, id: RecordId, version: u32) -> Result<Option<(Actor, PatientId, u32)>, Error> {
         let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(self.view(), id)?) else {
             return Ok(None);
@@ -473,7 +472,7 @@ impl Requests {
         Ok(version.map(|version| (actor, row.patient, version)))
     }
 
-    /// A record and the version of it that the caller sees, if he may.
+    /// Checks the caller's permission, and returns the record and the version to show.
     async fn record_to_show(&self, actor: &Actor, id: RecordId, version: u32) -> Result<(rows::RecordRow, u32), Error> {
         let row = rows::record(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
@@ -529,7 +528,7 @@ impl Requests {
         Ok(of_person(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
     }
 
-    /// The step of a record that its head names: when it was written, and by whom. Its content stays sealed.
+    /// Returns the row of one record version, with its time and author. Its content stays encrypted.
     ///
     /// # Errors
     /// See [`Error`].
@@ -583,7 +582,7 @@ pub(in crate::requests) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> boo
     decide(actor, Module::Patients, Action::Read, Some(unit)) == Decision::Allowed
 }
 
-/// The version that an answer shows: the one that was asked for, or with 0 the current one.
+/// Returns the version that a response shows: the requested one, or the current one for 0.
 fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
     match asked {
         0 => Ok(current),
@@ -593,7 +592,7 @@ fn shown(what: What, asked: u32, current: u32) -> Result<u32, Error> {
     }
 }
 
-/// The registrations of a person. An erasure list may have erased or hidden only some of them.
+/// Returns a person's readable registrations. An erasure list may have erased or hidden only some of them.
 pub(in crate::requests) fn readable_registrations(
     view: &dyn View,
     patient: PatientId,
@@ -605,7 +604,7 @@ pub(in crate::requests) fn readable_registrations(
     Ok(readable)
 }
 
-/// One page of a list over all registrations of a person. `place` is what the list's cursor holds.
+/// Returns one page of a list over all registrations of a person. `place` gives an item's position for the list's cursor.
 pub(in crate::requests) fn of_person<T, P: Ord>(
     view: &dyn View,
     patient: PatientId,

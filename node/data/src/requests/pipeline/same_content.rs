@@ -1,15 +1,15 @@
-//! Checks whether the stored content equals the content of a request. Creating an object a second time under the same
-//! id changes nothing, whatever its content is, because the rules see only sealed bytes and cannot compare them. Only a
-//! node with keys can tell a harmless repetition from a correction that was ignored.
+//! Checks whether the stored content equals the content of a request. Creating an object a second time under the same id changes
+//! nothing, whatever its content is, because the rules see only ciphertext and cannot compare it. Only a node with keys can tell
+//! a harmless repetition from a correction that was ignored.
 
 use crate::requests::{DirectoryContent, Draft, Error, Requests};
 use plantao_domain::rows;
 use plantao_node_store::crypto::Kind;
 
 impl Requests {
-    /// Whether the content under the draft's id is the draft's, as it was first written or as it is now. Called after the
-    /// write of `draft` was confirmed at `index` without a change. `None`: there is nothing to compare, or it cannot be
-    /// opened here. The caller learns nothing but that the two are equal, so this is no read of a patient's data.
+    /// Whether the first or the current version under the draft's id has the draft's content. Call it after the write of `draft`
+    /// was confirmed at `index` without a change. Returns `None` if there is nothing to compare, or this node cannot decrypt it.
+    /// The caller learns only whether the two are equal, so this is not an audited read.
     pub async fn is_kept(&self, index: u64, draft: &Draft) -> Option<bool> {
         self.wait_applied(index).await.ok()?;
         self.compare(draft).unwrap_or_else(|error| {
@@ -38,12 +38,13 @@ impl Requests {
                 self.any_version(current, |version| {
                     let Some(row) = rows::patient_version(view, *id, version)? else { return Ok(false) };
                     let mut kept = self.open_demographics(*id, version, &row.content)?;
-                    // Somebody who corrects a name by hand sends no document with it. Two people may have one name.
+                    // A correction by hand has no document. That is ignored only if the draft has a CPF or a birth date, because
+                    // two people may share a name.
                     let is_told = !content.cpf.is_empty() || !content.birth_date.is_empty();
                     if kept.document.is_empty() && is_told {
                         kept.document.clone_from(&content.document);
                     }
-                    // Below level 5, an import left the social name in the document alone.
+                    // Below format level 5, an import stored the social name only in the document.
                     if kept.social_name.is_none() && !kept.document.is_empty() {
                         kept.social_name.clone_from(&content.social_name);
                     }
@@ -90,7 +91,7 @@ impl Requests {
         })
     }
 
-    /// Compares the current version, then the first: what was imported once and amended since is no news.
+    /// Compares the current version and then the first, because an item that was imported once and amended since is not new.
     fn any_version(&self, current: u32, holds: impl Fn(u32) -> Result<bool, Error>) -> Result<Option<bool>, Error> {
         Ok(match current {
             0 => None,
@@ -100,7 +101,7 @@ impl Requests {
     }
 }
 
-/// Somebody who registered a unit by hand sent no document with it. A source may still have a name from before a renaming.
+/// Compares directory content leniently. A unit registered by hand has no document, and a source may still use a former name.
 fn is_same(mut kept: DirectoryContent, asked: &DirectoryContent) -> bool {
     if kept.document.is_empty() {
         kept.document.clone_from(&asked.document);

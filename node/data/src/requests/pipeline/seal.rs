@@ -1,4 +1,4 @@
-//! Turns a draft into a command. This module seals and opens all content that names or describes a person.
+//! Turns a draft into a command. This module encrypts and decrypts all content that names or describes a person.
 
 use super::content::{self, DemographicsContent, DirectoryContent, SCHEMA};
 use crate::requests::people::EMERGENCY_VERSION;
@@ -14,7 +14,7 @@ use plantao_node_store::crypto::{Context, DataKey, Kind, Owner, SearchTerm};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// What a frame is bound to, apart from the cluster.
+/// The context to which an encrypted frame is bound, apart from the cluster id.
 #[derive(Clone, Copy)]
 pub(in crate::requests) struct Binding<'a> {
     pub(in crate::requests) owner: Owner,
@@ -23,7 +23,7 @@ pub(in crate::requests) struct Binding<'a> {
     pub(in crate::requests) kind: Kind,
 }
 
-/// The reason of an encaixe stays the same frame whatever version the appointment gets.
+/// The reason of an encaixe is bound to this fixed version, so its frame stays valid in every version of the booking.
 pub(in crate::requests) const ENCAIXE_VERSION: u32 = 0;
 
 impl<'a> Binding<'a> {
@@ -38,7 +38,7 @@ impl Requests {
         self.keyring().seal(key, &binding.context(self.keyring().cluster()), plaintext)
     }
 
-    /// An empty text stays an empty frame: there is nothing to hide in it, and rules ask whether it is empty.
+    /// Encrypts a text. An empty text stays an empty frame: it has nothing to hide, and the rules check whether it is empty.
     pub(in crate::requests) fn seal_text(&self, key: &DataKey, binding: Binding<'_>, text: &str) -> Sealed {
         if text.is_empty() { Sealed::default() } else { self.seal(key, binding, text.as_bytes()) }
     }
@@ -52,8 +52,8 @@ impl Requests {
         self.keyring().open(key, &binding.context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
     }
 
-    /// Whether `reason` is the one that an import gives an encaixe. It only chooses a label, so a frame that does not open
-    /// counts as another reason.
+    /// Whether `reason` is the one that an import gives an encaixe. The result only chooses a label, so a frame that cannot be
+    /// decrypted counts as another reason.
     pub(in crate::requests) fn is_imported_encaixe(
         &self,
         unit: UnitId,
@@ -116,8 +116,8 @@ impl Requests {
         Ok(self.open(&key, binding, frame)?.to_vec())
     }
 
-    /// The key of an existing owner. This node may lag behind the one that registered it, so absence is certain only at
-    /// the read index.
+    /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain
+    /// only at the read index.
     pub(in crate::requests) async fn existing_key(&self, owner: KeyOwner, what: What) -> Result<Arc<DataKey>, Error> {
         if let Some(key) = self.key(owner)? {
             return Ok(key);
@@ -154,7 +154,7 @@ impl Requests {
 
     fn tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
         let mut tokens = Vec::with_capacity(1 + content.phones.len());
-        // The first token is the unique one: without a CPF, a mark takes its place.
+        // The first token is the unique one, from the CPF. Without a CPF, `NO_TOKEN` takes its place.
         tokens.push(if content.cpf.is_empty() {
             NO_TOKEN
         } else {
@@ -186,11 +186,11 @@ impl Requests {
         Ok(Overlap::Encaixe { reason: self.seal_text(&key, binding, &reason) })
     }
 
-    /// Seals a draft. Needs the root key.
+    /// Turns a draft into an encrypted command. Needs the root key.
     pub(in crate::requests) async fn command(&self, draft: Draft) -> Result<Command, Error> {
         let description = draft.description();
         match self.seal_draft(draft).await {
-            // A write needs an outcome. Clients repeat one that gets the status of a failed read.
+            // A write needs an outcome, because clients retry a write that gets the error status of a failed read.
             Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
             sealed => sealed.inspect(|command| debug_assert_eq!(command.description(), description)),
         }
@@ -201,7 +201,8 @@ impl Requests {
             return Err(Error::Sealed);
         }
         Ok(match draft {
-            // A merge needs no key. The search would lose the other registration behind the hidden one.
+            // A merge uses no key, so hidden patients must be checked here. After the merge, a search would lose the other
+            // registration behind the hidden one.
             Draft::Plain(Command::MergePatients(merge))
                 if !merge.undo
                     && (rows::is_hidden(self.view(), merge.main)?
@@ -230,7 +231,7 @@ impl Requests {
             }
 
             Draft::Unit { id, slug, content } => {
-                // A unit that is registered again keeps its key: the frame must open with what the state holds.
+                // A unit that is registered again keeps its key, because the frame must be decryptable with the key in the state.
                 let (key, wrapped) = self.key_to_register(KeyOwner::Unit(id), None)?;
                 let content = self.seal_directory(&key, id, id.as_bytes(), &content);
                 Command::RegisterUnit { unit: id, slug, key: wrapped, content }

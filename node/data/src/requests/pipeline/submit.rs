@@ -13,15 +13,15 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::warn;
 
-/// Entries of one `NoteReads`.
+/// Limit on the audit entries in one `NoteReads`.
 const BATCH_MAX: usize = 256;
-/// How long notes may wait for company.
+/// How long recorded reads are collected into a batch.
 const GATHER: Duration = Duration::from_millis(100);
 /// Pause after a failure.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// An envelope for what a node asks of itself or for an operator: a request of its own each time, which nobody repeats, so
-/// the command must be harmless when it is made again. `now` is the network's time as the node can tell it.
+/// Builds an envelope for a command that a node proposes for itself or for an operator. Each call has a new request id that
+/// nobody retries, so the command must be idempotent. `now` is the node's estimate of cluster time.
 pub fn node_envelope(via: NodeId, actor: Actor, command: Command, now: ClusterTime, entropy: &dyn Entropy) -> Envelope {
     let request_id = RequestId::from_bytes(random(entropy));
     let not_after = ClusterTime::saturating_from_millis(now.millis().saturating_add(Envelope::LIFETIME_MS / 2));
@@ -30,7 +30,7 @@ pub fn node_envelope(via: NodeId, actor: Actor, command: Command, now: ClusterTi
     envelope(via, Header { request_id, not_after }, tag, actor, command)
 }
 
-/// A node in its own name, by its certificate.
+/// Returns the actor for a node that acts in its own name, from its certificate.
 pub fn node_actor(identity: &Identity) -> Actor {
     Actor { id: ActorId::from_bytes(identity.actor_id()), role: Role::Node, unit: None, through: None }
 }
@@ -44,7 +44,8 @@ pub async fn propose_as_node(requests: &Requests, identity: &Identity, command: 
 }
 
 impl Requests {
-    /// Proposes a command that no client sent, for `actor`, who was found to have the right; see [`node_envelope`].
+    /// Proposes a command that no client sent, in the name of `actor`, whose permission was already checked; see
+    /// [`node_envelope`].
     ///
     /// # Errors
     /// As [`Requests::write`].
@@ -54,8 +55,8 @@ impl Requests {
     }
 }
 
-/// Sends the journal's entries into the trail, for as long as the node runs. `has_begun` is shared by all its starts: the journal
-/// is asked only once what it lost, before anything is sent.
+/// Sends the journal's entries to the audit trail until the node stops. `has_begun` is shared across restarts of this task, so
+/// that the journal checks for lost entries only once, before anything is sent.
 pub async fn submit_reads(requests: Requests, identity: Identity, has_begun: Arc<AtomicBool>) {
     while !has_begun.load(Ordering::Relaxed) {
         match resume_numbering(&requests).await {
@@ -69,7 +70,7 @@ pub async fn submit_reads(requests: Requests, identity: Identity, has_begun: Arc
         if backlog.borrow_and_update().waiting() == 0 && backlog.changed().await.is_err() {
             return;
         }
-        // Each batch is an entry of the log, on every node: few reads are not worth one.
+        // Each batch is a log entry on every node, so a small batch waits for more reads.
         if backlog.borrow_and_update().waiting() < BATCH_MAX as u64 {
             sleep(GATHER).await;
         }
@@ -85,7 +86,8 @@ pub async fn submit_reads(requests: Requests, identity: Identity, has_begun: Arc
     }
 }
 
-/// The trail drops numbers that it has seen. This node's own rows may lack the last of them at a start, so the leader is asked.
+/// Continues the journal's numbering after the last number in the audit trail, which drops repeated numbers. The node catches up
+/// first, because its own rows may lag after a start.
 async fn resume_numbering(requests: &Requests) -> Result<(), Error> {
     requests.up_to_date().await?;
     let known = rows::journal_last(&**requests.state(), requests.node(), requests.journal().id())?;
@@ -94,7 +96,7 @@ async fn resume_numbering(requests: &Requests) -> Result<(), Error> {
 
 async fn submit(requests: &Requests, identity: &Identity) -> Result<(), Error> {
     let journal = requests.journal();
-    // What this node's own copy of the trail has need not be sent.
+    // Entries that this node's copy of the audit trail already has need not be sent.
     let known = rows::journal_last(&**requests.state(), requests.node(), journal.id())?;
     let from = known.max(journal.backlog().borrow().submitted);
     let reads = off_thread(journal, move |journal| journal.after(from, BATCH_MAX)).await?;
@@ -109,7 +111,7 @@ async fn submit(requests: &Requests, identity: &Identity) -> Result<(), Error> {
     off_thread(journal, move |journal| journal.forget_through(last)).await
 }
 
-/// The journal's lock is held during syncs: an async worker must not wait for it.
+/// Runs a journal operation on a blocking thread, because the journal's lock is held during syncs.
 async fn off_thread<T: Send + 'static>(
     journal: &Journal,
     work: impl FnOnce(&Journal) -> Result<T, JournalError> + Send + 'static,

@@ -8,13 +8,13 @@ use plantao_domain::rows::{self, AuditFrom};
 use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, ViewFault};
 use std::sync::Arc;
 
-/// Entries that one call looks at, at most: a filter that keeps little ends a page early.
+/// Limit on the entries that one call scans. A selective filter therefore ends a page early.
 const SCAN_MAX: usize = 20_000;
 const SCAN_PAGE: usize = 1_000;
 /// Entries that a watch reads at once.
 const FOLLOW_PAGE: usize = 256;
 
-/// What changes. What is in [`Module::Audit`] was read, not changed.
+/// The modules whose audit entries are changes. Entries in [`Module::Audit`] are reads.
 const CHANGING: [Module; 10] = [
     Module::Directory,
     Module::Patients,
@@ -34,7 +34,7 @@ pub struct TrailFilter {
     pub patient: Option<PatientId>,
     pub by: Option<ActorId>,
     pub module: Option<Module>,
-    /// Where; who belongs to a unit sees that one in any case, and no other.
+    /// The unit. A caller who belongs to one unit always sees that unit, and no other.
     pub unit: Option<UnitId>,
 }
 
@@ -50,25 +50,25 @@ impl TrailFilter {
 /// A part of the trail.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TrailPage {
-    /// In order.
+    /// The entries, in sequence order.
     pub entries: Vec<AuditEntry>,
-    /// Sequence number where the next page begins; 0: there is none.
+    /// The sequence number at which the next page begins; 0 if there is no next page.
     pub next_sequence: u64,
 }
 
 /// The result of verifying the whole trail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TrailCheck {
-    /// How many entries follow each other.
+    /// The number of correctly chained entries.
     pub entries: u64,
-    /// Sequence number of the first that does not fit; 0: none.
+    /// The sequence number of the first entry that breaks the chain; 0 if none does.
     pub broken_at: u64,
-    /// Digest of the last that does.
+    /// The digest of the last correctly chained entry.
     pub head: [u8; 32],
 }
 
 impl Requests {
-    /// Up to `size` entries from a sequence number on; fewer where the filter keeps little.
+    /// Returns up to `size` entries from a sequence number on. A selective filter may return fewer.
     ///
     /// # Errors
     /// The caller may not read the trail there, or the state cannot be read.
@@ -79,7 +79,7 @@ impl Requests {
         from_sequence: u64,
         size: usize,
     ) -> Result<TrailPage, Error> {
-        // Who names no unit asks for his own.
+        // A caller who names no unit gets their own.
         let filter = TrailFilter { unit: filter.unit.or(actor.unit), ..filter };
         self.may_read(actor, Module::Audit, filter.unit, Object::Many, filter.patient).await?;
         let mut entries = Vec::new();
@@ -114,8 +114,8 @@ impl Requests {
         Ok(TrailPage { entries, next_sequence })
     }
 
-    /// Refuses a watch that would never show anything, and notes the refusal: the caller may read none of these modules or, where
-    /// none is named, no module at all.
+    /// Refuses a watch that would never show anything, and audits the refusal. That is the case if the caller may read none of
+    /// these modules or, if none is named, no module at all.
     ///
     /// # Errors
     /// `Denied`.
@@ -128,14 +128,15 @@ impl Requests {
         }
     }
 
-    /// How often the network was recovered or restored, from 1 on, and when last. 0 while the rows cannot be read.
+    /// Returns the cluster's incarnation and the time of its last recovery or restore. The incarnation starts at 1, and each
+    /// recovery or restore raises it. It is 0 while the rows cannot be read.
     pub fn incarnation(&self) -> (u32, Option<ClusterTime>) {
         let Ok(Some(cluster)) = rows::cluster(&**self.state()) else { return (0, None) };
         (cluster.incarnation(), cluster.recoveries.iter().flatten().last().map(|recovery| recovery.at))
     }
 
-    /// Whether the log has come so far that `from_index` can be its next entry. A leader is asked where this node's own rows do not
-    /// say so: they may lag. After a quorum recovery the log is shorter, and an index that a program remembers may not exist.
+    /// Whether the log has reached the entry before `from_index`. If this node's rows have not, it asks the leader, because they
+    /// may lag. After a quorum recovery the log is shorter, and an index that a program remembers may not exist.
     ///
     /// # Errors
     /// No leader answers.
@@ -147,8 +148,8 @@ impl Requests {
         Ok(is_there())
     }
 
-    /// The changes from a log index on, of one unit or of all, in these modules or, where none is named, in all. The trail is
-    /// kept for ever so far.
+    /// Starts a watch on the changes from a log index on, in one unit or all units, and in these modules or, if none is named, in
+    /// all. The audit trail is never truncated.
     pub fn follow(&self, actor: Actor, unit: Option<UnitId>, modules: Vec<Module>, from_index: u64) -> Following {
         Following { requests: self.clone(), actor, unit, modules, from: AuditFrom::Index(from_index) }
     }
@@ -175,8 +176,8 @@ pub struct Following {
 }
 
 impl Following {
-    /// The next changes up to a log index that is applied in full, maybe none of those that were looked at; `None` once all
-    /// were. The trail of an index is written with it, in one batch, so nothing is missed and nothing comes twice.
+    /// Returns the next changes up to the fully applied index `applied`. The list may be empty; `None` means that all entries
+    /// were scanned. An index's audit entries are written in the same batch as the index, so no change is missed or repeated.
     ///
     /// # Errors
     /// The state cannot be read.
@@ -195,12 +196,12 @@ impl Following {
         Ok(Some(changes))
     }
 
-    /// An erasure as a change of its patient, in every unit: a program that copies patients must erase them too.
+    /// Reports an erasure as a change of its patient, in every unit, because a program that copies patients must erase them too.
     fn erasure(&self, entry: AuditEntry) -> Result<Option<AuditEntry>, Error> {
         let (Module::Privacy, Some(patient), 0) = (entry.module, entry.patient, entry.refusal) else { return Ok(None) };
         let is_erasure = match entry.action {
             Action::Erase => true,
-            // A signed list erases its patients when the officer loads it.
+            // A signed list erases its patients when the data protection officer loads it.
             Action::Restore => {
                 rows::patient(&**self.requests.state(), patient)?.is_some_and(|row| row.erased_at == Some(entry.at))
             }

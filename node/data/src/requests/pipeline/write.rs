@@ -20,22 +20,21 @@ use plantao_node_store::crypto::Keyring;
 /// The id and time limit that make a request safe to retry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header {
-    /// Made by the client.
+    /// The id that the client chose.
     pub request_id: RequestId,
-    /// Last instant at which it may be applied.
+    /// The last instant at which the request may be applied.
     pub not_after: ClusterTime,
 }
 
 /// A decided request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Written {
-    /// What became of it.
     pub outcome: Outcome,
-    /// Where in the log.
+    /// The log index at which the request was decided.
     pub index: u64,
-    /// For a refusal that the caller's clock explains.
+    /// Set if the caller's wrong clock explains a rejection.
     pub late: Option<Late>,
-    /// Only the forecast of this node has said so.
+    /// Whether the outcome comes only from this node's forecast.
     pub is_provisional: bool,
 }
 
@@ -48,7 +47,7 @@ impl Written {
         Self { is_provisional: true, ..Self::new(outcome, 0) }
     }
 
-    /// The version, for callers who treat a refusal as an error.
+    /// Returns the confirmed version, for callers that treat a rejection as an error.
     ///
     /// # Errors
     /// The rules refused.
@@ -63,8 +62,8 @@ impl Written {
 }
 
 impl Requests {
-    /// Seals, proposes and waits. `canonical` is the whole request as it came, so that a retry with another content is
-    /// noticed; the method and the caller are part of it.
+    /// Encrypts a draft, proposes it, and waits for the outcome. `canonical` is the whole request as it arrived, so that a retry
+    /// with different content is detected. The method and the caller count as part of the request.
     ///
     /// # Errors
     /// See [`Error`]; everything but [`Error::Unknown`] means that nothing was proposed.
@@ -88,7 +87,7 @@ impl Requests {
                 false => self.without_forecast().send(offer, caller.import).await,
             };
             match written {
-                // Found out by reading at the read index: the same answer as from the log, without an entry.
+                // A read at the read index found the rejection. It is the same outcome as from the log, without an entry.
                 Err(Error::Rejected(rejection, index)) => Ok(Written::new(Outcome::Rejected(rejection), index)),
                 other => other,
             }
@@ -113,8 +112,8 @@ impl Requests {
         let written = self.propose(envelope(self.node(), header, tag, actor, command.within(import))).await?;
         let old_key = Outcome::Rejected(Rejection::Invalid { field: Field::Content });
         let Some(draft) = with_new_key.filter(|_| written.outcome == old_key) else { return Ok(written) };
-        // A rotation has ended the epoch of the new key. The first id keeps its refusal, so this takes another one. The
-        // caller's retry comes here again, and then finds the registration.
+        // A rotation has ended the epoch of the new key. The first request id keeps its rejection, so the write is resent under
+        // another id. A retry by the caller comes here again, and then finds the registration.
         self.applied(written).await?;
         let command = Box::pin(self.command(*draft)).await?.within(import);
         let header = Header { request_id: RequestId::from_bytes(random(&*self.0.parts.entropy)), ..header };
@@ -132,12 +131,12 @@ impl Requests {
             if let Some(written) = self.in_network_time(&mut envelope).await? {
                 return Ok(written);
             }
-            // Every proposal of this node passes here: a command above the cluster's format level must not enter the log,
-            // because a member that cannot read it would stop there. Rows that lag know a lower level at most.
+            // Every proposal of this node passes here. A command above the cluster's format level must not enter the log, because
+            // a member that cannot read it would stop there. Lagging rows can only show a level that is too low.
             if let Err(rejection) = upgrade::admits(&**self.state(), &envelope.command)? {
                 return Err(Error::Rejected(rejection, self.consensus().progress().index));
             }
-            // What nodes write for themselves is little, and operators must be able to mend it.
+            // Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix it.
             if !matches!(envelope.actor.role, Role::Node | Role::Operator)
                 && let Some(low) = self.consensus().disks_stop_writes()
             {
@@ -164,7 +163,7 @@ impl Requests {
                     }
                     ForwardError::Unknown => Error::Unknown,
                 })?;
-            // Applied everywhere the same: if this node does not read it, its version is too old to say what happened.
+            // Every node applied the same outcome. If this node cannot decode it, its version is too old to report what happened.
             let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
             let outcome = match outcome {
                 Outcome::Rejected(Rejection::SlotTaken { .. }) if planted(Bug::RefusalAsDone) => {

@@ -19,7 +19,7 @@ pub struct Question {
     pub after_sequence: u64,
 }
 
-/// One entry, or the last of all times that one person had an agenda with the patient's name on the screen on one day.
+/// An access: one audit entry, or the last time on one day that one person saw the patient's name in an agenda.
 pub struct Deed {
     pub entry: AuditEntry,
     pub count: u32,
@@ -45,7 +45,7 @@ impl Requests {
             .map_err(|_| Error::Damaged)?
     }
 
-    /// What the list of [`Self::accesses`] may lack.
+    /// Returns the reasons why the list of [`Self::accesses`] may be incomplete.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -57,8 +57,8 @@ impl Requests {
         Ok(gaps)
     }
 
-    /// The only unit whose entries the caller gets. An entry carries the reader's unit, and a unit answers for its own patients
-    /// wherever they are read.
+    /// Returns the only unit whose entries the caller gets, or `None` for all units. An entry carries the reader's unit, but a
+    /// unit is responsible for its own patients wherever they are read.
     fn limit_of(&self, actor: &Actor, registrations: &[PatientId]) -> Result<Option<UnitId>, Error> {
         let mut only_in = actor.unit;
         for id in registrations {
@@ -68,7 +68,7 @@ impl Requests {
         Ok(only_in)
     }
 
-    /// One page, in the order of the trail.
+    /// Returns one page of accesses, in the order of the audit trail.
     pub(in crate::requests) fn entries(&self, actor: &Actor, question: Question) -> Result<Vec<Deed>, Error> {
         let view = &**self.state();
         let registrations = rows::same_person(view, question.patient)?;

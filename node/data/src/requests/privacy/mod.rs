@@ -1,4 +1,4 @@
-//! Retention, legal holds and the erasure list: rights, the sealed reasons of holds, and signatures.
+//! Retention, legal holds and the erasure list: permissions, the encrypted reasons of holds, and signatures.
 //!
 //! The modules below serve the data protection officer, and the rotation of keys.
 
@@ -27,9 +27,9 @@ use plantao_node_store::crypto::{DataKey, Kind};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// No version of a patient has this number, so no other reason opens in a hold's place.
+/// No version of a patient has this number, so no other encrypted reason can be substituted for a hold's.
 const HOLD_VERSION: u32 = u32::MAX;
-/// Patients that one page of expired people looks at: a second or two.
+/// Limit on the patients that are scanned for one page of expired people. The scan takes a second or two.
 const SCANNED_MAX: usize = 20_000;
 
 /// A legal hold with its reason.
@@ -39,20 +39,20 @@ pub struct OpenHold {
     pub reason: String,
 }
 
-/// What loading an erasure list did.
+/// The result of loading an erasure list.
 #[derive(Default)]
 pub struct Loaded {
     pub is_verified: bool,
     pub until_ms: i64,
-    /// The numbers of the erasures that it opened.
+    /// The numbers of the erasures that the load has opened.
     pub erasures: Vec<u32>,
     pub patients: usize,
-    /// Those of a verified list who are only hidden, because they changed after a restore.
+    /// The number of patients on a verified list who were only hidden, because their data changed after a restore.
     pub hidden: usize,
 }
 
 impl Requests {
-    /// The actor in a role that has this right of the area. A refusal is audited.
+    /// Returns the actor in a role that may perform `action` in the privacy module. A refusal is audited.
     ///
     /// # Errors
     /// `Denied`.
@@ -65,7 +65,7 @@ impl Requests {
         Ok(actor)
     }
 
-    /// The term of a person with their holds, or the time of their erasure.
+    /// Returns a person's retention period and legal holds, or the time of their erasure.
     ///
     /// # Errors
     /// See [`Error`].
@@ -88,7 +88,7 @@ impl Requests {
         Ok(Ok((term, holds)))
     }
 
-    /// People whose term is over, and the patient after whom the next page goes on.
+    /// Returns a page of people whose retention period is over, and the patient after whom the next page starts.
     ///
     /// # Errors
     /// See [`Error`].
@@ -103,7 +103,7 @@ impl Requests {
         Ok(blocking(move || expired(&*state, now, after, limit)).await.map_err(|_| Error::Busy)??)
     }
 
-    /// Each reason is an audited read.
+    /// Returns a page of legal holds. Decrypting each reason is an audited read.
     ///
     /// # Errors
     /// See [`Error`].
@@ -130,7 +130,8 @@ impl Requests {
         Ok(Command::SetHold(SetHold(patient, self.seal_text(&key, binding, reason))))
     }
 
-    /// A hold must be able to stop a hidden patient's erasure too, and that erasure needs its tokens.
+    /// Returns a patient's key even if the patient is hidden. A hold must be able to stop a hidden patient's erasure, and that
+    /// erasure needs its tokens.
     async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
         let owner = KeyOwner::Patient(patient);
         match rows::data_key(self.view(), owner)? {
@@ -141,7 +142,7 @@ impl Requests {
         }
     }
 
-    /// The network's current keys for signing.
+    /// Returns the cluster's current signing keys.
     ///
     /// # Errors
     /// This node has no root key.
@@ -184,10 +185,10 @@ impl Requests {
         })
     }
 
-    /// Loads the file of a list, part by part; loading it again changes nothing. An empty one says that no newer list exists.
+    /// Loads an erasure list file in parts. Loading it again changes nothing. An empty file states that no newer list exists.
     ///
     /// # Errors
-    /// The file is no list of this network; or as [`Requests::write`].
+    /// The file is not an erasure list of this cluster; or as [`Requests::write`].
     pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<Loaded, Error> {
         let (actor, mut loaded) = (self.may_in_privacy(actor, Action::Restore).await?, Loaded::default());
         let mut lines = Vec::new();
@@ -224,7 +225,8 @@ impl Requests {
         Ok(loaded)
     }
 
-    /// Gives the other lines. Each changed patient gets a doubted erasure of their own, because each is a decision of its own.
+    /// Hides the patients who may have changed since their listed erasure, and returns the other lines. Each hidden patient gets
+    /// a separate doubted erasure, because each needs a separate decision.
     async fn hide_changed(&self, actor: Actor, lines: Vec<Listed>, loaded: &mut Loaded) -> Result<Vec<Listed>, Error> {
         let state = self.state().clone();
         let judging = blocking(move || {
@@ -255,8 +257,9 @@ impl Requests {
     }
 }
 
-/// As [`privacy::is_changed_since`], which takes an erasure to be older than a restore. One that is not comes from a history that
-/// ran beside this one, and nothing says where the two parted. The rule stays as it is, because logs hold what it has accepted.
+/// As [`privacy::is_changed_since`], which assumes that an erasure is older than a restore. A newer erasure comes from a parallel
+/// timeline, and the point where the timelines forked is unknown. The rule itself must not change, because existing logs hold
+/// entries that it has accepted.
 fn may_be_changed(view: &dyn View, line: &Listed) -> Result<bool, ViewFault> {
     match rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default().last() {
         Some(last) if last.at >= line.at => privacy::is_changed_since(view, line),

@@ -1,4 +1,4 @@
-//! The parts of the officer's desk that need keys: its sealed texts, the names of actors, and the patients of an incident.
+//! The parts of the data protection officer's work that need keys: encrypted texts, actors' names, and an incident's patients.
 
 use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::undo::authors::short_name;
@@ -15,9 +15,9 @@ use plantao_node_base::work::blocking;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
-/// No person has a sealed part with this number.
+/// No person has an encrypted part with this number.
 const DESK_TEXT: u32 = 3;
-/// With their contacts, they fit into one answer.
+/// This many affected patients, with their contact details, fit into one response.
 const AFFECTED_PAGE: usize = 2_000;
 /// Bookings and records that statistics hold in memory at once.
 const COUNTED_AT_ONCE: usize = 100_000;
@@ -29,12 +29,12 @@ pub(in crate::requests) struct OpenList(Mutex<Option<RestOfList>>);
 struct RestOfList {
     scope: Scope,
     after: Option<PatientId>,
-    /// The last entry of the trail that it reflects.
+    /// The last audit trail entry that the list reflects.
     seen: u64,
     patients: BTreeSet<PatientId>,
 }
 
-/// People with the ids of their bookings and records. Each id has the place of its person in `people`.
+/// A batch of people whose bookings and records are still to be counted. Each id comes with its person's index in `people`.
 #[derive(Default)]
 struct Uncounted {
     people: Vec<PatientId>,
@@ -42,17 +42,17 @@ struct Uncounted {
     records: Vec<(RecordId, usize)>,
 }
 
-/// A person or a program as people know them.
+/// The human-readable description of a person or a program.
 pub struct Known {
     pub id: ActorId,
     pub login: String,
     pub name: String,
     pub roles: Vec<&'static str>,
-    /// Short names; empty for the whole network.
+    /// The short names of the units; empty for the whole cluster.
     pub units: Vec<String>,
 }
 
-/// What statistics count.
+/// The kinds of events that statistics count.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Counted {
     Booking(AppointmentState),
@@ -63,7 +63,7 @@ pub enum Counted {
 pub type Event = (UnitId, ClusterTime, Counted);
 
 impl Requests {
-    /// Seals a text for its object, with the key of people's names. An empty text stays empty.
+    /// Encrypts a text with the key of people's names, bound to `object`. An empty text stays empty.
     ///
     /// # Errors
     /// This node has no root key.
@@ -83,7 +83,7 @@ impl Requests {
         Ok(self.open_person::<ByteVec>(ActorId::from_bytes(*object), DESK_TEXT, sealed)?.into())
     }
 
-    /// `role_name` spells a person's roles.
+    /// Describes a grantee for people. `role_name` supplies the display name of each role.
     ///
     /// # Errors
     /// This node has no root key.
@@ -118,7 +118,7 @@ impl Requests {
         })
     }
 
-    /// What describes a person, completed by their duplicates. It is not audited, so it must not leave the node.
+    /// Returns a person's demographics, completed from duplicates. The read is unaudited, so they must not leave the node.
     ///
     /// # Errors
     /// See [`Error`].
@@ -130,7 +130,7 @@ impl Requests {
     /// One page of the patients of a scope, each as an audited read, and whether more may follow.
     ///
     /// # Errors
-    /// `Denied` unless the actor reads the trail of the whole network.
+    /// `Denied` unless the actor may read the audit trail of the whole cluster.
     pub async fn affected_page(
         &self,
         actor: &Actor,
@@ -150,7 +150,8 @@ impl Requests {
         Ok((page, has_more))
     }
 
-    /// Works the list out for its first page, and again only if the trail has news for it. Blocks.
+    /// Returns the next page of affected patients. The list is computed for the first page, and again only if new audit entries
+    /// affect it. Blocks.
     fn next_affected(&self, scope: Scope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
         let (view, open) = (self.view(), || self.0.affected.0.lock().unwrap_or_else(PoisonError::into_inner));
         let (seen, kept) =
@@ -178,7 +179,7 @@ impl Requests {
                 return self.count(uncounted, visit);
             };
             after = Some(*last);
-            // The place in `uncounted.people` of each registration's person.
+            // `places` maps each registration to its person's index in `uncounted.people`.
             let (mut places, mut ranges) = (BTreeMap::new(), vec![*first..=*last]);
             for (main, _) in &page {
                 let registrations = readable_registrations(view, *main)?;
@@ -206,7 +207,7 @@ impl Requests {
         }
     }
 
-    /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a block of the disk.
+    /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a disk block.
     fn count(&self, uncounted: Uncounted, visit: &mut dyn FnMut(&str, Vec<Event>)) -> Result<(), Error> {
         let Uncounted { people, mut bookings, mut records } = uncounted;
         let (view, mut events) = (self.view(), vec![Vec::new(); people.len()]);

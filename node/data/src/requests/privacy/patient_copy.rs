@@ -1,9 +1,9 @@
-//! Everything about one person, page by page, for the clinician whom the officer's request names.
+//! Exports all data about one person, page by page, for the clinician whom the data protection officer's request names.
 //!
 //! ```text
 //! registrations ─► accesses ─► bookings ─► consents ─► records, each version ─► images ─► documents
 //! ```
-//! The request is the only right that counts here: units and consents do not. The accesses come early, so that they do not
+//! Only that request grants the permission here; units and consents do not matter. The accesses come early, so that they do not
 //! list this export's own reads.
 
 use super::accesses::{Access, PAGE_MAX, Question};
@@ -22,9 +22,9 @@ use plantao_node_base::work::blocking;
 use plantao_node_store::crypto::Kind;
 
 const PAGE_ITEMS: usize = 500;
-/// With one more of the largest items, an answer stays below the 4 MiB of a message.
+/// With one more of the largest items, a response stays below the message limit of 4 MiB.
 const PAGE_BYTES: usize = 2 << 20;
-/// Of one registration or booking.
+/// Limit on the earlier versions of one registration or booking.
 const EARLIER_MAX: usize = 100;
 /// About the size of one earlier version of a booking.
 const EARLIER_BYTES: usize = 1 << 10;
@@ -49,7 +49,7 @@ enum Section {
     Documents,
 }
 
-/// An id with a version. For an access, the id holds its sequence.
+/// An id with a version. For an access, the id holds its sequence number in the audit trail.
 type Place = ([u8; 16], u32);
 
 /// Where the next page begins.
@@ -76,7 +76,7 @@ impl CopyCursor {
 pub enum CopyItem {
     Patient(OpenPatient),
     Access(Access),
-    /// With its document and its service.
+    /// A booking with its document and its service.
     Booking(AppointmentId, rows::AppointmentRow, Vec<u8>, String),
     Consent(ConsentId, rows::ConsentRow, Vec<u8>),
     Record(ChartRecord),
@@ -86,12 +86,12 @@ pub enum CopyItem {
 /// A version that was replaced.
 pub enum Earlier {
     Registration(ClusterTime, DemographicsContent),
-    /// With its service.
+    /// A booking's version with its service.
     Booking(rows::AppointmentVersionRow, String),
 }
 
 impl CopyItem {
-    /// What the trail says of its read. Reading the accesses is no read of the chart.
+    /// Returns the object, patient and version to audit for this item. Reading the accesses is not a read of the chart.
     fn read(&self) -> Option<(Object, Option<PatientId>, u32)> {
         Some(match self {
             Self::Patient(open) => (Object::Patient(open.id), Some(open.id), open.version),
@@ -105,7 +105,7 @@ impl CopyItem {
 }
 
 impl Requests {
-    /// One page, and where the next begins. Each item is noted before it leaves.
+    /// Returns one page, and the next cursor. Each item is audited before it leaves the node.
     ///
     /// # Errors
     /// `Denied` unless the request permits it to this actor; or see [`Error`].
@@ -127,7 +127,7 @@ impl Requests {
         Ok((items, (usize::from(section) < SECTIONS.len()).then_some(next)))
     }
 
-    /// The earlier versions of an item that [`Self::read_copy`] gave, the newest first. Those of a record are items themselves.
+    /// Returns the earlier versions of an item from [`Self::read_copy`], newest first. A record's versions are items themselves.
     ///
     /// # Errors
     /// See [`Error`].
@@ -154,7 +154,7 @@ impl Requests {
         Ok(all)
     }
 
-    /// What the copy may lack and what it says about allergies, for a caller whom [`Self::read_copy`] has answered.
+    /// Returns the copy's gaps and the patient's denial of allergies. Call it only after [`Self::read_copy`] succeeded.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -167,7 +167,7 @@ impl Requests {
         Ok((gaps, self.denial(patient, &duplicates)?))
     }
 
-    /// The row of a file of the copy. A withdrawn one is not part of it.
+    /// Returns the row of a file of the copy. Withdrawn files are not part of the copy.
     pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
         let (actor, people) = self.copy_permission(actor, number).await?;
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(What::Image))?;
@@ -178,7 +178,7 @@ impl Requests {
         Ok(row)
     }
 
-    /// The actor as a clinician, and the registrations that the request opens. A refusal is audited.
+    /// Returns the actor as a clinician, and the registrations to which the request grants access. A refusal is audited.
     async fn copy_permission(&self, actor: &Actor, number: u32) -> Result<(Actor, Vec<PatientId>), Error> {
         let actor = self.in_role(actor, |role| role == Role::Clinician)?;
         let row = matter::<CopyRow>(self.view(), number)?;
@@ -192,7 +192,7 @@ impl Requests {
         Ok((actor, readable_registrations(self.view(), patient)?))
     }
 
-    /// Also gives the last item, if its section has more.
+    /// Builds one page. Also returns the page's last item if its section has more.
     fn copy_page(
         &self,
         actor: &Actor,
@@ -232,7 +232,7 @@ impl Requests {
         Ok((items, None))
     }
 
-    /// With about its size.
+    /// Reads one item, and returns its approximate size too.
     fn copy_item(&self, section: Section, (id, version): Place) -> Result<(CopyItem, usize), Error> {
         let view = self.view();
         Ok(match section {
@@ -318,7 +318,7 @@ fn add_places(view: &dyn View, section: Section, patient: PatientId, places: &mu
     Ok(())
 }
 
-/// One patient's rows of a kind.
+/// Collects all pages of one patient's rows of one kind.
 pub(in crate::requests) fn all_pages<T, C>(
     page: impl Fn(Option<C>) -> Result<Vec<T>, ViewFault>,
     cursor: impl Fn(&T) -> C,

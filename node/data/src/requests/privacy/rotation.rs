@@ -1,5 +1,5 @@
-//! The steps of a key rotation that need a paper passphrase. The passphrase is never stored, and never leaves this node but
-//! for the operator who asked.
+//! The steps of a key rotation that need a recovery key. The recovery key is never stored, and leaves this node only in the
+//! response to the operator who asked.
 
 use crate::requests::{Error, Requests, Written};
 use plantao_client_core::archive::PublicKey;
@@ -11,10 +11,10 @@ use plantao_node_store::crypto::{PassphraseCost, RecoveryPhrase, RootKey, Slot};
 use zeroize::Zeroizing;
 
 impl Requests {
-    /// Makes a root key and its paper passphrase, and proposes them. `paper` is the current one, unless that is lost.
+    /// Creates a root key and its recovery key, and proposes the rotation. `paper` is the current recovery key, unless lost.
     ///
     /// # Errors
-    /// The paper does not fit, the rules refuse, or this node has no root key.
+    /// The recovery key is wrong, the rules reject the rotation, or this node has no root key.
     pub async fn propose_rotation(
         &self,
         operator: Actor,
@@ -39,10 +39,10 @@ impl Requests {
         Ok((root, text))
     }
 
-    /// The root key that a passphrase opens: that of the proposed rotation with this id, or the current one.
+    /// Decrypts a root key with a recovery key: the root key of the `proposed` rotation, or else the current one.
     ///
     /// # Errors
-    /// It opens none, or this node has no root key.
+    /// The recovery key is wrong, or this node has no root key.
     pub async fn open_paper(&self, typed: &str, proposed: Option<KeyId>) -> Result<RootKey, Error> {
         let index = self.check_is_unit().await?;
         let slot = match proposed {
@@ -67,7 +67,7 @@ impl Requests {
         self.propose_once(operator, Command::NotePaper(NotePaper { proposed })).await
     }
 
-    /// Confirms a person in the place of a second person, after [`Self::open_paper`] has succeeded.
+    /// Confirms a person without the usual second person, after [`Self::open_paper`] has succeeded.
     ///
     /// # Errors
     /// As [`Requests::write`].
@@ -76,13 +76,13 @@ impl Requests {
         self.propose_once(operator, Command::ManagePerson(Manage(person, change))).await
     }
 
-    /// How many rotations led to this key of the network.
+    /// Returns how many rotations led to this cluster key.
     pub(crate) fn rotations_until(&self, key: &PublicKey) -> Result<u32, Error> {
         let mut rotations = (1..).zip(rows::network_keys(&**self.state())?);
         Ok(rotations.find(|(_, row)| row.after.0 == key.0).map_or(0, |(count, _)| count))
     }
 
-    /// Catches up, and gives the index.
+    /// Catches up, checks that this node has the root key, and returns the log index.
     async fn check_is_unit(&self) -> Result<u64, Error> {
         let index = self.catch_up().await?;
         self.follow_rotations()?;

@@ -11,12 +11,13 @@ use plantao_domain::privacy::{NoteErasureTokens, foreign_erasure_keys, is_erased
 use plantao_domain::{Actor, ActorId, PatientId, Rejection, Sealed, View, ViewFault, digest, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
 
-/// The keys of other clusters are sealed like the data of people. No person has this id, and no part of a person this number.
+/// Other clusters' keys are encrypted like people's data. They are bound to an id that no person has, and to a part number that
+/// no person's data uses.
 const NOBODY: ActorId = ActorId::from_bytes([0; 16]);
 const FOREIGN_KEY: u32 = 0x36;
 
 impl Requests {
-    /// What the rows still lack to recognise this registration after its erasure.
+    /// Returns the command that adds the missing tokens by which this registration is recognised after its erasure.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -27,10 +28,10 @@ impl Requests {
         }
     }
 
-    /// Only a program may ask, because the answer confirms a guess about an erased person.
+    /// Checks that a person was not erased. Only a program may ask, because the result confirms a guess about an erased person.
     ///
     /// # Errors
-    /// This person was erased, or the caller is no program.
+    /// This person was erased, or the caller is not a program.
     pub fn check_erasure_tokens(&self, actor: &Actor, content: &DemographicsContent) -> Result<(), Error> {
         if program(self.view(), actor.id)?.is_none() {
             return Err(Error::Rejected(Rejection::Denied, self.consensus().progress().index));
@@ -38,7 +39,8 @@ impl Requests {
         if self.is_erased_person(content, None)? { Err(Error::Erased) } else { Ok(()) }
     }
 
-    /// Whether this person was erased, here or in a cluster from which the clinic has moved. An import gives the id of its label.
+    /// Whether this person was erased, here or in the clinic's former cluster. An import also passes the id derived from its
+    /// label.
     pub(in crate::requests) fn is_erased_person(
         &self,
         person: &DemographicsContent,
@@ -47,20 +49,21 @@ impl Requests {
         let (keys, mut tokens) = (erasure_keys(self.keyring(), self.view())?, Vec::new());
         for text in texts(person) {
             tokens.extend(keys.iter().map(|key| token(key, &text)));
-            // The form in which 0.4.0 has stored them.
+            // Version 0.4.0 stored the tokens in this form.
             tokens.push(self.with_keys(|| self.keyring().people_digest("erased", text.as_bytes()))?);
         }
         Ok(is_erased_person(self.view(), &tokens, label)?)
     }
 
-    /// The name and the sealed form of another cluster's key.
+    /// Returns the name and the encrypted form of another cluster's erasure key.
     pub(in crate::requests) fn seal_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
         let name = self.with_keys(|| self.keyring().people_digest("foreign erasure key", &key.0))?;
         Ok((name, self.seal_person(NOBODY, FOREIGN_KEY, &key)?))
     }
 }
 
-/// Of all versions, because a program's copy may be of any. A registration whose import was undone has none.
+/// Computes a patient's missing erasure tokens from all versions, because a program may have copied any version. A registration
+/// whose import was undone has none.
 pub(crate) fn missing_erasure_tokens(
     keyring: &Keyring,
     view: &dyn View,
@@ -73,7 +76,7 @@ pub(crate) fn missing_erasure_tokens(
     for version in (1..=row.version).rev() {
         let context = of_patient(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
         let stored = rows::patient_version(view, patient, version)?;
-        // A version that does not open must not hold up the erasure.
+        // A version that cannot be decrypted must not block the erasure.
         let Some(person) =
             stored.and_then(|stored| content::decode(&keyring.open(key, &context, &stored.content).ok()?))
         else {
@@ -89,7 +92,7 @@ pub(crate) fn missing_erasure_tokens(
     Ok(is_missing.then_some(NoteErasureTokens { patient, tokens, is_listed: false }))
 }
 
-/// This cluster's key, and those that imports have brought. They serve nothing else, so an extract may carry them.
+/// Returns this cluster's erasure key, and those that imports have brought. They have no other use, so an extract may carry them.
 pub(in crate::requests) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag>, Error> {
     let mut keys = vec![own_erasure_key(keyring).map_err(|_| Error::Sealed)?];
     for sealed in foreign_erasure_keys(view)? {
@@ -108,8 +111,8 @@ fn token(key: &Tag, text: &str) -> Tag {
     Tag(digest::of_bytes(&[&key.0, text.as_bytes()].concat()))
 }
 
-/// Each number with the whole name, and with the first name and the birth date. A number alone may be a family's, or mean another
-/// person in another system. The systems are left out, because an imported table names none.
+/// Returns the texts to tokenize: each identifier with the whole name, and with the first name and the birth date. An identifier
+/// alone may be a family's, or mean another person in another system. Systems are left out, because imported tables name none.
 fn texts(person: &DemographicsContent) -> Vec<String> {
     let (name, born) = (fold(&person.name), &person.birth_date);
     let words = Vec::from_iter(name.split_whitespace());

@@ -1,4 +1,4 @@
-//! The objects that may belong to a selection, in its order. Nothing here opens content or checks a right.
+//! Lists the objects that may belong to a selection, in its order. Nothing here decrypts content or checks a permission.
 
 use super::reach::bookings_of;
 use super::selection::{Bookings, Cursor, SearchToken, Type};
@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 
 /// Rows that one step of a long list reads.
 pub(super) const STEP: usize = 256;
-/// An agenda can only be read forwards, so the newest come first only after all are read.
+/// Limit on an agenda that is listed newest first. An agenda can only be read forwards, so all of it must be read first.
 const REVERSED_MAX: usize = 10_000;
 
 #[derive(Clone)]
@@ -31,7 +31,7 @@ pub(super) enum Candidate {
     Block(Resource, Block),
     /// A change that may have opened a gap in this chart.
     Chart(PatientId),
-    /// It only moves the cursor.
+    /// An entry that only advances the cursor.
     Passed,
 }
 
@@ -48,7 +48,7 @@ impl Step {
         Self { candidates: candidates.collect(), is_last }
     }
 
-    /// Of a whole list.
+    /// Sorts a step that holds a whole list.
     pub(super) fn in_order(mut self, order: Order) -> Self {
         if order != Ascending {
             self.candidates.iter_mut().for_each(|(place, _)| place.rank = place.rank.saturating_neg());
@@ -137,7 +137,7 @@ fn next_bookings(requests: &Requests, asked: &Bookings, last: Option<Cursor>) ->
         (place(one), if fits(&one.1) { Candidate::Object(Object::Appointment(one.0)) } else { Candidate::Passed })
     };
     let (mut candidates, end) = (Vec::from_iter(found.iter().map(candidate)), found.get(STEP - 1).map(place));
-    // A holiday that began last week takes today too, so a block counts for all its length.
+    // A holiday that began last week also covers today, so a block matches over its whole length.
     for resource in resources(asked).filter(|_| asked.patient.is_none() && has_state(AppointmentState::Booked)) {
         for block in blocks(view, resource, asked.start)? {
             let place = Cursor::of(block.during.start.millis(), Object::Appointment(block.id));
@@ -154,7 +154,7 @@ pub(super) fn resources(asked: &Bookings) -> impl Iterator<Item = Resource> {
 /// An object of a chart, with its date and its unit. Registrations have neither.
 pub(super) type Dated = (Option<(ClusterTime, UnitId)>, Object);
 
-/// Of all registrations of a person, withdrawn ones too.
+/// Returns the chart objects of all registrations of a person, including withdrawn objects.
 pub(super) fn chart(view: &dyn View, patient: PatientId, only: Option<Type>) -> Result<Vec<Dated>, ViewFault> {
     let (wants, mut found) = (|kind| only.is_none_or(|only| only == kind), Vec::new());
     for id in readable_registrations(view, patient)? {

@@ -1,5 +1,5 @@
-//! The objects that the entries of the trail may have changed for a program. Some entries change more than their own object: a
-//! consent closes photographs, and a booking can bring a whole chart into a unit's reach.
+//! Finds the objects that audit trail entries may have changed for a program. Some entries change more than their own object: a
+//! consent can block photographs, and a booking can bring a whole chart into a unit's reach.
 
 use super::candidates::{Candidate, STEP, Step, chart};
 use super::selection::{Cursor, Type};
@@ -8,7 +8,7 @@ use plantao_domain::audit::{Action, AuditEntry, Module, Object};
 use plantao_domain::rows::{self, AuditFrom, PAGE_ROWS_MAX};
 use plantao_domain::{Actor, ClusterTime, View, ViewFault};
 
-/// What came before a restore or a quorum recovery may have been lost with it.
+/// Whether a restore or a quorum recovery happened since `since`. Either may have lost changes from before it.
 pub(super) fn is_recovered_since(view: &dyn View, since: ClusterTime) -> Result<bool, ViewFault> {
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     Ok(recoveries.last().is_some_and(|last| since < last.at))

@@ -1,4 +1,4 @@
-//! The little that a node reads in a stored document, so that it can filter before it audits. Any other shape says nothing.
+//! Parses the few fields of a stored document that a node needs to filter before it audits. Any other shape yields no fields.
 
 use super::selection::{Chart, Patients, SearchToken, Type};
 use crate::requests::DemographicsContent;
@@ -29,7 +29,7 @@ impl SearchToken {
         identifiers(document).iter().any(|one| self.is(&one.system, &one.value))
     }
 
-    /// Looks into a code, a `Coding`, a `CodeableConcept` or a list of them.
+    /// Whether a code, a `Coding`, a `CodeableConcept` or a list of them contains this token.
     fn is_in(&self, member: &Value) -> bool {
         let text = |name: &str| member[name].as_str().unwrap_or_default();
         match member {
@@ -49,7 +49,7 @@ struct Identifier {
 }
 
 fn identifiers(document: &[u8]) -> Vec<Identifier> {
-    /// A few types have at most one.
+    /// A few FHIR types have a single identifier instead of a list.
     #[derive(Deserialize)]
     #[serde(untagged)]
     enum Member {
@@ -91,7 +91,8 @@ pub(in crate::requests) fn replaced_files(document: &[u8]) -> Vec<[u8; 16]> {
     targets.filter_map(file_named_by).map(|id| *id.as_bytes()).take(IDENTIFIERS_MAX).collect()
 }
 
-/// The index has compared the whole name. Where no sender has divided it, only its first and last word have a certain part.
+/// Whether the given and family names match. The index has already compared the whole name. If no sender has split the name, only
+/// its first word is certainly given and only its last word certainly family.
 pub(super) fn has_name_parts(asked: &Patients, person: &DemographicsContent) -> bool {
     if asked.given.is_empty() && asked.family.is_empty() {
         return true;
@@ -127,7 +128,7 @@ pub(super) fn type_of_record(kind: &str, document: &[u8]) -> Type {
     Type::named(kind).filter(|named| matches!(named, Type::Record(_)) && is_resource()).unwrap_or(Type::Document)
 }
 
-/// `None` if the record has only words, or nothing, where the search compares codes.
+/// Whether the record has the requested codes. Returns `None` if it has only free text, or nothing, in their place.
 pub(super) fn has_codes(asked: &Chart, kind: Type, document: &[u8]) -> Option<bool> {
     if [&asked.codes, &asked.categories, &asked.statuses, &asked.clinical_statuses].iter().all(|it| it.is_empty()) {
         return Some(true);

@@ -30,16 +30,16 @@ use plantao_domain::{Actor, ActorId, ClusterTime, Command, Sealed};
 pub struct OpenProgram {
     pub row: ProgramRow,
     pub name: String,
-    /// The name of the person whose proposal waits.
+    /// The name of the person whose proposal awaits confirmation.
     pub proposer: String,
     pub has_access: bool,
 }
 
 impl Requests {
-    /// The id and the sealed name of the program with this name.
+    /// Returns the id and the encrypted name of the program with this name.
     pub fn program_named(&self, name: &str) -> Result<(ActorId, Sealed), Error> {
         let id = self.person_id("program", &fold(name))?;
-        // No note of a program may look like that of a colleague.
+        // The suffix keeps a program's notes from looking like a colleague's.
         let profile = Profile { login: name.to_owned(), name: format!("{name} (programa)"), former_names: None };
         Ok((id, self.seal_person(id, PROFILE, &profile)?))
     }
@@ -58,7 +58,7 @@ impl Requests {
         Ok(found)
     }
 
-    /// Anybody on the internet can ask, so only the right secret reaches the log.
+    /// Issues a token for a program's secret. Anybody on the internet can call this, so only a correct secret reaches the log.
     pub async fn issue_token(&self, caller: &Caller, secret: Token, token: Token) -> Result<(), Error> {
         caller.check_is_page()?;
         let _permit = self.admit()?;
@@ -67,7 +67,7 @@ impl Requests {
         self.propose_once(self.own_actor(caller), Command::IssueToken(issue)).await?.confirmed().map(drop)
     }
 
-    /// `None` for a call without a program's token.
+    /// Returns the calling program, or `None` for a call without a program's token.
     pub async fn calling_program(&self, caller: &Caller) -> Result<Option<ProgramRow>, Error> {
         let Some(Named::Program(token)) = &caller.person else { return Ok(None) };
         caller.check_is_page()?;

@@ -1,5 +1,5 @@
-//! How far a program's token reaches. On top of its role, a token of one unit has only the patients who are registered or booked
-//! there, and a read-only token writes nothing.
+//! Limits the data that a program's token can access. Beyond its role's limits, a token of one unit reaches only the patients who
+//! are registered or booked there, and a read-only token writes nothing.
 
 use crate::requests::pipeline::read::readable_registrations;
 use crate::requests::privacy::patient_copy::all_pages;
@@ -15,7 +15,7 @@ use plantao_domain::{Actor, AppointmentId, ClusterTime, Command, Interval, Patie
 
 pub(super) const ALL_TIMES: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
 
-/// What the rows say of an object without opening it.
+/// The facts about an object that the rows give without decryption.
 #[derive(Clone, Copy)]
 pub(super) struct Head {
     pub(super) module: Module,
@@ -26,7 +26,7 @@ pub(super) struct Head {
 }
 
 impl Head {
-    /// `None` also for the objects of an erased patient, whose rows go a moment after the key.
+    /// Reads an object's head. Also returns `None` for an erased patient's objects, whose rows are deleted shortly after the key.
     pub(super) fn of(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
         let head = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
         let found = match object {
@@ -75,7 +75,7 @@ pub(super) fn reaches(view: &dyn View, actor: &Actor, patient: PatientId) -> Res
     Ok(false)
 }
 
-/// Whether the program may have a copy of a patient whom it does not reach any more. Only the trail outlasts an erasure.
+/// Whether the program may have a copy of a patient whom it no longer reaches. Only the audit trail outlasts an erasure.
 pub(super) fn has_known(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
     let Some(own) = actor.unit else { return Ok(true) };
     is_in_trail(view, patient, &|entry| {
@@ -83,7 +83,7 @@ pub(super) fn has_known(view: &dyn View, actor: &Actor, patient: PatientId) -> R
     })
 }
 
-/// Whether such an access to the patient has succeeded.
+/// Whether the audit trail has a successful, matching access to the patient.
 fn is_in_trail(
     view: &dyn View,
     patient: PatientId,
@@ -110,7 +110,7 @@ pub(super) fn bookings_of(view: &dyn View, id: PatientId) -> Result<Vec<(Appoint
 }
 
 impl Requests {
-    /// Lets every other caller pass. `None` is a write that no program may make.
+    /// Checks that a program's token permits a write. Other callers pass. A `None` draft is a write that no program may make.
     pub(in crate::requests) async fn check_write_of_program(
         &self,
         caller: &Caller,
@@ -139,13 +139,13 @@ impl Requests {
         Box::pin(self.check_reach(&actor, object)).await
     }
 
-    /// As [`Self::check_write_of_program`], for a new file of this patient, or with `None` of a unit.
+    /// As [`Self::check_write_of_program`], for a new file of this patient, or of a unit if `patient` is `None`.
     pub async fn check_upload_of_program(&self, caller: &Caller, patient: Option<PatientId>) -> Result<(), Error> {
         let Some(actor) = self.writing_program(caller).await? else { return Ok(()) };
         Box::pin(self.check_reach(&actor, Object::Patient(patient.ok_or(Error::Denied)?))).await
     }
 
-    /// Refuses a read-only token. `None` for a call without a program's token.
+    /// Returns the calling program's actor, and refuses a read-only token. Returns `None` for a call without a program's token.
     pub async fn writing_program(&self, caller: &Caller) -> Result<Option<Actor>, Error> {
         match self.calling_program(caller).await? {
             Some(row) if row.grant.is_read_only => Err(Error::Denied),
@@ -161,7 +161,8 @@ impl Requests {
         }
     }
 
-    /// An object that is not there passes: its batch creates it, or the rule refuses the write.
+    /// Checks that the object is within the program's reach. A missing object passes, because its batch creates it or the rules
+    /// reject the write.
     async fn check_reach(&self, actor: &Actor, object: Object) -> Result<(), Error> {
         let look = || -> Result<_, Error> {
             let Some(head) = Head::of(self.view(), object)? else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! Answers a program's selection. Every object passes the same check and the same opening, however it was found.
+//! Answers a program's selection. Every object passes the same check and the same decryption, however it was found.
 
 use super::candidates;
 use super::changes;
@@ -15,7 +15,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_store::crypto::Kind;
 
 impl Requests {
-    /// The node has caught up.
+    /// Returns one page of a selection. The caller must have made the node catch up.
     pub fn select(&self, actor: Actor, selection: Selection, extent: Extent) -> BoxFuture<'_, Result<Page, Error>> {
         Box::pin(async move {
             let _permit = self.admit()?;
@@ -49,13 +49,13 @@ impl Requests {
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
     }
 
-    /// Lets every other caller pass.
+    /// Checks that a program may download the file. Other callers always pass.
     pub async fn check_download_of_program(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
         let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
         Box::pin(self.permitted(&program.actor(), Object::Image(file), What::Image)).await.map(drop)
     }
 
-    /// Refuses, and notes the refusal, unless the program may see the object, or learn that it is gone.
+    /// Checks that the program may see the object, or may learn that it is gone. A refusal is audited.
     async fn permitted(&self, actor: &Actor, object: Object, what: What) -> Result<Head, Error> {
         let view = self.view();
         let head = Head::of(view, object)?.ok_or(Error::NotFound(what))?;
@@ -115,7 +115,8 @@ impl Requests {
         Ok(page)
     }
 
-    /// A program that could register a namesake must not learn who is a patient elsewhere.
+    /// Returns a chart's gaps, without duplicates beyond the program's reach. A program could otherwise register a namesake to
+    /// learn who is a patient elsewhere.
     async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
         let mut gaps = Vec::new();
         for gap in self.gaps_of_chart(patient).await? {
@@ -132,7 +133,7 @@ impl Requests {
         Ok(gaps)
     }
 
-    /// Even an empty list or a count says something about a patient, so it is a read.
+    /// Even an empty list or a count reveals something about a patient, so it is audited as a read.
     async fn begin_list_of(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
         let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
         self.may_read(actor, module, actor.unit, object, Some(patient)).await?;
@@ -152,7 +153,7 @@ impl Requests {
         }
     }
 
-    /// Only an erasure removes the rows of a head.
+    /// Decrypts a selected object. Missing rows give `Error::Erased`, because only an erasure removes the rows behind a `Head`.
     pub(super) fn open_selected(&self, actor: &Actor, object: Object, head: Head) -> Result<Selected, Error> {
         let (view, id) = (self.view(), id_of(object));
         let gone = |kind| Selected { kind, id, changed_at: None, content: Content::Gone, read: None };

@@ -1,4 +1,4 @@
-//! What a program can ask for, and what it gets. `programs.proto` explains the fields.
+//! The queries that a program can send, and their results. `programs.proto` explains the fields.
 
 use crate::requests::{Gap, ImageContent, OpenPatient, OpenRecord};
 use plantao_domain::agenda::Block;
@@ -59,12 +59,12 @@ pub struct Chart {
 /// A code or an identifier that a search asks for.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SearchToken {
-    /// `None`: of any system.
+    /// `None` matches any system.
     pub system: Option<String>,
     pub value: String,
 }
 
-/// A type of FHIR.
+/// A FHIR resource type.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Type {
     Patient,
@@ -97,7 +97,7 @@ impl Type {
     }
 }
 
-/// A place in the order of a selection. The rank is a time, a sequence number of the trail, or 0.
+/// A position in the order of a selection. The rank is a time, a sequence number of the audit trail, or 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cursor {
     pub rank: i64,
@@ -136,7 +136,7 @@ pub struct Page {
     pub gaps: Vec<Gap>,
     pub is_recovered_since: bool,
     pub has_other_forms: bool,
-    /// Of changes: the patients whose charts they touch, each with whether the program lacks something of it.
+    /// For a page of changes, the patients whose charts they touch. The flag says whether the program lacks a part of the chart.
     pub charts: BTreeMap<PatientId, bool>,
 }
 
@@ -145,7 +145,7 @@ pub struct Selected {
     pub id: [u8; 16],
     pub changed_at: Option<ClusterTime>,
     pub content: Content,
-    /// What the trail says of this read: the object, whose it is, and its version.
+    /// The object, patient and version to record in the audit trail for this read.
     pub(super) read: Option<(Object, PatientId, u32)>,
 }
 
@@ -160,7 +160,7 @@ pub enum Content {
 }
 
 impl Content {
-    /// The sender's bytes.
+    /// Returns the document as the client sent it.
     pub(super) fn document(&self) -> &[u8] {
         match self {
             Self::Patient(open) => &open.content.document,
@@ -172,7 +172,7 @@ impl Content {
         }
     }
 
-    /// About how much of an answer it takes.
+    /// Estimates the content's size in a response.
     pub(super) fn bytes(&self) -> usize {
         if let Self::File(row, _) = self { row.content.0.len() } else { self.document().len() }
     }

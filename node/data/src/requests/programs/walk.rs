@@ -11,15 +11,15 @@ use plantao_domain::{Actor, ClusterTime, ImageId, PatientId, Role};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Keeps the pages of all programs together small in the memory of `plantao-web`.
+/// Size limit of a page. It keeps the pages of all programs together small in the memory of `plantao-web`.
 const PAGE_BYTES_MAX: usize = 256 << 10;
-/// Candidates that one page looks at. It then ends early.
+/// A page ends early after this many candidates.
 const LOOKED_AT_MAX: usize = 10_000;
-/// Charts whose gaps one page of changes looks for.
+/// Limit on the charts whose gaps one page of changes checks.
 const CHARTS_MAX: usize = 500;
-/// Candidates that a count looks at before it gives up.
+/// A count gives up after this many candidates.
 const COUNTED_MAX: usize = 100_000;
-/// A count this small tells who is a patient, as that of a CPF does. So it keeps its patients, for the trail.
+/// A count up to this size can reveal who is a patient, as a count by CPF does. So its patients are kept for the audit trail.
 const TELLING_COUNT_MAX: u32 = 10;
 
 pub(super) struct Walk {
@@ -97,7 +97,7 @@ impl Walk {
                     Some(patient) => candidates::chart(view, patient, asked.only)?,
                     None => candidates::identified_files(&self.requests, &asked.identifiers)?,
                 };
-                // A gap would tell that another unit has a file with this number.
+                // A search by identifier reports no gap, which would reveal that another unit has such a file.
                 for (dated, object) in all.iter().filter(|_| asked.patient.is_some()) {
                     let Some(unit) = self.actor.unit.filter(|own| dated.is_some_and(|(_, unit)| unit != *own)) else {
                         continue;
@@ -112,7 +112,7 @@ impl Walk {
                 let ranked = all.into_iter().filter_map(|(dated, object)| match (dated, asked.date) {
                     (None, _) => Some((i64::MIN, object)),
                     (Some((at, _)), Some(date)) if at >= date.end => None,
-                    // Only its document says how long a record lasts.
+                    // A record that began earlier stays a candidate, because only its document says how long it lasts.
                     (Some((at, _)), Some(date)) if at < date.start && !matches!(object, Object::Record(_)) => None,
                     (Some((at, _)), _) => Some((at.millis(), object)),
                 });
@@ -169,13 +169,13 @@ impl Walk {
         })
     }
 
-    /// Its entry in [`Page::charts`], if the program follows that chart.
+    /// Returns the patient's entry in [`Page::charts`], if the program follows that chart.
     fn chart_of(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
         let follows = matches!(self.selection, Selection::Changes { .. }) && self.actor.role == Role::Integration;
         Ok((follows && self.reaches(patient)?).then(|| self.page.charts.entry(patient).or_default()))
     }
 
-    /// The part of a selection that needs the content.
+    /// Applies the selection's criteria that need the decrypted content.
     fn fits(&mut self, found: &Selected) -> Result<bool, Error> {
         let is_identified = |tokens: &[SearchToken]| {
             tokens.is_empty() || tokens.iter().any(|token| token.identifies(found.content.document()))

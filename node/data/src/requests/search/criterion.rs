@@ -1,7 +1,7 @@
-//! What a search compares: the traits of a patient, and the criteria that they may fit.
+//! The searchable traits of a patient, and the criteria that a search compares them with.
 //!
-//! Each criterion also has a filter, which lets every patient pass who fits it and few others. The filter only saves time, and
-//! [`Criterion::fits`] alone decides.
+//! Each criterion also has a filter, which passes every patient who fits the criterion and few others. The filter only saves
+//! time, and [`Criterion::fits`] alone decides.
 
 use super::names::{Name, TYPO_LETTERS_MIN};
 use super::table::{Filter, Term};
@@ -10,10 +10,10 @@ use crate::requests::clinic::phones;
 use crate::requests::programs::indexed_identifiers;
 use zeroize::Zeroizing;
 
-/// Any two ways of writing one telephone number agree in so many last digits, if both have that many.
+/// Any two ways of writing one telephone number agree in this many last digits, if both have that many.
 const LAST_DIGITS: usize = 4;
 
-/// One line for each field, in one allocation: a network may have half a million of these in memory.
+/// A patient's searchable fields, one per line. They share one allocation, because a node may hold 500,000 patients.
 pub(super) struct Traits(Zeroizing<Box<str>>);
 
 pub(super) struct Fields<'a> {
@@ -44,7 +44,7 @@ impl Traits {
         Fields { has_cpf: !cpf.is_empty(), birth_date, phones, civil_name, social_name, identifiers, email }
     }
 
-    /// Everything that a filter may ask of this patient.
+    /// Returns all of this patient's index terms, which filters test.
     pub(super) fn terms(&self) -> Vec<Term> {
         let fields = self.fields();
         let mut terms = Vec::with_capacity(128);
@@ -62,7 +62,7 @@ impl Traits {
     }
 }
 
-/// Stands before and after a word.
+/// Marks the start and the end of a word.
 const EDGE: char = ' ';
 
 impl<'a> Fields<'a> {
@@ -90,15 +90,15 @@ pub(super) enum Spelling {
 pub(super) enum Criterion {
     /// Every word is in the civil or the social name.
     Words(Name<'static>, Spelling),
-    /// It is the whole civil or social name.
+    /// The text is the whole civil or social name.
     WholeName(Name<'static>),
     Phone(String),
     BirthDate(String),
-    /// Both dates count.
+    /// The birth date is in this range, including both ends.
     BornBetween(String, String),
-    /// Its value, whatever the system.
+    /// An identifier has this value, in any system.
     Identifier(String),
-    /// In lower case.
+    /// The e-mail address, in lower case.
     Email(String),
     Like(Traits),
     All(Vec<Criterion>),
@@ -131,7 +131,7 @@ impl Criterion {
             Self::Words(typed, spelling) => Filter::All(typed.words().map(|word| of_word(word, *spelling)).collect()),
             Self::WholeName(typed) => Filter::terms(Term::pieces(typed.letters())),
             Self::Phone(digits) if digits.len() < LAST_DIGITS => Filter::All(Vec::new()),
-            // The second is for stored numbers that are too short to have last digits.
+            // The second filter finds stored numbers that are shorter than `LAST_DIGITS`.
             Self::Phone(digits) => Filter::Any(vec![whole(last_digits(digits)), whole(last_digits(""))]),
             Self::BirthDate(text) | Self::Email(text) | Self::Identifier(text) => whole(text),
             Self::BornBetween(..) => Filter::All(Vec::new()),
@@ -154,7 +154,7 @@ fn last_digits(phone: &str) -> &str {
     phone.len().checked_sub(LAST_DIGITS).and_then(|from| phone.get(from..)).unwrap_or("short")
 }
 
-/// A typo spoils at most two neighbouring letters. The word's letters before them and after them stay as they were typed.
+/// Builds a typed word's filter. A typo spoils at most two neighbouring letters, so the letters around them still match.
 fn of_word(word: &str, spelling: Spelling) -> Filter {
     let (exact, letters) = (Filter::terms(Term::pieces(word.chars())), Vec::from_iter(word.chars()));
     if spelling == Spelling::Exact || letters.len() < TYPO_LETTERS_MIN {
@@ -177,7 +177,7 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::{BTreeMap, BTreeSet};
 
-    /// Few letters and digits, so that most searches find somebody.
+    /// Generates people from few letters and digits, so that most searches find somebody.
     fn person() -> impl Strategy<Value = DemographicsContent> {
         let name = || "[abcé]{1,5}([ '-][abcé]{1,5}){0,2}";
         let traits =

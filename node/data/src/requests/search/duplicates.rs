@@ -1,5 +1,5 @@
-//! Finds the probable duplicates of one patient, or all pairs of the network. Nothing of this is stored, so a correction, a merge
-//! or an erasure ends a warning at once.
+//! Finds the probable duplicates of one patient, or all such pairs in the cluster. The results are not stored, so a correction, a
+//! merge or an erasure ends a warning at once.
 
 use super::criterion::Criterion;
 use super::table::Table;
@@ -14,12 +14,12 @@ use std::collections::BTreeSet;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 const PAGE_PAIRS: usize = 25;
-/// More than a patient's merged registrations and those that were told apart.
+/// More than a patient's merged registrations plus those that staff have marked as different people.
 const CANDIDATES_MAX: usize = 600;
-/// Places of the table in one turn at the index, so that charts open meanwhile.
+/// Table slots that are scanned while the index is locked once. The limit lets charts open in between.
 const TURN: usize = 4_096;
 
-/// Two main registrations.
+/// Two main registrations that may be the same person.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pair {
     pub is_told_apart: bool,
@@ -27,7 +27,7 @@ pub struct Pair {
 }
 
 impl Requests {
-    /// One page, and whether there are more.
+    /// Returns one page of pairs, and whether there are more.
     pub async fn list_duplicates(
         &self,
         actor: &Actor,
@@ -44,7 +44,7 @@ impl Requests {
         Ok((rest.by_ref().take(PAGE_PAIRS).collect(), rest.next().is_some()))
     }
 
-    /// The open ones first. The patient is the first of each pair.
+    /// Returns a patient's pairs, undecided pairs first. The patient is the first of each pair.
     pub(in crate::requests) async fn pairs_of(&self, patient: PatientId) -> Result<Vec<Pair>, Error> {
         let (mut criteria, mut pairs) = (Vec::new(), BTreeSet::new());
         for id in readable_registrations(self.view(), patient)? {
@@ -77,7 +77,7 @@ impl Requests {
         Ok(pairs)
     }
 
-    /// What the rows say about two registrations that are alike. `None` if they are merged, or cannot be.
+    /// Looks up two similar registrations in the rows. Returns `None` if they are already merged, or cannot be merged.
     fn pair(&self, one: PatientId, other: PatientId) -> Result<Option<Pair>, Error> {
         let view = self.view();
         let (ours, theirs) = (rows::same_person(view, one)?, rows::same_person(view, other)?);
@@ -85,7 +85,7 @@ impl Requests {
         if ids[0] == ids[1] || is_erased_or_hidden(view, ids[1])? || (self.has_cpf(&ours)? && self.has_cpf(&theirs)?) {
             return Ok(None);
         }
-        // Only main registrations count, because those are what a person has compared, and can take back.
+        // Only the decision about the main registrations counts, because a person compared those and can revoke it.
         Ok(Some(Pair { is_told_apart: told_apart(view, ids[0])?.contains(&ids[1]), ids }))
     }
 
@@ -95,7 +95,7 @@ impl Requests {
     }
 }
 
-/// The checksum of a key, and the place of a patient who has it.
+/// The checksum of a likeness key, and the table slot of a patient who has that key.
 type Key = (u32, u32);
 
 fn keys_from(table: &Table, from: u32) -> Vec<Key> {
@@ -106,7 +106,7 @@ fn keys_from(table: &Table, from: u32) -> Vec<Key> {
     keys
 }
 
-/// The keys that several patients share, in order. No turn ends inside a key.
+/// Sorts the keys that several patients share, and splits them into batches. No batch ends inside the group of one key.
 fn turns(mut keys: Vec<Key>) -> Vec<Vec<Key>> {
     keys.sort_unstable();
     let mut turns: Vec<Vec<Key>> = Vec::new();
@@ -122,7 +122,7 @@ fn turns(mut keys: Vec<Key>) -> Vec<Vec<Key>> {
 fn alike(table: &Table, keys: &[Key]) -> Vec<[PatientId; 2]> {
     let mut pairs = Vec::new();
     for group in keys.chunk_by(|one, other| one.0 == other.0) {
-        // No name is that common, except in a test of load.
+        // The group is capped, but only a load test has a name that common.
         let patients = group.iter().take(TURN).filter_map(|(_, place)| table.at(*place));
         let patients = Vec::from_iter(patients.map(|(id, traits)| (*id, traits.fields())));
         for (at, (id, one)) in patients.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! A program's search of patients. It forgives no typo, and finds everybody who fits.
+//! A program's search for patients. It tolerates no typo, and finds every patient who matches.
 
 use super::criterion::{Criterion, Spelling};
 use super::names::Name;
@@ -7,7 +7,7 @@ use crate::requests::{Error, Requests};
 use plantao_domain::PatientId;
 
 impl Requests {
-    /// In any order. The caller still compares the system of an identifier, and the parts of the name.
+    /// Returns the matching patients in any order. The caller must still compare an identifier's system and the name's parts.
     pub(in crate::requests) async fn patients_for_program(&self, asked: &Patients) -> Result<Vec<PatientId>, Error> {
         let words = format!("{} {} {}", asked.name, asked.given, asked.family).trim().to_owned();
         if !words.is_empty() && Name::new(&words).words().next().is_none() {

@@ -1,11 +1,11 @@
-//! Keeps the table of patients as new as the rows. The table lives in memory only, so no file and no row key reveals a name.
+//! Keeps the search table up to date with the rows. The table lives in memory only, so no file and no row key reveals a name.
 //!
 //! ```text
 //! start ─► list all patients ──────────────────┐
 //! the audit trail ─► patients who have changed ─┴─► open the demographics ─► table
 //! ```
-//! A task does this in the background. A search first does whatever is left, so it never sees an older table than the rows.
-//! Only a long first listing makes it refuse, so that the client asks another node.
+//! A task does this in the background. A search first does any remaining work, so it never sees a table that is older than the
+//! rows. A search is refused only during a long first listing, so that the client asks another node.
 
 use super::criterion::{Criterion, Traits};
 use super::table::Table;
@@ -22,7 +22,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 use tracing::warn;
 
-/// Patients, or entries of the trail, in one step: a few milliseconds.
+/// Patients or audit entries per step. A step takes a few milliseconds.
 pub(super) const STEP: usize = 256;
 /// Patients in one step of the first listing, which all processors share.
 const LISTING_STEP: usize = rows::PAGE_ROWS_MAX;
@@ -34,17 +34,17 @@ const LISTING_AWAITED_FOR: Duration = Duration::from_secs(4);
 pub(in crate::requests) struct Index {
     state: Arc<Mutex<State>>,
     began: OnceLock<Instant>,
-    /// The first listing is complete, or has failed.
+    /// Whether the first listing is complete, or has failed.
     has_ended: AtomicBool,
 }
 
 impl Index {
-    /// When the first listing began; now, if it has not.
+    /// Returns when the first listing began, or now if it has not begun.
     fn began(&self) -> Instant {
         *self.began.get_or_init(Instant::now)
     }
 
-    /// Until when a search may wait for the table; `None`: for as long as it takes.
+    /// Returns until when a search may wait for the table; `None` means without limit.
     fn awaited_until(&self) -> Option<Instant> {
         (!self.has_ended.load(Ordering::Relaxed)).then(|| self.began() + LISTING_AWAITED_FOR)
     }
@@ -53,19 +53,19 @@ impl Index {
 #[derive(Default)]
 struct State {
     table: Table,
-    /// `None` until the listing begins.
+    /// The position in the audit trail from which changes are read; `None` until the listing begins.
     trail: Option<AuditFrom>,
-    /// The listing goes on after this patient.
+    /// The listing continues after this patient.
     listed: Option<PatientId>,
     is_listed: bool,
-    /// Patients whose place in the table may be outdated.
+    /// Patients whose entry in the table may be outdated.
     changed: BTreeSet<PatientId>,
     /// Patients whom a doubted erasure hides. Any step of the data protection officer may bring them back.
     hidden: BTreeSet<PatientId>,
 }
 
 impl State {
-    /// Gives `true` if nothing was left to do up to this log index.
+    /// Does one step of indexing. Returns `true` if nothing was left to do up to this log index.
     fn step(&mut self, requests: &Requests, index: u64) -> Result<bool, Error> {
         let view = requests.view();
         if self.changed.is_empty() {
@@ -103,7 +103,7 @@ impl State {
 }
 
 impl Requests {
-    /// `None` for a patient whom no search may find.
+    /// Returns a patient's traits, or `None` for a patient whom no search may find.
     pub(super) fn traits_of(&self, id: PatientId) -> Result<Option<Traits>, Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
             return Ok(None);
@@ -114,7 +114,7 @@ impl Requests {
         }
     }
 
-    /// Brings the table up to what this node has applied, and then reads it. Other searches get their turns between the steps.
+    /// Updates the table to this node's applied index, and then reads it. Other searches can run between the steps.
     async fn with_table<T: Send + 'static>(&self, read: impl FnOnce(&Table) -> T + Send + 'static) -> Result<T, Error> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
@@ -136,7 +136,7 @@ impl Requests {
         found
     }
 
-    /// At most `limit` patients who fit, as this handle sees them.
+    /// Returns up to `limit` patients who match the criterion, as this handle sees them.
     pub(super) async fn fitting(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
         let (provisional, mut found) = (self.provisional_patients(), Vec::new());
         for id in &provisional {
@@ -152,7 +152,7 @@ impl Requests {
         .await
     }
 
-    /// Refuses during a long first listing.
+    /// As `with_table`, but fails during a long first listing.
     pub(super) async fn with_ready_table<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Table) -> T + Send + 'static,

@@ -12,7 +12,7 @@ use super::names::Name;
 use crate::requests::clinic::phones::LINE_DIGITS;
 
 impl<'a> Fields<'a> {
-    /// No two patients hold one CPF, so two that have one are two people.
+    /// Whether two registrations are probably one person. No two patients share a CPF, so two with a CPF are different people.
     pub(super) fn is_like(&self, other: &Self) -> bool {
         let is_dated = !self.birth_date.is_empty() && !other.birth_date.is_empty();
         if (self.has_cpf && other.has_cpf) || (is_dated && self.birth_date.get(..4) != other.birth_date.get(..4)) {
@@ -36,7 +36,7 @@ impl<'a> Fields<'a> {
         self.names().any(|ours| other.names().any(|theirs| are_alike(&ours, &theirs)))
     }
 
-    /// Two registrations that are alike share one of these texts.
+    /// Returns the likeness keys. Any two registrations that are alike share one of these texts.
     pub(super) fn keys(&self) -> impl Iterator<Item = String> {
         self.names().flat_map(|name| {
             let (first, numbers) = (name.first_sound(), self.lines().chain([self.birth_date]));
@@ -44,7 +44,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// Its telephone numbers without area codes.
+    /// Returns the patient's telephone numbers without area codes.
     pub(super) fn lines(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         self.phones().filter_map(|phone| phone.get(phone.len().checked_sub(LINE_DIGITS)?..))
     }

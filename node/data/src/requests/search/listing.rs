@@ -1,4 +1,4 @@
-//! Opens many patients at once, for the first listing after a start. Each processor takes a run of neighbouring ids, and reads
+//! Decrypts many patients at once, for the first listing after a start. Each processor takes a run of neighbouring ids, and reads
 //! their heads, versions and keys with three ordered scans.
 
 use super::criterion::Traits;
@@ -13,7 +13,7 @@ use plantao_domain::{MemView, PatientId, rows};
 const ROWS_OF_PATIENT: usize = 3;
 
 impl Requests {
-    /// `ids` are in order.
+    /// `ids` must be sorted.
     pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<Signed>>, Error> {
         if ids.len() <= STEP || plantao_client_core::work::is_inline() {
             return ids.iter().map(|id| Ok(self.traits_of(*id)?.map(Signed::from))).collect();
@@ -49,7 +49,7 @@ impl Requests {
         ids.iter().map(|id| Ok(of(id)?.map(Signed::from))).collect()
     }
 
-    /// `None` for anything but an ordinary patient whose rows were all scanned.
+    /// Returns the traits of an ordinary patient whose rows were all scanned, and `None` for any other patient.
     fn scanned_traits(&self, scanned: &MemView, id: PatientId) -> Option<Traits> {
         let head = rows::patient(scanned, id).ok()?.filter(|head| head.withdrawn_at.is_none())?;
         let version = rows::patient_version(scanned, id, head.version).ok()??;

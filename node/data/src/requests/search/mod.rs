@@ -23,36 +23,36 @@ use plantao_domain::{Actor, PatientId, Role, rows};
 use plantao_node_store::crypto::SearchTerm;
 
 const FOUND_MAX: usize = 50;
-/// What fits below a search field.
+/// The number of suggestions that fit below a search field.
 const SUGGESTED_MAX: usize = 10;
 
 /// The criterion of a patient search.
 pub enum Search {
-    /// All eleven digits.
+    /// A CPF with all eleven digits.
     Cpf(String),
-    /// The last digits, or the number in any way of dialling it.
+    /// The last digits of a telephone number, or the number in any way of dialling it.
     Phone(String),
-    /// Eleven digits that may be either.
+    /// Eleven digits that may be a CPF or a telephone number.
     CpfOrPhone(String),
     /// Words of the civil or the social name, in any order.
     Name(String),
-    /// Words as in [`Search::Name`], in which a typo or a "de" is forgiven if nobody has them, and a birth date. Either may be empty.
-    /// The date may lack its century.
+    /// Words as in [`Search::Name`], and a birth date. Either may be empty, and the date may lack its century. If no patient has
+    /// the exact words, a typo or a particle such as "de" is tolerated.
     Typed { words: String, birth_date: String },
-    /// Eight digits that may be either.
+    /// Eight digits that may be a birth date or a telephone number.
     BirthDateOrPhone { birth_date: String, digits: String },
-    /// The whole address, in any case.
+    /// A whole e-mail address, in any case.
     Email(String),
     /// Patients who are probably this person.
     Like(DemographicsContent),
 }
 
-/// What a search found.
+/// The result of a search.
 pub struct Matches {
     /// The main registrations of at most 50 people, by name.
     pub patients: Vec<OpenPatient>,
     pub has_more: bool,
-    /// The names differ by a letter from what was typed.
+    /// Whether the names differ by a letter from the typed words.
     pub is_approximate: bool,
 }
 
@@ -113,7 +113,8 @@ impl Requests {
         Ok(Matches { patients, has_more: found.len() > most, is_approximate })
     }
 
-    /// The patients of undone imports are in no index, but their data is stored, and the officer answers for it. Blocks.
+    /// Searches the patients of undone imports. They are in no index, but their data is stored, and the data protection officer
+    /// is responsible for it. Blocks.
     fn withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
         let (view, mut found, mut after) = (self.view(), Vec::new(), None);
         loop {
@@ -145,7 +146,7 @@ impl Requests {
         if found.len() <= SUGGESTED_MAX {
             return Ok(found);
         }
-        // An Ana Lima has no further surname that would tell her from all the others.
+        // Exact matches of the whole name come first, because an Ana Lima has no further surname to narrow the search with.
         let namesakes = self.find(with_date(Criterion::WholeName(typed()))).await?;
         found.retain(|id| !namesakes.contains(id));
         Ok([namesakes, found].concat())
@@ -159,7 +160,7 @@ impl Requests {
         Ok(rows::patients_by_token(self.view(), &token, None, FOUND_MAX)?.into_iter().map(|(id, _)| id).collect())
     }
 
-    /// One more than an answer shows, which tells that there are more.
+    /// Finds one patient more than a response shows, to detect that there are more.
     async fn find(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
         self.fitting(criterion, FOUND_MAX + 1).await
     }
@@ -174,7 +175,7 @@ impl Search {
     }
 }
 
-/// What a search asks for beside a CPF, without typing errors.
+/// Returns the criterion for everything in a search except a CPF, with no tolerance for typos.
 fn exactly(search: &Search) -> Criterion {
     let words = |words: &str| Criterion::Words(Name::new(words), Spelling::Exact);
     match search {

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 
 /// Below this length, one letter more or less makes another name: Ana, Ani, Ian.
 pub(super) const TYPO_LETTERS_MIN: usize = 4;
-/// People add them to a name, and leave them out, as it sounds best.
+/// People add these words to a name or leave them out, as sounds best.
 const PARTICLES: [&str; 6] = ["da", "das", "de", "do", "dos", "e"];
 
 /// A name in lower case without accents, with one blank wherever it had blanks, apostrophes, hyphens, dots or commas.
@@ -31,12 +31,12 @@ impl<'a> Name<'a> {
         Name(self.words().filter(|word| !PARTICLES.contains(word)).collect::<Vec<_>>().join(" ").into())
     }
 
-    /// Its letters without particles and blanks.
+    /// Returns the name's letters without particles and blanks.
     pub(super) fn bare_letters(&self) -> String {
         self.words().filter(|word| !PARTICLES.contains(word)).collect()
     }
 
-    /// Takes what [`Name::as_str`] gave.
+    /// Wraps a text that [`Name::as_str`] returned.
     pub(super) fn folded(text: &'a str) -> Self {
         Self(text.into())
     }
@@ -45,7 +45,7 @@ impl<'a> Name<'a> {
         &self.0
     }
 
-    /// All its letters, without the blanks.
+    /// Returns all letters of the name, without the blanks.
     pub(super) fn letters(&self) -> impl Iterator<Item = char> {
         letters(&self.0)
     }
@@ -54,8 +54,8 @@ impl<'a> Name<'a> {
         self.0.split_terminator(' ')
     }
 
-    /// Whether `typed` is inside one word, or begins at a word and runs on into the next ones.
-    /// It must not begin in the middle of one and end in another: "ana" does not find Maria Nunes.
+    /// Whether `typed` is inside one word, or begins at a word and runs on into the next words. It must not begin in the middle
+    /// of one word and end in another: "ana" does not find Maria Nunes.
     pub(super) fn has(&self, typed: &str) -> bool {
         let mut starts = [0].into_iter().chain(self.0.match_indices(' ').map(|(at, _)| at + 1));
         self.0.contains(typed) || starts.any(|at| begins_with(letters(&self.0[at..]), typed.chars()))
@@ -95,7 +95,7 @@ impl<'a> Name<'a> {
         })
     }
 
-    /// Maria Clara Reis and Maria Eduarda Reis differ in the second word, and share a later one.
+    /// Whether these may be twins: Maria Clara Reis and Maria Eduarda Reis differ in the second word, and share a later word.
     pub(super) fn may_be_twin_of(&self, other: &Self) -> bool {
         let (mut ours, mut theirs) = (self.later_words(), other.later_words());
         ours.next() != theirs.next() && ours.any(|word| theirs.clone().any(|theirs| theirs == word))

@@ -21,7 +21,7 @@ const BLOCK_PATIENTS: usize = BLOCK_WORDS * WORD_PATIENTS;
 type Bits = [u64; BLOCK_WORDS];
 const NOBODY: Bits = [0; BLOCK_WORDS];
 
-/// The column of something that a patient may have.
+/// An index term, such as three letters of a name, represented by the column that it sets.
 #[derive(Clone, Copy)]
 pub(super) struct Term(u16);
 
@@ -38,7 +38,7 @@ impl Term {
         })
     }
 
-    /// Several terms, because a single one would let too many others pass.
+    /// Returns the terms for a whole text. There are several, because a single term would let too many other patients pass.
     pub(super) fn whole(text: &str) -> impl Iterator<Item = Self> {
         (1..=4).map(|seed| Self::of(seed, text.chars()))
     }
@@ -49,7 +49,7 @@ impl Term {
     }
 }
 
-/// Which terms a patient must have.
+/// The terms that a patient must have to pass.
 pub(super) enum Filter {
     Has(Term),
     All(Vec<Filter>),
@@ -61,7 +61,7 @@ impl Filter {
         Self::All(terms.map(Self::Has).collect())
     }
 
-    /// Those of `patients` that pass.
+    /// Returns the subset of `patients` that passes the filter.
     fn keep(&self, columns: &[Bits; COLUMNS], patients: Bits) -> Bits {
         match self {
             Self::Has(term) => array::from_fn(|word| patients[word] & columns[usize::from(term.0)][word]),
@@ -77,7 +77,7 @@ impl Filter {
     }
 }
 
-/// Traits with their terms. Any thread can work those out, while only one can change the table.
+/// Traits with their index terms. Any thread can compute the terms, but only one thread can change the table.
 pub(super) struct Signed {
     traits: Traits,
     terms: Vec<Term>,
@@ -94,12 +94,12 @@ struct Block {
     patients: [Option<(PatientId, Traits)>; BLOCK_PATIENTS],
 }
 
-/// The word and the bit of the patient at this place of a block.
+/// Returns the word and the bit for the patient in this slot of a block.
 const fn bit_of(at: usize) -> (usize, u64) {
     (at / WORD_PATIENTS, 1 << (at % WORD_PATIENTS))
 }
 
-/// The places in a block whose bits are set.
+/// Returns the slots of a block whose bits are set.
 fn places(bits: Bits) -> impl Iterator<Item = usize> {
     bits.into_iter().enumerate().flat_map(|(word, mut left)| {
         std::iter::from_fn(move || {
@@ -129,7 +129,7 @@ impl Table {
             self.free.push(place);
         }
         let Some(Signed { traits, terms }) = signed else { return };
-        // Without a free place, all places so far are taken.
+        // If no slot is free, the slots in use have no gaps, so their count is the next slot.
         let place = self.free.pop().unwrap_or(self.places.len() as u32);
         self.places.insert(id, place);
         let (block, at) = self.block_of(place);
@@ -138,7 +138,7 @@ impl Table {
         block.patients[at] = Some((id, traits));
     }
 
-    /// Every patient has a place below this number.
+    /// Every patient has a slot below this number.
     pub(super) fn capacity(&self) -> u32 {
         (self.places.len() + self.free.len()) as u32
     }

@@ -24,7 +24,7 @@ use plantao_domain::rows::KeyOwner;
 use plantao_domain::{Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId};
 use tokio::sync::mpsc;
 
-/// Plans in a row that bring nothing.
+/// Limit on consecutive plans that make no progress.
 const VAIN_MAX: u32 = 3;
 /// Patients and records that are written at once.
 const WRITES_AHEAD: usize = 64;
@@ -32,10 +32,10 @@ const WRITES_AHEAD: usize = 64;
 /// A request to restore.
 #[derive(Clone, Debug)]
 pub struct Restore {
-    /// Made by the caller; the same when he goes on.
+    /// The id that the caller chose. It stays the same when the caller resumes the restore.
     pub id: RestoreId,
     pub scope: Scope,
-    /// As it was then.
+    /// The time to restore to.
     pub at: ClusterTime,
     pub reason: String,
     /// The digest of the plan that the caller saw ([`Plan::digest`]). `None` accepts any plan.
@@ -45,19 +45,17 @@ pub struct Restore {
 /// The objects that one step has restored.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Restored {
-    /// The area.
     pub module: Module,
-    /// The objects.
     pub ids: Vec<[u8; 16]>,
 }
 
 impl Requests {
-    /// Brings a scope back to a time, as far as the caller may, and gives the plan of what is left. Ends early when nobody listens
-    /// to `told` any more.
+    /// Restores a scope to an earlier time, as far as the caller may, and returns the plan of the remaining items. Ends early if
+    /// the receiver of the progress channel `told` is dropped.
     ///
     /// # Errors
-    /// As [`Requests::plan_restore`]; the first plan is not the one that the caller saw; or a write has no answer. What was
-    /// told until then is done, and the same restore goes on from there.
+    /// As [`Requests::plan_restore`]; the first plan is not the one that the caller saw; or a write has an unknown outcome. The
+    /// objects reported until then are restored, and the same restore resumes from there.
     pub async fn apply_restore(
         &self,
         caller: &Caller,
@@ -69,13 +67,13 @@ impl Requests {
             let (actor, reading) = self.begin(caller, Consistency::Linearizable).await?;
             let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
             if began.is_some() {
-                // The caller saw the plan before a part of it was done.
+                // The restore has already begun, so the plan that the caller saw cannot match any more.
                 seen = None;
             }
             let until = *until.get_or_insert_with(|| began.unwrap_or(reading.time));
             let plan = self.plan_restore(&actor, &restore.scope, restore.at, Some(until)).await?;
             let left = plan.items.iter().filter(|item| item.is_to_do()).count();
-            // If nothing is left to do, somebody else restored the same.
+            // An empty plan is not a mismatch: somebody else has restored the same objects.
             if left > 0 && seen.take().is_some_and(|seen| seen != plan.digest()) {
                 return Err(Error::OtherPlan);
             }
@@ -90,7 +88,7 @@ impl Requests {
         Err(Error::Busy)
     }
 
-    /// The command that brings bookings back. The key of `unit` seals the reason.
+    /// Builds the command that restores bookings. The key of `unit` encrypts the reason.
     pub(in crate::requests) async fn returning(
         &self,
         restore: RestoreId,
@@ -103,7 +101,7 @@ impl Requests {
         Ok(Command::ReturnAppointments { restore, unit, reason, at, items })
     }
 
-    /// A new version of a record, with the document of version `to`, and in the chart if that one was.
+    /// Builds a new version of a record, with the document and the withdrawal state of version `to`.
     pub(in crate::requests) fn record_as_it_was(
         &self,
         patient: PatientId,
@@ -149,7 +147,7 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// Each entry as a whole or not at all, in the order of the plan.
+    /// Restores the plan's bookings, entry by entry in the plan's order. Each entry is atomic.
     async fn bookings(&self, plan: &Plan, told: &mpsc::Sender<Restored>) -> Result<(), Error> {
         for entry in &plan.entries {
             let items: Vec<&Item> = entry.iter().filter_map(|at| plan.items.get(*at)).collect();
@@ -165,7 +163,7 @@ impl Writer<'_> {
 
     async fn return_bookings(&self, items: &[&Item]) -> Result<Written, Error> {
         let requests = self.requests;
-        // The caller may restore in the units of all its items.
+        // The plan has only items in whose units the caller may restore.
         let may = |unit: &_| decide(&self.actor, Module::Agenda, Action::Restore, Some(*unit)) == Decision::Allowed;
         let unit = items.iter().map(|item| item.unit).find(may).ok_or(Error::Denied)?;
         let Restore { id, reason, at, .. } = self.restore;
@@ -179,7 +177,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Patients and records: a new version with the old content.
+    /// Restores patients and records, each as a new version with the old content.
     async fn documents(&self, plan: &Plan, told: &mpsc::Sender<Restored>) -> Result<(), Error> {
         let is_document = |item: &&Item| item.is_to_do() && item.module() != Module::Agenda;
         let items: Vec<&Item> = plan.items.iter().filter(is_document).collect();
@@ -187,7 +185,7 @@ impl Writer<'_> {
             let (mut sent, mut commands) = (Vec::new(), Vec::new());
             for item in some {
                 match self.requests.command(self.document(item)?).await {
-                    // The next plan shows what stands in its way.
+                    // The next plan shows the obstacle.
                     Err(Error::Rejected(..)) => continue,
                     command => commands.push(command?),
                 }
@@ -211,7 +209,7 @@ impl Writer<'_> {
         }
     }
 
-    /// The id follows from what is done, so a repetition after a broken stream gets the first answer.
+    /// Derives the request id from the items, so that a retry after a broken stream gets the first outcome.
     fn request(&self, items: &[&Item]) -> (Header, Vec<u8>) {
         let mut canonical = self.restore.id.as_bytes().to_vec();
         canonical.extend_from_slice(&self.round.to_be_bytes());

@@ -1,7 +1,7 @@
 //! Names the authors of changes, and finds the author whom a name means.
 //!
 //! ```text
-//! a person of the page          julia                       also found as centro/reception/julia
+//! a user of the web app         julia                       also found as centro/reception/julia
 //! a person named by a program   the id that the program gave
 //! a certificate                 centro/reception/balcao     also found as balcao, and by its whole identity
 //! ```
@@ -16,19 +16,19 @@ use plantao_domain::{ActorId, Sealed, UnitId, View};
 use plantao_node_store::storage::scan::scan;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// People named by programs whom one search opens: as many as the page may have.
+/// Limit on the people named by programs whom one search decrypts. It equals the limit on web app users.
 const ASSERTED_MAX: usize = 20_000;
 
-/// Logins and names of certificates. An author for whom the network has neither is missing.
+/// Logins and names of certificates, by actor id. An author for whom the cluster has neither is missing.
 pub type Authors = BTreeMap<ActorId, String>;
 
-/// The certificates that the network has recorded, by their id in the trail.
+/// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.
 pub(in crate::requests) fn certificates(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
     let identities = rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse().ok());
     Ok(identities.map(|one: Identity| (ActorId::from_bytes(one.actor_id()), one)).collect())
 }
 
-/// `centro/reception/balcao` or `node/2`.
+/// Returns a short name such as `centro/reception/balcao` or `node/2`.
 pub(in crate::requests) fn short_name(identity: &Identity) -> String {
     identity.to_string().splitn(4, '/').last().unwrap_or_default().trim_start_matches("unit/").to_owned()
 }
@@ -102,7 +102,7 @@ impl Requests {
                     Some(Vec::from_iter(self.unit_of(slug.as_str()).ok()))
                 }
                 (None, Some(_)) => Some(Vec::new()),
-                // Only the trail knows a certificate that the network has not recorded.
+                // Only the audit trail knows a certificate that the cluster has not recorded.
                 (None, None) => match trail::last_as(view, id)? {
                     Some(actor) => Some(Vec::from_iter(actor.unit)),
                     None => rows::asserted_name(view, id)?.map(|_| Vec::new()),
@@ -113,7 +113,7 @@ impl Requests {
         Ok(found)
     }
 
-    /// The person of the page with this login, and those whom programs call so.
+    /// Returns the web app user with this login, and the people whom programs name by it.
     fn people_called(&self, login: &str) -> Result<Vec<ActorId>, Error> {
         let view = &**self.state();
         let mut ids = Vec::from_iter(rows::person(view, self.person_id("login", login)?)?.map(|person| person.id));

@@ -8,7 +8,7 @@ use plantao_domain::agenda::{Earlier, RETURNED_MAX, Returned, holders, is_retire
 use plantao_domain::rows::{self, AppointmentRow};
 use plantao_domain::{AppointmentId, ClusterTime, View, ViewFault};
 
-/// How a booking differs from how it was; `None`: it does not, or it is not in the scope.
+/// Compares a booking with its earlier state. Returns `None` if it is unchanged or not in the scope.
 pub(super) fn compare(
     view: &dyn View,
     scope: &Scope,
@@ -80,12 +80,13 @@ fn is_made_by(row: &AppointmentRow, since: ClusterTime, scope: &Scope) -> bool {
     row.booked_at > since && scope.changed_by.is_none_or(|identity| identity == row.booked_by)
 }
 
-/// Nobody knows who wrote the versions between the first and the last.
+/// Whether somebody else may have changed a booking whose versions were not kept. The authors between the first and the last
+/// version are unknown.
 fn is_changed_by_others(row: &AppointmentRow, scope: &Scope) -> bool {
     scope.changed_by.is_some_and(|identity| identity != row.changed_by || row.version > 2)
 }
 
-/// Puts bookings into entries of the log, and leaves those whose old slot is not to be had.
+/// Groups the plan's bookings into log entries, and marks as left the bookings whose old slot is not available.
 pub(super) fn sort(view: &dyn View, plan: &mut Plan) -> Result<(), ViewFault> {
     let (mut moves, mut places) = (Vec::new(), Vec::new());
     for (at, item) in plan.items.iter().enumerate().filter(|(_, item)| item.is_to_do()) {
@@ -111,7 +112,7 @@ pub(super) fn sort(view: &dyn View, plan: &mut Plan) -> Result<(), ViewFault> {
     Ok(())
 }
 
-/// What the log says of an item that is to be done; `None` for what is no booking.
+/// Converts an item that is to be restored into its form in the log. Returns `None` if the item is not a booking.
 pub(super) fn returned(item: &Item) -> Option<Returned> {
     let Subject::Appointment { id, .. } = item.subject else { return None };
     let to = item.to.filter(|_| item.step == Step::Return).map_or(Earlier::Cancelled, Earlier::Version);

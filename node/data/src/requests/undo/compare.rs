@@ -1,5 +1,5 @@
-//! Builds a plan from the objects that changed. It compares each object with its earlier version, opening sealed
-//! content to do so, and skips objects that are the same.
+//! Builds a plan from the objects that changed. It compares each object with its earlier version, decrypting content to do so,
+//! and skips objects that are the same.
 
 use super::bookings;
 use super::plan::{Denied, Found, Item, Obstacle, Plan, Step, Subject, Target, Written, target};
@@ -14,16 +14,16 @@ use plantao_domain::rows;
 use plantao_domain::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault};
 use plantao_node_store::crypto::Kind;
 
-/// Who works with patients' data, in the order in which they are named.
+/// The roles that work with patients' data, in the order in which a plan lists them.
 const ROLES: [Role; 4] = [Role::Reception, Role::Clinician, Role::Manager, Role::Integration];
 
-/// The right that an item needs.
+/// Returns the permission needed to restore an item of this module.
 fn right(module: Module) -> Action {
     if module == Module::Agenda { Action::Restore } else { Action::Amend }
 }
 
 impl Requests {
-    /// Reads rows, and blocks meanwhile.
+    /// Builds the plan. Blocks while it reads rows.
     pub(super) fn plan_since(
         &self,
         actor: &Actor,
@@ -109,7 +109,7 @@ impl Requests {
         Ok(item(Subject::Patient, id, row.unit, row.version, (to, step), last))
     }
 
-    /// A version of a record, opened. The caller of a restore learns nothing of it, so it is no read of a patient's data.
+    /// Decrypts a version of a record. The caller of a restore learns nothing of its content, so this is not an audited read.
     pub(super) fn old_record(&self, patient: PatientId, id: RecordId, version: u32) -> Result<Vec<u8>, Error> {
         let row = rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
         self.open_of_patient(patient, id.as_bytes(), version, Kind::Record, &row.content)
@@ -119,7 +119,7 @@ impl Requests {
         Ok(rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?.withdrawn_in.is_some())
     }
 
-    /// As [`Self::old_record`], a version of a patient's own data.
+    /// As [`Self::old_record`], for a version of a patient's demographics.
     pub(super) fn old_patient(
         &self,
         id: PatientId,
@@ -141,7 +141,7 @@ fn item(
     Some((Item { subject, patient, unit, seen, to, step, changed_at: last.at, changed_by: last.by }, vec![unit]))
 }
 
-/// `None`: it is as it was. Records and patients are never removed.
+/// Chooses the step for a record or a patient, or `None` if it is unchanged. Records and patients are never removed.
 fn step_of<E>(found: Target, is_same: impl FnOnce(u32) -> Result<bool, E>) -> Result<Option<(Step, Option<u32>)>, E> {
     Ok(match found {
         Target::Untouched => None,
@@ -153,7 +153,7 @@ fn step_of<E>(found: Target, is_same: impl FnOnce(u32) -> Result<bool, E>) -> Re
     })
 }
 
-/// Whether somebody else is found by the CPF that this version had.
+/// Whether another patient now has the CPF that this version had.
 fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, ViewFault> {
     let old = rows::patient_version(view, id, version)?;
     let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {

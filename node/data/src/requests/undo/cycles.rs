@@ -14,27 +14,27 @@ use plantao_domain::outcome::Resource;
 use plantao_domain::{AppointmentId, ClusterTime, PatientId};
 use std::collections::BTreeMap;
 
-/// A booking that goes back.
+/// A booking that returns to its earlier state.
 #[derive(Clone, Debug)]
 pub(super) struct Move {
     pub(super) id: AppointmentId,
     pub(super) patient: PatientId,
-    /// The slot that it takes; `None`: it is to hold none.
+    /// The slot that the booking takes; `None` if it is to hold no slot.
     pub(super) takes: Option<Place>,
-    /// Who stands in its way now ([`holders`](plantao_domain::agenda::holders)).
+    /// The bookings that currently occupy that slot ([`holders`](plantao_domain::agenda::holders)).
     pub(super) holders: Vec<AppointmentId>,
 }
 
 /// The moves grouped into log entries, as indexes into the list of moves.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Entries {
-    /// One after the other. An entry frees all its slots first, then takes the old ones.
+    /// The entries in the order of their application. An entry frees all its slots first, then takes the old ones.
     pub(super) entries: Vec<Vec<usize>>,
-    /// What stays as it is.
+    /// The moves that cannot be made, each with its obstacle.
     pub(super) left: BTreeMap<usize, Obstacle>,
 }
 
-/// Sorts moves into entries of at most `entry_max`. Of two that want one slot, the first in the list gets it.
+/// Sorts moves into entries of at most `entry_max`. If two moves want one slot, the first in the list gets it.
 pub(super) fn entries(moves: &[Move], entry_max: usize) -> Entries {
     let places: BTreeMap<AppointmentId, usize> = moves.iter().enumerate().map(|(at, one)| (one.id, at)).collect();
     let mut left: BTreeMap<usize, Obstacle> = BTreeMap::new();
@@ -70,7 +70,7 @@ pub(super) fn entries(moves: &[Move], entry_max: usize) -> Entries {
     Entries { entries, left }
 }
 
-/// What waits for one that stays, stays.
+/// Marks as left every move that waits for a move that is left.
 fn spread(moves: &[Move], waits: &[Vec<usize>], left: &mut BTreeMap<usize, Obstacle>) {
     let mut waiting = vec![Vec::new(); moves.len()];
     for (at, others) in waits.iter().enumerate() {
@@ -87,8 +87,8 @@ fn spread(moves: &[Move], waits: &[Vec<usize>], left: &mut BTreeMap<usize, Obsta
     }
 }
 
-/// The strongly connected components of what is not left (Tarjan), each after all that it waits for. With a stack of its own: a
-/// chain may be as long as the list.
+/// Returns the strongly connected components of the remaining moves (Tarjan), each after all that it waits for. It uses an
+/// explicit stack, because a chain may be as long as the list.
 fn circles(arrows: &[Vec<usize>], left: &BTreeMap<usize, Obstacle>) -> Vec<Vec<usize>> {
     const NEW: usize = usize::MAX;
     let (mut number, mut low) = (vec![NEW; arrows.len()], vec![0; arrows.len()]);
@@ -150,11 +150,11 @@ impl Wanted {
         Self(days)
     }
 
-    /// Those that want a part of the same slot, and cannot share it.
+    /// Returns the moves that want a part of the same slot as move `at`, and cannot share it.
     fn rivals(&self, moves: &[Move], at: usize) -> impl Iterator<Item = usize> {
         occupied(&moves[at]).flat_map(move |(resource, place)| {
             let interval = place.slot.interval;
-            // None is longer than this, so what starts earlier is over.
+            // No booking is longer than `LENGTH_MS_MAX`, so one that starts earlier cannot overlap.
             let earliest = interval.start.millis().saturating_sub(plantao_domain::agenda::LENGTH_MS_MAX);
             let of = self.0.get(&resource).map_or(&[][..], Vec::as_slice);
             let from = of.partition_point(|(start, ..)| start.millis() < earliest);
@@ -164,7 +164,7 @@ impl Wanted {
     }
 }
 
-/// What a booking has for itself: an encaixe shares its professional and its room, never its patient.
+/// Returns a booking's exclusive resources. An encaixe shares its professional and its room, but never its patient.
 fn occupied(one: &Move) -> impl Iterator<Item = (Resource, Place)> + use<> {
     let patient = one.patient;
     one.takes.into_iter().flat_map(move |place| {
@@ -186,7 +186,7 @@ mod tests {
 
     const HOUR: i64 = 3_600_000;
 
-    /// Professional and room `who`, from the hour `start` on.
+    /// Returns a place for professional and room `who`, from the hour `start` on.
     fn place(who: u8, start: i64, hours: i64, state: AppointmentState, encaixe: bool) -> Place {
         let time = |hour: i64| ClusterTime::from_millis(hour * HOUR).unwrap();
         let slot = Slot {
@@ -206,14 +206,14 @@ mod tests {
         AppointmentId::from_bytes([u8::try_from(at + 1).unwrap(); 16])
     }
 
-    /// As `domain::agenda::holders` has it.
+    /// Whether `held` conflicts with `then`, by the same rule as `domain::agenda::holders`.
     fn stand_in_the_way(patients: [usize; 2], then: &Place, held: &Place) -> bool {
         let same_time = then.slot.interval.overlaps(&held.slot.interval) && then.is_held() && held.is_held();
         let same_place = then.slot.practitioner == held.slot.practitioner || then.slot.room == held.slot.room;
         same_time && (patients[0] == patients[1] || same_place && !then.encaixe && !held.encaixe)
     }
 
-    /// Each booking is of a patient of its own.
+    /// Builds the moves. Each booking has a different patient.
     fn moves(of: &[(Place, Place)]) -> Vec<Move> {
         let one = |(at, (_, then)): (usize, &(Place, Place))| Move {
             id: id(at),
@@ -227,7 +227,7 @@ mod tests {
         of.iter().enumerate().map(one).collect()
     }
 
-    /// What the rule does: frees all slots of an entry, then takes the old ones in order. `Err`: one was not free.
+    /// Models the rule: frees all slots of an entry, then takes the old ones in order. Fails if a slot was not free.
     fn apply(of: &[(Place, Place)], entries: &[Vec<usize>]) -> Result<Vec<Place>, String> {
         let mut places: Vec<Place> = of.iter().map(|(now, _)| *now).collect();
         for entry in entries {
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_is_ordered_and_a_circle_shares_an_entry() {
+    fn a_chain_is_ordered_and_a_cycle_shares_an_entry() {
         let chain =
             moves(&[(booked(0, 9), booked(0, 10)), (booked(0, 10), booked(0, 11)), (booked(0, 11), booked(0, 12))]);
         assert_eq!(entries(&chain, 1).entries, [[2], [1], [0]]);
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_for_one_that_stays_stays() {
+    fn a_move_that_waits_for_a_blocked_move_is_blocked() {
         let mut chain =
             moves(&[(booked(0, 9), booked(0, 10)), (booked(0, 10), booked(0, 11)), (booked(1, 10), booked(1, 11))]);
         chain[1].holders.push(id(99));
@@ -266,9 +266,9 @@ mod tests {
         assert_eq!(sorted.left, [(0, Obstacle::WaitsFor(id(1))), (1, Obstacle::SlotTaken(id(99)))].into());
     }
 
-    /// Both were booked there one after the other, and moved away one after the other.
+    /// The two bookings held the same slot at different times, and both moved away.
     #[test]
-    fn of_two_that_want_one_slot_one_gets_it() {
+    fn only_one_of_two_moves_gets_a_contested_slot() {
         let rivals = moves(&[(booked(0, 9), booked(0, 12)), (booked(0, 10), booked(0, 12))]);
         let sorted = entries(&rivals, 512);
         assert_eq!((sorted.entries, sorted.left), (vec![vec![0]], [(1, Obstacle::SlotTaken(id(0)))].into()));
@@ -277,8 +277,8 @@ mod tests {
     }
 
     proptest! {
-        /// All places of a morning are exchanged at random, and some bookings are cancelled: everything comes back, whatever an
-        /// entry holds, unless a circle is larger.
+        /// All slots of a morning are exchanged at random, and some bookings are cancelled. Every booking is restored, for any
+        /// entry size, unless a cycle is larger than an entry.
         #[test]
         fn any_exchange_of_slots_is_undone_entry_by_entry(
             order in Just((0..24_usize).collect::<Vec<_>>()).prop_shuffle(),
@@ -300,9 +300,9 @@ mod tests {
             prop_assert!(entry_max < 24 || sorted.left.is_empty());
         }
 
-        /// Whatever is wanted, the rule never refuses what was sorted.
+        /// For any set of wanted slots, the rule accepts the sorted entries.
         #[test]
-        fn what_is_sorted_is_never_refused(
+        fn sorted_entries_are_never_rejected(
             wishes in prop::collection::vec((0_u8..2, 0_i64..8, 1_i64..3, any::<bool>(), prop::bool::weighted(0.2)), 12),
         ) {
             let of: Vec<_> = wishes.iter().enumerate().map(|(n, (who, start, hours, gone, encaixe))| {

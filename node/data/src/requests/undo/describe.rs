@@ -1,4 +1,4 @@
-//! What a caller needs before it can ask for a plan: whom a name means, and whose clocks its times are read by.
+//! Gives a caller the facts needed for a plan: the authors whom a name means, and the units whose time zones apply.
 
 use super::Scope;
 use crate::requests::{Error, Requests};
@@ -6,21 +6,21 @@ use plantao_domain::rows::{self, UnitRow, prefix};
 use plantao_domain::{Actor, ActorId, ClusterTime, PatientId, UnitId};
 use plantao_node_store::storage::scan::scan;
 
-/// More units than any network has.
+/// More units than any cluster has.
 const UNITS_MAX: usize = 1_000;
 
-/// What the rows say about a scope.
+/// The facts that the rows give about a scope.
 pub struct Description {
     /// Everybody whom the name can mean.
     pub authors: Vec<ActorId>,
-    /// The unit of the scope, else of its object, else those of its author, else the caller's, else all.
+    /// The scope's unit; or else the unit of its object, the units of its author, the caller's unit, or all units, in that order.
     pub units: Vec<UnitId>,
     /// The registrations of the scope's patient, the main one first; empty without a merge.
     pub merged: Vec<PatientId>,
 }
 
 impl Requests {
-    /// Describes `scope`, and looks for the author `changed_by` unless that is empty. `network` is the network's short name.
+    /// Describes `scope`, and looks for the author `changed_by` unless that is empty. `network` is the cluster's short name.
     ///
     /// # Errors
     /// As [`Self::check_restore`].

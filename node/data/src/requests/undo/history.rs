@@ -10,28 +10,27 @@ use plantao_domain::rows::{self, AppointmentVersionRow, KeyOwner};
 use plantao_domain::{Actor, AppointmentId, PatientId, RestoreId, UnitId};
 use plantao_node_store::crypto::{Kind, Owner};
 
-/// Versions that one answer has. A booking is moved a few times in its life.
+/// Limit on the versions in one response. A booking is usually moved only a few times.
 const VERSIONS_MAX: usize = 500;
 
 /// One version of a booking.
 pub struct BookingVersion {
     pub version: u32,
-    /// Where, when, by whom.
     pub row: AppointmentVersionRow,
-    /// Of this change. It is empty if none was given, or if the caller may not read patients.
+    /// The reason for this change. It is empty if none was given, or if the caller may not read patients.
     pub reason: String,
-    /// Empty, too, if the caller may not read patients.
+    /// The service. It is empty if the caller may not read patients.
     pub service: String,
-    /// It is an encaixe with the reason that an import gives.
+    /// Whether the booking is an encaixe with the reason that an import gives.
     pub is_imported_encaixe: bool,
 }
 
 /// The stored versions of a booking.
 pub struct BookingHistory {
     pub patient: PatientId,
-    /// The newest first.
+    /// The versions, newest first.
     pub versions: Vec<BookingVersion>,
-    /// Whether earlier ones were not kept.
+    /// Whether earlier versions were not kept.
     pub older_missing: bool,
 }
 
@@ -41,7 +40,7 @@ pub(super) fn reason_of(restore: &RestoreId, unit: UnitId) -> Binding<'_> {
 }
 
 impl Requests {
-    /// Every version of a booking that was kept. Noted, because reasons are opened.
+    /// Returns every stored version of a booking. The read is audited, because it decrypts reasons.
     ///
     /// # Errors
     /// See [`Error`].
@@ -56,7 +55,7 @@ impl Requests {
         for version in (1..=row.version).rev().take(VERSIONS_MAX) {
             let Some(kept) = rows::appointment_version(view, id, version)? else { break };
             oldest = version;
-            // It was another unit's then.
+            // At this version, the booking belonged to another unit.
             if decide(actor, Module::Agenda, Action::Read, Some(kept.slot.unit)) == Decision::Denied {
                 continue;
             }
@@ -88,7 +87,7 @@ impl Requests {
             (None, Some(reason)) if row.reason_version == version => {
                 self.open_of_patient(patient, id.as_bytes(), version, Kind::Reason, reason)?
             }
-            // It was given for an earlier change, or for one of which nobody knows which it was.
+            // The stored reason belongs to an earlier change, or it is unknown to which change it belongs.
             _ => return Ok(String::new()),
         };
         String::from_utf8(text).map_err(|_| Error::Damaged)

@@ -35,18 +35,19 @@ use plantao_domain::outcome::What;
 use plantao_domain::{Actor, ClusterTime, PatientId, rows};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Names that are read at once: each read waits for a disk, and those that wait together are written together.
+/// Names that are read concurrently. Each read waits for its audit entry to be synced, and concurrent entries share one sync.
 const NAMES_AHEAD: usize = 256;
 
 /// Names of patients, by version; 0 is the current one.
 pub type Names = BTreeMap<(PatientId, u32), String>;
 
 impl Requests {
-    /// What it takes to bring a scope back to a time. Writes nothing, and gives no content out. What changed after `until` is left.
+    /// Plans the restore of a scope to an earlier time. Writes nothing, and returns no content. Objects that changed after
+    /// `until` are left as they are.
     ///
     /// # Errors
-    /// The time is still to come, something that the scope names is not there, it has too many changes, or the caller may
-    /// restore nothing at all.
+    /// The time is in the future, an object that the scope names does not exist, the scope has too many changes, or the caller
+    /// may restore nothing at all.
     pub async fn plan_restore(
         &self,
         actor: &Actor,
@@ -57,7 +58,7 @@ impl Requests {
         let mut scope = *scope;
         self.check_restore(actor, &scope, at).await?;
         if scope.appointment.is_none() && scope.record.is_none() && scope.patient.is_none() {
-            // Who names nothing asks for his own unit.
+            // A caller who names no unit gets their own.
             scope.unit = scope.unit.or(actor.unit);
         }
         let (requests, actor) = (self.clone(), *actor);
@@ -65,7 +66,7 @@ impl Requests {
         compared.map_err(|_| Error::Damaged)?
     }
 
-    /// Refuses what cannot be planned, before anything is read.
+    /// Refuses a restore that cannot be planned, before any changes are read.
     ///
     /// # Errors
     /// As [`Self::plan_restore`].
@@ -94,7 +95,8 @@ impl Requests {
         scope.patient.map_or(Ok(()), |patient| self.check_not_erased(patient))
     }
 
-    /// The names of the patients of a plan, and of those whose own data goes back, also the old one. Each read is noted.
+    /// Returns the names of a plan's patients, and also the earlier name of each patient whose demographics are restored. Each
+    /// read is audited.
     ///
     /// # Errors
     /// As [`Requests::patient`].

@@ -15,13 +15,12 @@ use plantao_domain::rows::{AppointmentRow, AppointmentVersionRow, Occupancy};
 use plantao_domain::{ActorId, AppointmentId, ClusterTime, PatientId, RecordId, Role, UnitId};
 use std::collections::BTreeMap;
 
-/// Where a booking takes place, and whether it does.
+/// A booking's slot and state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Place {
     pub slot: Slot,
-    /// Where it is in its life.
     pub state: AppointmentState,
-    /// Whether it may share its professional's and its room's time.
+    /// Whether the booking may overlap others of its professional and its room.
     pub encaixe: bool,
 }
 
@@ -44,79 +43,77 @@ impl From<&AppointmentVersionRow> for Place {
     }
 }
 
-/// What an item is about.
+/// The object that an item concerns.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Subject {
-    /// A booking.
     Appointment {
         id: AppointmentId,
-        /// As it is.
+        /// The booking's current slot and state.
         now: Place,
-        /// As it was, if that is known and it was there.
+        /// The earlier slot and state, if the booking existed then and they are known.
         then: Option<Place>,
     },
     Record {
         id: RecordId,
         kind: String,
-        /// When it was written, as its author says.
+        /// When the record was written, according to its author.
         authored_at: ClusterTime,
     },
-    /// The patient's own data.
+    /// The patient's demographics.
     Patient,
 }
 
-/// Why something stays as it is.
+/// Why a restore leaves an object unchanged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Obstacle {
-    /// Somebody else changed it after the identity whose changes are undone.
+    /// Somebody else changed the object after the identity whose changes are undone.
     ChangedLater,
-    /// It was made since, and nothing is removed.
+    /// The object was created after the restore time, and a restore removes nothing.
     MadeSince,
     /// A booking that stays holds a part of the old slot.
     SlotTaken(AppointmentId),
     /// The old slot is held by an item that is left.
     WaitsFor(AppointmentId),
-    /// Too many bookings exchange their slots for one entry of the log.
+    /// More bookings exchange their slots in a cycle than fit into one log entry.
     CircleTooLarge,
     /// Another patient has the CPF now.
     DuplicatePatient,
-    /// It changed while the network kept no versions of bookings.
+    /// The booking changed while the cluster kept no versions of bookings.
     NotKept,
     /// The unit, professional or room of the old slot is retired.
     Retired,
 }
 
-/// What is to be done with an item.
+/// The action that a restore takes for an item.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
-    /// It goes back to [`Item::to`].
+    /// The object returns to version [`Item::to`].
     Return,
     /// The booking is cancelled.
     Cancel,
-    /// Nothing.
+    /// The object is left unchanged, for this reason.
     Leave(Obstacle),
 }
 
-/// One object that is not as it was.
+/// One object that differs from its earlier state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Item {
     pub subject: Subject,
     pub patient: PatientId,
-    /// Where it is now.
+    /// The object's current unit.
     pub unit: UnitId,
-    /// Its version now.
+    /// The object's current version.
     pub seen: u32,
-    /// The version that it had, if it was there and that is known.
+    /// The object's earlier version, if it existed then and that version is known.
     pub to: Option<u32>,
-    /// What is to be done.
     pub step: Step,
-    /// When it last changed.
+    /// When the object last changed.
     pub changed_at: ClusterTime,
     pub changed_by: ActorId,
 }
 
 impl Item {
-    /// The area that it belongs to.
+    /// Returns the module that the object belongs to.
     pub fn module(&self) -> Module {
         match self.subject {
             Subject::Appointment { .. } => Module::Agenda,
@@ -138,14 +135,14 @@ impl Item {
         !matches!(self.step, Step::Leave(_))
     }
 
-    /// Bookings by start, then patients, then records.
+    /// Returns an item's sort key: patients first, then bookings by start, then records by date.
     pub(super) fn order(&self) -> (Module, i64, [u8; 16]) {
         let time = match &self.subject {
             Subject::Appointment { now, then, .. } => then.as_ref().unwrap_or(now).slot.interval.start.millis(),
             Subject::Record { authored_at, .. } => authored_at.millis(),
             Subject::Patient => 0,
         };
-        // The order of the variants of `Module` puts patients first: who they are explains the rest.
+        // The order of the variants of `Module` puts patients first, because knowing who they are explains the other items.
         (self.module(), time, *self.id())
     }
 }
@@ -153,28 +150,27 @@ impl Item {
 /// An item, and the units in which the caller needs the right to change it.
 pub(super) type Found = Option<(Item, Vec<UnitId>)>;
 
-/// What the caller may not change.
+/// The objects of one module that the caller may not change.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Denied {
-    /// How many objects.
     pub count: u64,
-    /// Who may.
+    /// The roles that may change these objects.
     pub roles: Vec<Role>,
 }
 
-/// What a restore would do.
+/// The changes that a restore would make.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Plan {
-    /// In order.
+    /// The items, sorted by `Item::order`.
     pub items: Vec<Item>,
-    /// What the caller may not change, by area.
+    /// The objects that the caller may not change, by module.
     pub denied: BTreeMap<Module, Denied>,
-    /// Bookings that go into one entry of the log each, by places in `items`.
+    /// The bookings of each log entry, as indexes into `items`.
     pub(super) entries: Vec<Vec<usize>>,
 }
 
 impl Plan {
-    /// The same for the same steps on the same versions; what is left does not count.
+    /// Returns a digest that is equal for plans with the same steps on the same versions. Unchanged items do not count.
     pub fn digest(&self) -> [u8; 32] {
         let mut hasher = blake3::Hasher::new_derive_key("plantao 2026-12 plan of a restore");
         for item in self.items.iter().filter(|item| item.is_to_do()) {
@@ -199,27 +195,27 @@ impl Plan {
     }
 }
 
-/// Who wrote a version, and when.
+/// The author and time of a version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Written {
     pub(super) at: ClusterTime,
     pub(super) by: ActorId,
 }
 
-/// Where an object goes back to.
+/// The state to which an object returns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Target {
-    /// Nothing since is to be undone.
+    /// The object has no change to undo.
     Untouched,
-    /// To this version. `later`: somebody else changed it after what is undone.
+    /// The object returns to version `to`. `later` is set if somebody else changed it after the changes being undone.
     Version { to: u32, later: bool },
-    /// It was not there.
+    /// The object did not exist.
     Absent { later: bool },
-    /// A version that it takes to say so was not kept.
+    /// The target is unknown, because a needed version was not kept.
     NotKept,
 }
 
-/// Looks at the versions of an object from the newest back to `since`. `written` gives `None` for one that was not kept.
+/// Walks an object's versions from the newest back to `since`. `written` returns `None` for a version that was not kept.
 pub(super) fn target<E>(
     current: u32,
     since: ClusterTime,
@@ -253,13 +249,13 @@ mod tests {
 
     const SINCE: i64 = 100;
 
-    /// Versions from the first on: minutes from `SINCE`, and who wrote them.
+    /// `versions` starts at the first version. Each has its time in minutes from `SINCE`, and its author.
     fn of(versions: &[(i64, u8)], changed_by: Option<u8>) -> Target {
         let actor = |by: u8| ActorId::from_bytes([by; 16]);
         let time = |ms| ClusterTime::from_millis(ms).unwrap();
         let written = |version: u32| {
             let (at, by) = versions[usize::try_from(version).unwrap() - 1];
-            // Nobody is called 0: that version was not kept.
+            // Author 0 stands for a version that was not kept.
             Ok::<_, ()>((by != 0).then(|| Written { at: time(SINCE + at), by: actor(by) }))
         };
         let current = u32::try_from(versions.len()).unwrap();
@@ -267,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_of_this_file_holds() {
+    fn targets_match_the_table_in_the_module_comment() {
         let (x, y) = (1, 2);
         let (before, after) = ([(-9, y), (-5, y)], |one, two| [(-9, y), (-5, y), (1, one), (2, two)]);
         assert_eq!(of(&before, None), Target::Untouched);
@@ -282,9 +278,9 @@ mod tests {
         assert_eq!(of(&[(1, x), (2, y)], Some(x)), Target::Absent { later: true });
     }
 
-    /// What was written at the very moment belongs to it.
+    /// A version written exactly at the restore time is part of the restored state.
     #[test]
-    fn a_time_includes_what_was_written_then() {
+    fn a_version_written_exactly_at_the_restore_time_is_kept() {
         assert_eq!(of(&[(-1, 1), (0, 1), (1, 1)], None), Target::Version { to: 2, later: false });
     }
 
@@ -295,9 +291,9 @@ mod tests {
     }
 
     proptest! {
-        /// Without an identity: the last version that was not written after that time.
+        /// Without an identity, the target is the last version that was not written after the restore time.
         #[test]
-        fn an_object_goes_back_to_how_it_was(mut times in prop::collection::vec(-20_i64..20, 1..12)) {
+        fn the_target_is_the_last_version_up_to_the_restore_time(mut times in prop::collection::vec(-20_i64..20, 1..12)) {
             times.sort_unstable();
             let versions: Vec<_> = times.iter().map(|at| (*at, 1)).collect();
             let then = u32::try_from(times.iter().filter(|at| **at <= 0).count()).unwrap();

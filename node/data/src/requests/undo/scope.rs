@@ -7,25 +7,25 @@ use plantao_domain::{ActorId, AppointmentId, Interval, PatientId, RecordId, Unit
 /// An object is in the scope if it matches every field that is set.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Scope {
-    /// This booking.
+    /// Selects this booking.
     pub appointment: Option<AppointmentId>,
     pub record: Option<RecordId>,
-    /// This patient, with bookings and records.
+    /// Selects this patient, with their bookings and records.
     pub patient: Option<PatientId>,
-    /// What is in this unit, now or then.
+    /// Selects the objects that are in this unit, now or at the restore time.
     pub unit: Option<UnitId>,
-    /// What is of this area.
+    /// Selects the objects of this module.
     pub module: Option<Module>,
-    /// Bookings that share an instant with it, now or then.
+    /// Selects the bookings that overlap this interval, now or at the restore time.
     pub day: Option<Interval>,
-    /// What this identity changed since.
+    /// Selects the objects that this identity changed after the restore time.
     pub changed_by: Option<ActorId>,
-    /// Whether to cancel the bookings that were made since, regardless of their author.
+    /// Whether to cancel the bookings that were made after the restore time, regardless of their author.
     pub cancel_new: bool,
 }
 
 impl Scope {
-    /// Whether objects of an area can be in it.
+    /// Whether the scope can contain objects of `module`.
     pub(super) fn has(&self, module: Module) -> bool {
         let can_be = match module {
             Module::Agenda => self.record.is_none(),
@@ -44,7 +44,7 @@ impl Scope {
         self.unit.is_none_or(|wanted| wanted == unit)
     }
 
-    /// Whether a booking that was at these places is in it.
+    /// Whether the scope contains a booking that was at these places.
     pub(super) fn covers_places(&self, places: &[&Place]) -> bool {
         let is_there = |place: &&Place| {
             self.covers_unit(place.slot.unit) && self.day.is_none_or(|day| day.overlaps(&place.slot.interval))
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_day_has_bookings_and_nothing_else() {
+    fn a_scope_for_a_day_covers_only_bookings() {
         let of = |scope: Scope| {
             [Module::Agenda, Module::Patients, Module::Records, Module::Consents].map(|module| scope.has(module))
         };

@@ -16,12 +16,12 @@ use plantao_domain::{Actor, ActorId, ClusterTime, Interval, PatientId, View, Vie
 use plantao_message::Phrase;
 use std::collections::BTreeSet;
 
-/// Objects that one plan looks at. A network of many units changes less in a day.
+/// Limit on the objects that one plan examines. A cluster of many units changes fewer in a day.
 pub(super) const OBJECTS_MAX: usize = 100_000;
-/// Entries of the trail that one plan reads, some seconds of work: a mistyped year must not keep a processor busy for minutes.
+/// Limit on the audit entries that one plan reads. The scan takes seconds, so a mistyped year cannot use minutes of CPU time.
 const ENTRIES_MAX: usize = 2_000_000;
 
-/// What may have changed since; more than did.
+/// Returns a superset of the objects that changed after `since`.
 pub(super) fn changed(view: &dyn View, scope: &Scope, since: ClusterTime) -> Result<BTreeSet<Object>, Error> {
     let mut objects = BTreeSet::new();
     if let Some(id) = scope.appointment {
@@ -40,7 +40,7 @@ pub(super) fn changed(view: &dyn View, scope: &Scope, since: ClusterTime) -> Res
             }
             for (place, entry) in &page {
                 before = Some(*place);
-                // Reads have the times of the nodes that served them.
+                // Only a write can end the scan, because reads carry the clock times of the nodes that served them.
                 if entry.request_id.is_some() && entry.at <= since {
                     break 'trail;
                 }
@@ -93,11 +93,11 @@ fn module_of(object: Object) -> Option<Module> {
     }
 }
 
-/// Most of a trail is reads, and what was refused changed nothing.
+/// Whether an audit entry is a change within the scope. Most entries are reads, and a rejected request changed nothing.
 fn is_change(entry: &AuditEntry, scope: &Scope) -> bool {
     !matches!(entry.action, Action::Read | Action::Review)
         && entry.refusal == 0
-        // Of a booking that moved between units, each unit has an entry.
+        // A booking that moved between units has an entry for each unit.
         && scope.unit.is_none_or(|unit| entry.unit == Some(unit))
         && scope.changed_by.is_none_or(|identity| entry.actor.id == identity)
         && module_of(entry.object).is_some_and(|module| module == entry.module && scope.has(module))

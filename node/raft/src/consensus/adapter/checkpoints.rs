@@ -17,18 +17,18 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info, warn};
 
-/// Entries after which the state is synced: about a second of applying them again at a start.
+/// A checkpoint is due after this many entries. Replaying them after a restart takes about a second.
 const ENTRIES: u64 = 5_000;
 /// A batch is one entry with many writes, so new rows count as entries too. One write adds fewer rows than this.
 const ROWS_AS_ENTRY: u64 = 16;
-/// Between two checkpoints at least: a sync of the state is felt by the log on the same disk.
+/// Minimum pause between checkpoints, because syncing the state slows down the log on the same disk.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Between two attempts to replace a damaged snapshot. The pause doubles up to this.
+/// Longest pause between attempts to replace a damaged snapshot. The pause doubles after each attempt.
 const REPLACE_PAUSE_MAX: Duration = Duration::from_secs(600);
-/// Between two looks whether there is room for a snapshot that is due.
+/// Polling interval while a due snapshot waits for disk space, or is being written.
 const ROOM_EVERY: Duration = Duration::from_secs(1);
 
-/// Goes on until consensus ends or the store fails; a failed store stops the applies, and with them the node.
+/// Writes checkpoints until Raft stops or the store fails. A failed store also stops the applier, and with it the node.
 pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiver<Progress>) {
     let mut rows = store.count();
     loop {
@@ -45,14 +45,13 @@ pub async fn checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiv
                 error!(%error, "the state cannot be made durable");
                 return;
             }
-            // The runtime is going away.
+            // The runtime is shutting down.
             Err(_) => return,
         }
     }
 }
 
-/// Asks for a snapshot whenever enough entries came since the last one; `entries` is `raft.snapshot_entries`. Goes on until
-/// consensus ends.
+/// Triggers a snapshot whenever the log has grown enough, until Raft stops. `entries` is the setting `raft.snapshot_entries`.
 pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: Arc<Snapshots>, entries: u64) {
     tokio::select! {
         biased;
@@ -61,7 +60,8 @@ pub async fn snapshots(consensus: Consensus, store: Arc<dyn StateStore>, kept: A
     }
 }
 
-/// Raft makes no second snapshot at one index, so this goes past it. Raft asks for the current file before each transfer.
+/// Rebuilds a damaged snapshot without openraft, because openraft never builds a second snapshot at one index. openraft asks for
+/// the current file before each transfer, so it finds the new snapshot.
 async fn replace_damaged(consensus: &Consensus, store: &Arc<dyn StateStore>, kept: &Arc<Snapshots>) -> Infallible {
     let mut pause = PAUSE;
     loop {
@@ -91,17 +91,17 @@ async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snap
     let distance = || snapshot_distance(entries, store.count(), consensus.node());
     let mut asked = (0, 0);
     loop {
-        // One that a leader sent counts too.
+        // A snapshot received from a leader also counts as the last snapshot.
         let made = kept.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
         let (last, rows) = made.unwrap_or_default().max(asked);
         let due = distance();
         let is_due = |progress: &Progress| work(progress.index.saturating_sub(last), rows, store.count()) >= due;
         let Ok(index) = progress.wait_for(is_due).await.map(|progress| progress.index) else { return };
-        // There are more rows now, and then it may not be due yet.
+        // The distance grows with the rows, so the snapshot may no longer be due.
         if work(index.saturating_sub(last), rows, store.count()) < distance() {
             continue;
         }
-        // It takes about as much as the rows do, and must not fill the disk.
+        // A snapshot needs about as much space as the rows, and must not fill the disk.
         if consensus.disk_space().own() > DiskSpace::Enough {
             sleep(ROOM_EVERY).await;
             continue;
@@ -128,7 +128,7 @@ async fn ask_when_due(consensus: &Consensus, store: &dyn StateStore, kept: &Snap
     }
 }
 
-/// What came since a checkpoint or a snapshot that had `rows_then` rows, in entries.
+/// Measures the work since the last checkpoint or snapshot, in entries. The state had `rows_then` rows at that time.
 fn work(entries: u64, rows_then: u64, rows_now: u64) -> u64 {
     entries.max(rows_now.saturating_sub(rows_then) / ROWS_AS_ENTRY)
 }
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_state_is_durable_soon_after_many_entries_and_not_before() {
+    async fn checkpoint_is_written_only_after_enough_entries() {
         for engine in ENGINES {
             let root = tempfile::tempdir().unwrap();
             let (store, _) = Place::new(root.path(), engine).open();
@@ -156,7 +156,7 @@ mod tests {
                 Progress { index, time: ClusterTime::default() }
             };
             let before = store.checkpointed();
-            // It looks at what was told before it learns that nobody tells more: when it has ended, it has decided.
+            // The task checks the last progress before it notices the closed channel, so it has decided by the time it returns.
             let (tell, progress) = watch::channel(apply(ENTRIES - 1));
             drop(tell);
             checkpoints(Arc::clone(&store), progress).await;

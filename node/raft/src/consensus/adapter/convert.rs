@@ -25,22 +25,22 @@ use crate::transport::Way;
 use plantao_node_store::storage::starts::{Lacks, START_IDS_MAX};
 use plantao_node_store::storage::wal::{Ballot, EntryId};
 
-/// Entries of one message; more than any node of ours sends.
+/// Limit on the entries in a received message. It is higher than the number that any node sends.
 const ENTRIES_MAX: usize = 4 * PAYLOAD_ENTRIES as usize;
 
 /// Why a peer's message is refused.
 #[derive(Debug, thiserror::Error)]
 pub enum ConvertError {
-    /// A field that every message has is not there.
+    /// A required field is missing.
     #[error("{}", text!("raft-convert-missing", field))]
     Missing { field: &'static str },
-    /// More than [`PAYLOAD_ENTRIES`] allows for.
+    /// The message has far more entries than [`PAYLOAD_ENTRIES`].
     #[error("{count} entries are more than one message may carry")]
     TooMany { count: usize },
-    /// Entries that do not follow each other.
+    /// The entries' indexes are not consecutive.
     #[error("entry {index} of the message does not follow the one before it")]
     Gap { index: u64 },
-    /// The payload of an entry.
+    /// An entry's payload does not decode.
     #[error("entry {index} of the message cannot be decoded")]
     Entry {
         index: u64,
@@ -53,43 +53,33 @@ pub enum ConvertError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Affiliation {
     pub cluster: ClusterId,
-    /// Raised by each quorum recovery: members of an older one are refused.
+    /// Each quorum recovery increments this number. Members of an older incarnation are refused.
     pub incarnation: u32,
-    /// This node.
     pub node: u64,
 }
 
 /// Why this node refuses the header of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum HeaderError {
-    /// No header at all.
     #[error("the call does not say which cluster it is for")]
     Missing,
-    /// Another cluster's node has our address, or the other way round.
+    /// The caller belongs to another cluster, so an address points into the wrong cluster.
     #[error("the call is for another cluster")]
     Cluster,
-    /// A quorum recovery left one side behind.
+    /// The incarnations differ: one of the two nodes was left out of a quorum recovery.
     #[error("the call is for incarnation {theirs}, and this node is of incarnation {ours}")]
-    Incarnation {
-        /// Named by the caller.
-        theirs: u32,
-        /// Ours.
-        ours: u32,
-    },
+    Incarnation { theirs: u32, ours: u32 },
     /// An address points to the wrong node.
     #[error("the call is for node {wanted}, and this is node {node}")]
     NotMe {
-        /// Named by the caller.
+        /// The node that the caller meant to reach.
         wanted: u64,
-        /// This one.
+        /// The node that received the call.
         node: u64,
     },
-    /// The number is not the certificate's.
+    /// The caller's node id differs from the id in its certificate.
     #[error("the call says it comes from node {claimed}, and its certificate says otherwise")]
-    NotYou {
-        /// Named by the caller.
-        claimed: u64,
-    },
+    NotYou { claimed: u64 },
 }
 
 impl Affiliation {
@@ -104,10 +94,10 @@ impl Affiliation {
         }
     }
 
-    /// Checks the header of a call whose certificate speaks for node `certified`; gives the caller's number.
+    /// Checks a call's header and returns the caller's node id. `certified` is the node id in the caller's certificate.
     ///
     /// # Errors
-    /// The first that does not fit.
+    /// The first header field that does not match.
     pub fn check(&self, header: Option<&wire::PeerHeader>, certified: Option<u64>) -> Result<u64, HeaderError> {
         let header = header.ok_or(HeaderError::Missing)?;
         if header.cluster_id != self.cluster.as_bytes().as_slice() {
@@ -156,7 +146,7 @@ fn entry(entry: wire::Entry) -> Result<Entry, ConvertError> {
     Ok(Entry { log_id, payload })
 }
 
-/// Everything but the entries, which the caller bounds.
+/// Encodes an append request. The caller encodes `entries` itself, because it limits their size.
 pub(in crate::consensus) fn wire_append(
     request: &AppendEntriesRequest<TypeConfig>,
     header: wire::PeerHeader,
@@ -198,7 +188,7 @@ pub(in crate::consensus) fn append(
     })
 }
 
-/// A follower takes a request whole or not at all, so the answer names no entry.
+/// Encodes an append response. A follower accepts all entries of a request or none, so the response names no entry.
 pub(in crate::consensus) fn wire_appended(
     result: &AppendResult<TypeConfig>,
     (now_ms, network_ms): (i64, i64),
@@ -242,8 +232,8 @@ pub(in crate::consensus) fn wire_vote_request(
     }
 }
 
-/// `leader` is the node that this one follows. A handover opens the term after its leader's, so a late one from an earlier term
-/// names a vote that this node no longer has, and the present leader keeps its lease.
+/// Decodes a vote request; `leader` is the node that this node follows. A transfer starts the term after its leader's term, so a
+/// delayed request of an earlier transfer names an outdated vote, and the current leader keeps its lease.
 pub(in crate::consensus) fn vote_request(
     request: wire::VoteRequest,
     leader: u64,
@@ -355,7 +345,7 @@ pub(in crate::consensus) fn wire_standing(standing: PeerProgress) -> wire::Stand
     }
 }
 
-/// Takes no more of it than a node of ours sends.
+/// Decodes a peer's progress report, and truncates its start ids and address to the lengths that a correct node sends.
 pub(in crate::consensus) fn standing(mut told: wire::Standing) -> PeerProgress {
     told.start_ids.truncate(START_IDS_MAX);
     let vote = told.vote.map(|vote| Ballot { term: vote.term, node: vote.node_id, committed: vote.committed });
@@ -373,7 +363,7 @@ pub(in crate::consensus) fn start(told: &wire::NodeStart) -> NodeStart {
     NodeStart { node: told.node_id, starts: told.starts, start_id: told.start_id }
 }
 
-/// Characters of an address that are kept of what a node says.
+/// Addresses that peers report are truncated to this many characters.
 const ADDRESS_CHARS_MAX: usize = 256;
 
 pub(in crate::consensus) fn wire_objection(start_id: u32, objection: Objection) -> wire::Objection {
@@ -387,7 +377,7 @@ pub(in crate::consensus) fn wire_objection(start_id: u32, objection: Objection) 
     wire::Objection { start_id, reason: reason.into(), had, has, other_address }
 }
 
-/// A reason of a later version says nothing to this one; the one that has it refuses this node's messages by itself.
+/// Decodes an objection, and ignores a reason that only a newer version knows. The objector still refuses this node's messages.
 pub(in crate::consensus) fn objection(told: wire::Objection) -> Option<Objection> {
     use wire::objection::Reason;
     Some(match told.reason() {
@@ -399,7 +389,7 @@ pub(in crate::consensus) fn objection(told: wire::Objection) -> Option<Objection
     })
 }
 
-/// How long a caller is asked to wait before it comes back.
+/// A busy node asks the caller to wait this long before it retries.
 const RETRY_AFTER_MS: u64 = 50;
 
 pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::ProposeResponse {
@@ -412,7 +402,7 @@ pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::Prop
             answer::Result::NotLeader(answer::NotLeader { leader_id: leader.unwrap_or(0) })
         }
         Err(ProposeError::Busy) => answer::Result::Busy(answer::Busy { retry_after_ms: RETRY_AFTER_MS }),
-        // Malformed ones are refused with a status before; this arm only has to be no lie.
+        // Malformed proposals were already refused with a gRPC status. `Unknown` is never a false answer, so it is safe here.
         Err(error @ (ProposeError::Unknown | ProposeError::Malformed(_))) => {
             answer::Result::Unknown(answer::Unknown { reason: error.to_string() })
         }
@@ -420,7 +410,7 @@ pub(crate) fn wire_proposed(result: Result<Applied, ProposeError>) -> wire::Prop
     wire::ProposeResponse { result: Some(result) }
 }
 
-/// An empty answer says nothing, so the outcome is unknown.
+/// Decodes the response to a proposal. An empty response means that the outcome is unknown.
 pub(in crate::consensus) fn proposed(response: wire::ProposeResponse) -> Result<Applied, ProposeError> {
     use wire::propose_response::Result;
     match response.result {
@@ -499,12 +489,12 @@ pub(crate) fn links(reports: Vec<wire::LinkReport>) -> Vec<Told> {
     reports.into_iter().map(report).collect()
 }
 
-/// Numbers begin at 1; 0 stands for nobody.
+/// Node ids start at 1. On the wire, 0 means no node.
 fn number(id: u64) -> Option<u64> {
     (id != 0).then_some(id)
 }
 
-/// For `plantao_node::fuzzing`: a call to append, and a call for a vote.
+/// Decodes `bytes` as an append request and as a vote request, and encodes each again, for `plantao_node::fuzzing`.
 pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
     use prost::Message;
     let appended = || {
@@ -557,7 +547,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_come_back_as_they_went() {
+    fn messages_survive_a_wire_round_trip() {
         let request = sample();
         let back = append(on_the_wire(&request)).unwrap();
         assert_eq!(back.vote, request.vote);
@@ -575,7 +565,7 @@ mod tests {
             let request = VoteRequest { vote: Vote::new(9, 3), last_log_id: last, leadership_transfer_from };
             assert_eq!(vote_request(wire_vote_request(&request, us().header(2)), 2).unwrap(), request);
         }
-        // A refusal must stay one: an unanswered field may never read as a grant.
+        // A refused vote must stay refused: an unset field must never decode as a grant.
         for granted in [true, false] {
             let response = VoteResponse::new(Vote::new(9, 3), None, granted);
             assert_eq!(voted(wire_voted(&response)).unwrap(), response);
@@ -596,9 +586,9 @@ mod tests {
         }
     }
 
-    /// Neither a cut nor a flipped bit may panic, whatever it decodes to.
+    /// Truncated messages and flipped bits must not cause a panic.
     #[test]
-    fn any_bytes_are_refused_or_read() {
+    fn damaged_append_requests_never_panic() {
         let bytes = on_the_wire(&sample()).encode_to_vec();
         let read = |bytes: &[u8]| wire::AppendRequest::decode(bytes).map(append).is_ok();
         assert!(read(&bytes));
@@ -617,7 +607,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_must_name_this_cluster_this_incarnation_this_node_and_its_own_number() {
+    fn header_must_match_cluster_incarnation_receiver_and_certificate() {
         let caller = Affiliation { node: 2, ..us() };
         let header = caller.header(1);
         assert_eq!(us().check(Some(&header), Some(2)), Ok(2));

@@ -14,13 +14,14 @@ use tokio::time::Instant;
 pub(in crate::consensus) struct LearnerHeartbeats(Arc<Mutex<BTreeMap<u64, Instant>>>);
 
 impl LearnerHeartbeats {
-    /// A learner that becomes a voter misses some rounds until the next call. That delays a read, and never confirms one.
+    /// Replaces the set of learners. A promoted learner misses some heartbeats until the next call of this method. That may delay
+    /// a read, but never confirms a read wrongly.
     pub(in crate::consensus) fn follow(&self, learners: impl Iterator<Item = u64>, now: Instant) {
         let mut due = self.due();
         *due = learners.map(|learner| (learner, due.get(&learner).copied().unwrap_or(now))).collect();
     }
 
-    /// Whether `target` gets this heartbeat, where regular ones come every `interval`.
+    /// Whether to send this heartbeat to `target`. `interval` is the time between regular heartbeats.
     pub(in crate::consensus) fn take_turn(&self, target: u64, interval: Duration, now: Instant) -> bool {
         match self.due().get_mut(&target) {
             Some(due) if now < *due => false,

@@ -1,6 +1,5 @@
-//! Passes the Raft calls that the peer plane has admitted to openraft, and returns its answers. It first checks that
-//! the caller speaks only for itself, that it is not an old copy, and that its entries do not conflict with those
-//! committed here.
+//! Passes the Raft calls that the peer plane has admitted to openraft, and returns its responses. It first checks that the caller
+//! speaks only for itself, that the caller was not rolled back, and that its entries do not conflict with those committed here.
 
 use plantao_message::Phrase;
 use std::sync::Arc;
@@ -23,47 +22,43 @@ use crate::consensus::{Bug, planted};
 use plantao_node_store::storage::snapshot::VerifiedSnapshot;
 use plantao_node_store::storage::wal::EntryId;
 
-/// openraft stops answering when 1,024 steps wait for the state machine. Each step has an entry at least.
+/// openraft stops responding when 1,024 batches wait for the state machine. Each batch has at least one entry, so this limit on
+/// unapplied entries keeps the queue shorter than that.
 const UNAPPLIED_MAX: u64 = 512;
 
-/// Why a call has no answer.
+/// Why this node refuses an incoming Raft call.
 #[derive(Debug, thiserror::Error)]
 pub enum InboundError {
-    /// The message does not convert.
+    /// The message is malformed.
     #[error("the message is malformed")]
     Malformed(#[from] ConvertError),
-    /// The vote in it is another node's.
+    /// The message carries the vote of another node than the caller.
     #[error("node {from} claims to be node {claimed}")]
     Impostor {
-        /// The caller.
         from: u64,
-        /// Whose vote it carries.
+        /// The node whose vote the message carries.
         claimed: u64,
     },
-    /// The caller is an old copy of its node, or a second machine under its number.
+    /// The caller is a rolled-back node or a clone.
     #[error("this node ignores messages from node {from}")]
     Objected {
-        /// The caller.
         from: u64,
         #[source]
         objection: Objection,
     },
-    /// This node takes no part.
+    /// This node is suspended.
     #[error(transparent)]
     Suspended(#[from] Suspended),
-    /// The caller's history is not this node's.
+    /// The caller's log conflicts with entries that are committed here.
     #[error("node {from} has other entries than those that are committed here")]
-    Contradicts {
-        /// The caller.
-        from: u64,
-    },
-    /// The snapshot's own account of its membership does not parse.
+    Contradicts { from: u64 },
+    /// The membership in the snapshot does not parse.
     #[error("the snapshot cannot be used")]
     Snapshot(#[source] ApplyError),
-    /// There is no room for the entries. They can be sent again.
+    /// The disk has no space for the entries. The leader can send them again.
     #[error("{}", Phrase("raft-inbound-disk-full"))]
     DiskFull,
-    /// This node verifies its rows after a start: it neither leads nor replaces them yet.
+    /// This node is still verifying its rows after a start, so it can neither lead nor install a snapshot.
     #[error("this node is still verifying its data after a start")]
     Verifying,
     /// Raft has stopped.
@@ -80,7 +75,7 @@ fn stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T,
     result.map_err(|_| InboundError::Stopped)
 }
 
-/// How far the caller says that it is.
+/// Returns the progress that the caller reports in its header.
 fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
     header.and_then(|header| header.standing.clone())
 }
@@ -97,7 +92,7 @@ impl Consensus {
         Ok(())
     }
 
-    /// Refuses a candidate that committed other entries than this node. A vote for it would help to lose ours.
+    /// Refuses a candidate whose committed entries conflict with this node's. Electing it would discard entries committed here.
     async fn admit_candidate(&self, from: u64, standing: Option<wire::Standing>) -> Result<(), InboundError> {
         self.0.recognition.takes_part()?;
         let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
@@ -107,8 +102,8 @@ impl Consensus {
         self.admit(from, standing).await
     }
 
-    /// A leader whose vote this node must accept was elected by a majority. If its entries in `places` differ from
-    /// those committed here, that majority has lost ours.
+    /// Suspends this node if a current leader's entries, `places`, conflict with those committed here. A majority elected that
+    /// leader, so the majority has lost this node's entries.
     async fn check_leader(
         &self,
         from: u64,
@@ -122,7 +117,7 @@ impl Consensus {
         };
         // While rows are verified, openraft does not know yet what this node had committed.
         let committed = std::cmp::max_by_key(committed, self.0.recognition.committed(), |id| id.map(|id| id.index));
-        // An old leader's entries may be gone by right; openraft refuses it.
+        // A deposed leader's entries may have been overwritten legitimately. openraft refuses that leader itself.
         if *vote < ours || !self.0.recognition.contradicts(committed, places).await {
             return Ok(());
         }
@@ -130,8 +125,8 @@ impl Consensus {
         Err(InboundError::Contradicts { from })
     }
 
-    /// Keeps the commit index from openraft while the storage engine is far behind, so that this node goes on storing entries and
-    /// voting. Returns the entry that is committed here if the request succeeds.
+    /// Withholds the commit index from openraft while the storage engine is far behind, so that this node keeps storing entries
+    /// and voting. Returns the entry that is committed here if the request succeeds.
     pub(super) fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
         let committed = self.0.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
         if committed.saturating_sub(self.progress().index) <= UNAPPLIED_MAX {
@@ -141,7 +136,7 @@ impl Consensus {
         Some(std::cmp::min_by_key(request.leader_commit.take()?, matched?, |id| id.index))
     }
 
-    /// Entries or a heartbeat of node `from`.
+    /// Handles entries or a heartbeat from node `from`.
     ///
     /// # Errors
     /// See [`InboundError`].
@@ -160,7 +155,8 @@ impl Consensus {
             request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
         }
         if !self.is_verified() {
-            // openraft would queue each step of it to be applied, and stop answering once that queue is full. Heartbeats tell it again.
+            // openraft would queue every advance of the commit index, and stop responding once that queue is full. Later
+            // heartbeats repeat the index.
             request.leader_commit = None;
         }
         let withheld = self.withhold_commit(&mut request);
@@ -170,7 +166,7 @@ impl Consensus {
         let places = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
         self.check_leader(from, &request.vote, places).await?;
         self.admit(from, standing).await?;
-        // Heartbeats carry none: the leader is still heard, and still hears that this node is there.
+        // Heartbeats carry no entries, so they still pass on a full disk, and this node and the leader stay in contact.
         if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
             self.0.silences.note(leader, tokio::time::Instant::now());
             return Err(InboundError::DiskFull);
@@ -189,7 +185,7 @@ impl Consensus {
         Ok(wire::AppendResponse { standing: self.0.recognition.standing(), ..answer })
     }
 
-    /// Node `from` asks for a vote.
+    /// Handles a vote request from node `from`.
     ///
     /// # Errors
     /// See [`InboundError`].
@@ -205,7 +201,7 @@ impl Consensus {
         Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..answer })
     }
 
-    /// Node `from` asks whether it would get a vote.
+    /// Handles a pre-vote request from node `from`.
     ///
     /// # Errors
     /// See [`InboundError`].
@@ -224,7 +220,7 @@ impl Consensus {
         Ok(wire::VoteResponse { standing: self.0.recognition.standing(), ..convert::wire_voted(&answer) })
     }
 
-    /// Node `from`, the leader, hands over.
+    /// Handles a leadership transfer request from the leader `from`.
     ///
     /// # Errors
     /// See [`InboundError`].
@@ -239,11 +235,11 @@ impl Consensus {
         self.admit_candidate(from, standing).await?;
         let (term, to) = (request.from_leader().leader_id.term, *request.to_node_id());
         if to == self.node() && !self.is_verified() {
-            // Its lead is given away all the same.
+            // This node refuses, but the leader has already given up its leadership.
             self.note_handover(term);
             return Err(InboundError::Verifying);
         }
-        // Before openraft acts on it: the new term may be there sooner than the answer.
+        // Record the request first, because the new term may begin before openraft returns.
         self.note_transfer(term, to);
         let response = self.0.raft.handle_transfer_leader(request).await;
         if !matches!(response, Ok(Ok(()))) {
@@ -252,7 +248,7 @@ impl Consensus {
         Ok(convert::wire_transferred(response.map_err(|_| InboundError::Stopped)?))
     }
 
-    /// Whose snapshot it is and what it ends with, before any part of it is taken.
+    /// Checks a snapshot's sender and last entry, before this node accepts any part of the snapshot.
     ///
     /// # Errors
     /// See [`InboundError`].
@@ -268,7 +264,7 @@ impl Consensus {
         if self.disk_space().own() == DiskSpace::Full { Err(InboundError::DiskFull) } else { Ok(()) }
     }
 
-    /// A snapshot of node `from` came whole and is verified.
+    /// Installs a complete and verified snapshot from node `from`.
     ///
     /// # Errors
     /// See [`InboundError`].

@@ -21,7 +21,7 @@ use super::types::{Entry, EntryPayload, LeaderId, LogId, Membership, Proposal, T
 use plantao_node_store::storage::log::Log;
 use plantao_node_store::storage::wal::{Ballot, EntryId, LogEntry, WalError};
 
-/// What one replication call carries at most, in bytes of payload; one entry in any case.
+/// Limit on the payload bytes of one append request. A request may always carry one entry, however large.
 pub const READ_BYTES_MAX: usize = 1024 * 1024;
 
 const VERSION: u8 = 1;
@@ -34,40 +34,38 @@ const KIND_MEMBERSHIP: u8 = 2;
 pub struct LogStore {
     log: Log,
     pace: Pace,
-    /// Whether openraft learns from the log what was committed.
+    /// Whether `read_committed` returns the saved commit index to openraft.
     shows_committed: bool,
 }
 
 impl LogStore {
-    /// The store on an open log.
     pub fn new(log: impl Into<Log>) -> Self {
         Self { log: log.into(), pace: Pace::default(), shows_committed: true }
     }
 
-    /// openraft applies what the log says is committed before it votes or answers. On a state whose rows are still being verified
-    /// that would wait for them, so the log does not say it there: the next leader does.
+    /// Sets whether openraft sees the saved commit index. openraft applies the log up to that index before it votes or responds,
+    /// which blocks while rows are being verified. Such a node hides the index, and learns it from the next leader.
     #[must_use]
     pub fn showing_committed(self, is_shown: bool) -> Self {
         Self { shows_committed: is_shown, ..self }
     }
 
-    /// Tells `pace` of every append.
+    /// Reports every append to `pace`.
     #[must_use]
     pub fn with_pace(self, pace: Pace) -> Self {
         Self { pace, ..self }
     }
 }
 
-/// Why the payload of an entry does not decode. The seal held, so a program of another version wrote it.
+/// Why an entry's payload does not decode. The entry passed authentication, so another version of the program wrote it.
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeEntryError {
-    /// Fewer bytes than every payload has.
+    /// The payload is too short for its version and kind bytes.
     #[error("the payload of a log entry ends early")]
     Short,
-    /// A format of another version.
     #[error("the payload of a log entry has version {version}, and this program reads version 1")]
     Version { version: u8 },
-    /// A kind of another version.
+    /// The kind is unknown to this version.
     #[error("the payload of a log entry has the unknown kind {kind}")]
     Kind { kind: u8 },
     /// A blank entry with content.
@@ -78,7 +76,6 @@ pub enum DecodeEntryError {
     Membership(#[source] serde_json::Error),
 }
 
-/// The bytes of an entry's payload.
 pub(in crate::consensus) fn encode(payload: &EntryPayload) -> io::Result<Bytes> {
     let proposal_bytes = if let EntryPayload::Normal(proposal) = payload { proposal.payload.len() } else { 0 };
     let mut bytes = BytesMut::with_capacity(2 + proposal_bytes);
@@ -97,10 +94,10 @@ pub(in crate::consensus) fn encode(payload: &EntryPayload) -> io::Result<Bytes> 
     Ok(bytes.freeze())
 }
 
-/// The proposal in an entry's payload, if it is one: for commands that read a stopped node's log.
+/// Returns the proposal in an entry's payload, if there is one. Commands that read a stopped node's log use this.
 ///
 /// # Errors
-/// The payload is none of ours.
+/// The payload does not decode.
 pub fn proposal_of(payload: &Bytes) -> Result<Option<Bytes>, DecodeEntryError> {
     Ok(match decode(payload)? {
         EntryPayload::Normal(proposal) => Some(proposal.payload),
@@ -108,7 +105,7 @@ pub fn proposal_of(payload: &Bytes) -> Result<Option<Bytes>, DecodeEntryError> {
     })
 }
 
-/// Total: any bytes may come. Shares the bytes of a proposal instead of copying them.
+/// Decodes a payload, and never panics on any input. A proposal shares the input's bytes instead of copying them.
 pub(in crate::consensus) fn decode(bytes: &Bytes) -> Result<EntryPayload, DecodeEntryError> {
     let &[version, kind, ref content @ ..] = bytes.as_ref() else {
         return Err(DecodeEntryError::Short);
@@ -173,7 +170,7 @@ impl LogStore {
         entries.into_iter().map(decode_entry).collect()
     }
 
-    /// [`Bug::LastEntryDropped`], as a log that takes a whole last entry for a torn one.
+    /// Plants [`Bug::LastEntryDropped`]: acts like a log that mistakes its complete last entry for a torn write.
     #[cfg(feature = "planted")]
     async fn drop_last(&self) -> io::Result<()> {
         let Some(last) = self.log.state().last else { return Ok(()) };
@@ -201,7 +198,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         self.read(start..end, Some(READ_BYTES_MAX)).await
     }
 
-    /// In pieces: the default loads a whole backlog into memory before the first entry is applied.
+    /// Reads the entries in pieces. openraft's default loads the whole backlog into memory before it applies the first entry.
     async fn entries_stream<R>(&mut self, range: R) -> impl Stream<Item = io::Result<Entry>> + OptionalSend
     where
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,
@@ -236,7 +233,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
-        // The founder's first two votes are spared, or openraft would stop it before any other node votes.
+        // The planted bug spares the founding node's first two votes, or openraft would stop that node before any peer votes.
         if planted(Bug::VoteNotSaved) && vote.leader_id.term > 2 {
             return Ok(());
         }
@@ -244,9 +241,9 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         self.log.save_vote(ballot(vote)).await.map_err(failed)
     }
 
-    /// Saved lazily: the value rides with the next sync and never costs one. The state is a cache of the log that syncs
-    /// at its checkpoints only, so a restart finds it behind; from this value openraft applies the log again up to
-    /// where it had certainly been committed. An older value costs only the wait for the leader's next word.
+    /// Saves the commit index with the next sync of the log, so it never costs a sync of its own. The state syncs only at
+    /// checkpoints, so it is behind after a restart, and openraft replays the log up to this index. A stale index costs only the
+    /// wait for the leader's next message.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         let committed = committed.as_ref().map(entry_id);
         let committed = if planted(Bug::CommitSavedTooFar) { self.log.state().last } else { committed };
@@ -310,7 +307,7 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
     use std::sync::{Arc, Mutex};
 
-    /// The half of the suite that is not ours here: remembers what was applied, and nothing else.
+    /// A stub state machine for openraft's storage test suite. It only remembers what was applied.
     #[derive(Clone, Default)]
     struct Machine(Arc<Mutex<MachineState>>);
 
@@ -386,7 +383,7 @@ mod tests {
         }
     }
 
-    /// What openraft itself asks of a store: some fifty cases of its own.
+    /// Runs openraft's own test suite for log stores, about fifty cases.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn openrafts_own_suite_passes() {
         Suite::test_all(Builder).await.unwrap();
@@ -406,16 +403,16 @@ mod tests {
     }
 
     #[test]
-    fn payloads_keep_their_content() {
+    fn payloads_survive_encoding_and_decoding() {
         for payload in payloads() {
             let bytes = encode(&payload).unwrap();
             assert_eq!(decode(&bytes).unwrap(), payload);
         }
     }
 
-    /// A damaged payload does not get here, for the seal is checked first; another version's may.
+    /// Authentication stops damaged payloads before they are decoded, but a payload of another version may reach the decoder.
     #[test]
-    fn decoding_is_total() {
+    fn truncated_or_flipped_payloads_never_panic() {
         for payload in payloads() {
             let bytes = encode(&payload).unwrap();
             for length in 0..bytes.len() {
@@ -438,9 +435,9 @@ mod tests {
         assert!(matches!(decode(&Bytes::from_static(&[1, 0, 0])), Err(DecodeEntryError::NotBlank)));
     }
 
-    /// One call to a peer must stay small, whatever the lag; and a stream must still bring everything.
+    /// An append request must stay small however far the peer lags, and a stream must still return every entry.
     #[tokio::test]
-    async fn a_replication_read_is_bounded_and_a_stream_is_whole() {
+    async fn replication_read_is_bounded_and_stream_returns_all_entries() {
         let directory = tempfile::tempdir().unwrap();
         let mut store = LogStore::new(testing::create(directory.path()));
         let payload = EntryPayload::Normal(Proposal { payload: vec![7; 60 * 1024].into() });

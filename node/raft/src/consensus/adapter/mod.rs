@@ -1,4 +1,4 @@
-//! What openraft asks of an application: its types, settings, log, state machine and network.
+//! Implements the parts that openraft needs from an application: types, settings, log, state machine and network.
 
 pub(super) mod checkpoints;
 pub mod convert;

@@ -6,8 +6,8 @@
 //! Entries     log entries                   10 s, and carries what the link moves in about 200 ms, one entry at least
 //! Snapshot    parts of a snapshot           60 s without progress
 //! ```
-//! On a long line, the calls of the heartbeat lane get two round trips more.
-//! openraft ends no call by itself. It suggests a heartbeat's time for entries too, in which a slow link would never deliver them.
+//! A vote request waits a whole election timeout instead. Every timeout on the heartbeat lane is extended by two round trips.
+//! openraft enforces no timeouts itself. It suggests the heartbeat's timeout for entries too, which a slow link could never meet.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -44,24 +44,24 @@ use crate::transport::{Lane, PeerChannels};
 use plantao_node_base::work::blocking_future;
 use plantao_node_store::storage::snapshot::VerifiedSnapshot;
 
-/// How long a call with entries may take: far above any flush, below any patience.
+/// Timeout of an append with entries. It is far above the time of any flush.
 const ENTRIES_DEADLINE: Duration = Duration::from_secs(10);
-/// How much of a link's measured rate one call takes.
+/// An append carries as many bytes as the link was measured to move in this time.
 const ENTRIES_SHARE: Duration = Duration::from_millis(200);
-/// Smaller calls measure the round trip, not the link.
+/// Smaller appends are not measured, because their duration shows latency and not throughput.
 const MEASURED_BYTES_MIN: usize = 32 * 1024;
-/// What a link is taken for before it is measured.
+/// Byte limit of an append until the link's throughput is known.
 const FIRST_BYTES: usize = 256 * 1024;
-/// How long the other side may take for the next part of a snapshot, or to install it.
+/// How long the receiver may take to accept the next part of a snapshot, or to install the snapshot.
 const SNAPSHOT_STALL: Duration = Duration::from_secs(60);
-/// Parts that wait for the line.
+/// Number of snapshot parts that are read ahead of the link.
 const PARTS_AHEAD: usize = 2;
-/// From this round trip on, a heartbeat has to wait for the answer to the one before it.
+/// With a round trip at least this long, each heartbeat queues behind the response to the previous heartbeat.
 const LONG_ROUND_TRIP: Duration = Duration::from_millis(300);
-/// A heartbeat that comes this soon after an answer has waited for it.
+/// A heartbeat that is sent this soon after a response was queued behind that response.
 const QUEUED_WITHIN: Duration = Duration::from_millis(30);
 
-/// Makes a caller for each peer and lane.
+/// Creates openraft's client for each peer and lane.
 #[derive(Clone)]
 pub struct Network {
     us: Affiliation,
@@ -72,8 +72,8 @@ pub struct Network {
 }
 
 impl Network {
-    /// Calls made by `us`; the clocks of those who answer go into `clocks`, entries go at `pace`, and answers count where
-    /// `recognition` has no objection.
+    /// `clocks` records the peers' clocks, `pace` paces the appends, and `recognition` rejects responses from rolled-back nodes
+    /// and clones.
     pub fn new(
         us: Affiliation,
         channels: PeerChannels,
@@ -118,7 +118,7 @@ pub struct Peer {
     target: u64,
     address: String,
     lane: Lane,
-    /// What the next request with entries carries at most; one entry in any case.
+    /// Byte limit of the next append. An append may always carry one entry, however large.
     bytes_max: usize,
     /// When the last heartbeat was answered.
     answered_at: Option<Instant>,
@@ -151,7 +151,7 @@ impl Method for RaftClient {
     }
 }
 
-/// Back off from a peer that is silent, refuses connections, or refuses us.
+/// Builds the error that makes openraft back off, for a peer that is silent, refuses connections or refuses this node.
 fn unreachable<E: std::error::Error + 'static>(error: &E) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::new(error))
 }
@@ -179,21 +179,22 @@ async fn answer<T>(
 }
 
 impl Peer {
-    /// Votes and transfers are small and urgent, whichever lane openraft made the caller for.
+    /// Returns a client on `lane`. Votes and transfers are small and urgent, so they choose their lane regardless of `self.lane`.
     fn client(&self, lane: Lane) -> Result<RaftClient, RPCError<TypeConfig>> {
         self.network.recognition.takes_part().map_err(|suspended| unreachable(&suspended))?;
         let channel = self.network.channels.channel(self.target, &self.address, lane);
         Ok(client(channel.map_err(|error| unreachable(&error))?))
     }
 
-    /// openraft dates an answer by the time at which the heartbeat was queued, and stops all heartbeats for seconds when its
-    /// newest answer is older than the lease. On a long line only a heartbeat that has not waited keeps the lead.
+    /// Whether this heartbeat was queued on a high-latency link, and should be dropped. openraft dates a response by the time
+    /// when its heartbeat was queued, and stops all heartbeats for seconds once the newest response is older than the lease. On
+    /// such a link, only fresh heartbeats keep the leadership.
     fn is_stale_heartbeat(&mut self) -> bool {
         self.answered_at.take().is_some_and(|at| at.elapsed() < QUEUED_WITHIN)
             && self.network.pace.round_trips.to(self.target) >= LONG_ROUND_TRIP
     }
 
-    /// The time limit of a call that may take `ttl` on a short line.
+    /// Extends the timeout `ttl` by two round trips to the peer.
     fn time_for(&self, ttl: Duration) -> Duration {
         ttl + self.network.pace.round_trips.to(self.target) * 2
     }
@@ -202,12 +203,12 @@ impl Peer {
         wire::PeerHeader { standing: self.network.recognition.standing(), ..self.network.us.header(self.target) }
     }
 
-    /// Before a question under `vote`.
+    /// Captures what this node knows of the peer, before it sends a request under `vote`.
     fn before_asking(&self, vote: &Vote) -> RequestBaseline {
         self.network.recognition.before_asking(self.target, Some(ballot(vote)))
     }
 
-    /// Whether the answer of a node that stands so may count.
+    /// Rejects the response if the peer's reported progress shows a rollback or a clone. Otherwise saves the peer's start.
     async fn admit(
         &self,
         asked: &RequestBaseline,
@@ -218,7 +219,7 @@ impl Peer {
         Ok(())
     }
 
-    /// Remembers up to where the follower acknowledged, and keeps an answer from openraft that takes it back.
+    /// Records the follower's last acknowledged entry. A response that denies an acknowledged entry never reaches openraft.
     fn check_answer(
         &self,
         asked: &RequestBaseline,
@@ -238,7 +239,7 @@ impl Peer {
         Ok(())
     }
 
-    /// The leading entries that fit, and how many bytes they are.
+    /// Returns the first entries that fit into the byte limit, and their size in bytes.
     fn cut(
         &self,
         request: &AppendEntriesRequest<TypeConfig>,
@@ -256,7 +257,7 @@ impl Peer {
         Ok((entries, bytes))
     }
 
-    /// Learns from a call with that many bytes how much the next one may carry.
+    /// Adjusts the byte limit after an append of `bytes`. `took` is `None` if the append failed.
     fn measure(&mut self, bytes: usize, took: Option<Duration>) {
         let Some(took) = took else {
             self.bytes_max = (self.bytes_max / 2).max(1);
@@ -266,7 +267,7 @@ impl Peer {
             let micros = took.as_micros().max(1);
             let share = bytes as u128 * ENTRIES_SHARE.as_micros() / micros;
             let share = usize::try_from(share).unwrap_or(READ_BYTES_MAX);
-            // Halfway towards it: one lucky or unlucky call decides nothing.
+            // Move only halfway to the measured value, so that one unusually fast or slow append does not decide the limit.
             self.bytes_max = self.bytes_max.midpoint(share).clamp(1, READ_BYTES_MAX);
         }
     }
@@ -298,7 +299,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let has_majority = self.lane == Lane::Heartbeat && self.network.pace.has_majority();
         let message =
             wire::AppendRequest { has_majority, ..convert::wire_append(&request, self.header(), entries, times) };
-        // Asked for each time, because another certificate or address makes another channel.
+        // Look the channel up for every request, because a new certificate or address replaces the channel.
         let channel =
             self.network.channels.channel_keeping::<OpenCalls<RaftClient>>(self.target, &self.address, self.lane);
         let (channel, calls) = channel.map_err(|error| unreachable(&error))?;
@@ -309,7 +310,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         }
         let mut response = response?;
         if count == 0 {
-            // With entries, the other side's flush would count as travel.
+            // Only heartbeats measure the peer's clock. With entries, the peer's flush would count as latency.
             self.network.clocks.note_answer(self.target, response.now_ms, sent);
         }
         self.admit(&asked, response.standing.take()).await?;
@@ -333,7 +334,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         let (learners, now) = (&self.network.pace.learners, tokio::time::Instant::now());
-        // The time limit of a heartbeat is its interval. No answer is no acknowledgement.
+        // A heartbeat's `hard_ttl` equals the heartbeat interval. An empty stream does not count as an acknowledgement.
         if self.lane == Lane::Heartbeat && !learners.take_turn(self.target, option.hard_ttl(), now) {
             return Box::pin(async { Ok(Box::pin(futures_util::stream::empty()) as BoxStream<'s, _>) });
         }
@@ -349,13 +350,13 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
         let asked = self.before_asking(&request.vote);
-        // A whole election timeout, because the voter syncs its log and its watermark before it answers.
+        // Wait a whole election timeout, because the voter syncs its log and its watermark before it responds.
         let mut response = answer(self.time_for(option.hard_ttl()), client.vote(message)).await?;
         self.admit(&asked, response.standing.take()).await?;
         convert::voted(response).map_err(|error| malformed(&error))
     }
 
-    /// Not optional: openraft's own answer, without it, grants every pre-vote.
+    /// This override is required, because openraft's default implementation grants every pre-vote.
     async fn pre_vote(
         &mut self,
         request: VoteRequest<TypeConfig>,
@@ -380,7 +381,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         convert::transferred(response).map_err(|error| malformed(&error))
     }
 
-    /// Goes on where an earlier attempt, of this leader or of another, stopped: parts are the same from every node.
+    /// Sends a snapshot, and resumes where an earlier attempt stopped. That attempt may be another leader's, because a snapshot
+    /// has the same parts on every node.
     async fn full_snapshot(
         &mut self,
         vote: Vote,
@@ -424,7 +426,7 @@ impl Peer {
         let (parts, queue) = mpsc::channel(PARTS_AHEAD);
         let reading = blocking_future(async move { send_parts(&snapshot, header, &parts).await });
         let installed = client.install_snapshot(ReceiverStream::new(queue)).await;
-        // Ended already: the call took the queue with it, and a closed queue ends the reader.
+        // This does not block: the finished call has dropped the queue, and a closed queue ends the reader.
         let read = reading.await;
         match (installed, read) {
             (Ok(response), _) => {
@@ -434,14 +436,14 @@ impl Peer {
                 }
                 Ok(installed)
             }
-            // Why it was not sent says more than that the other side saw no end.
+            // The local error explains more than the receiver's complaint about an incomplete stream.
             (Err(_), Ok(Err(unsent))) => Err(unreachable(&unsent)),
             (Err(status), _) => Err(unreachable(&status)),
         }
     }
 }
 
-/// Why a snapshot was not sent to its end.
+/// Why a snapshot was not sent completely.
 #[derive(Debug, thiserror::Error)]
 enum SendError {
     #[error("the peer takes no more parts of the snapshot")]
@@ -450,7 +452,7 @@ enum SendError {
     Read(#[source] plantao_node_store::storage::snapshot::Error),
 }
 
-/// Reads part after part from disk and waits for the line between them; runs on a thread that may block.
+/// Reads the snapshot's parts from disk, and queues each part when the link can take it. Must run on a thread that may block.
 async fn send_parts(
     snapshot: &Arc<VerifiedSnapshot>,
     header: wire::SnapshotHeader,

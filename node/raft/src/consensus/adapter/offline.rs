@@ -12,7 +12,7 @@ use super::types::{EntryPayload, Member, Membership, Proposal, StoredMembership}
 use plantao_node_store::storage::log::Log;
 use plantao_node_store::storage::state::EntryId;
 
-/// Twice the distance between checkpoints.
+/// At most this many entries at the end of the log are searched for a membership. It is twice the distance between checkpoints.
 const UNAPPLIED_READ_MAX: u64 = 10_000;
 const READ_BYTES: usize = 4 << 20;
 
@@ -20,18 +20,17 @@ const READ_BYTES: usize = 4 << 20;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OfflineMember {
     pub id: u64,
-    /// What the membership says of it.
     pub member: Member,
-    /// Whether it votes, in any of the configurations.
+    /// Whether the node votes in any of the configurations.
     pub voter: bool,
 }
 
-/// Who belongs to the group, as a log or a state has it.
+/// A membership as read from a stopped node's log or state.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct OfflineMembership {
-    /// All members by number.
+    /// All members, ordered by node id.
     pub members: Vec<OfflineMember>,
-    /// The voters of each configuration: one, or two in the middle of a change. A majority of each decides.
+    /// The voters of each configuration. A joint change has two configurations, and a quorum needs a majority of each.
     pub configurations: Vec<BTreeSet<u64>>,
 }
 
@@ -46,12 +45,11 @@ impl OfflineMembership {
         Self { members: members.collect(), configurations: membership.get_joint_config().clone() }
     }
 
-    /// The member with this number.
     pub fn member(&self, id: u64) -> Option<&OfflineMember> {
         self.members.iter().find(|member| member.id == id)
     }
 
-    /// The numbers of all voters.
+    /// Returns the voters of all configurations.
     pub fn voters(&self) -> BTreeSet<u64> {
         self.configurations.iter().flatten().copied().collect()
     }
@@ -63,10 +61,10 @@ impl OfflineMembership {
     }
 }
 
-/// The membership that a state was written with; `None` for a state that had none yet.
+/// Parses the membership stored in a state. Returns `None` if the state has no membership yet.
 ///
 /// # Errors
-/// Another version wrote it.
+/// Another version of the program wrote the membership.
 pub fn membership_of_state(bytes: &[u8]) -> Result<Option<OfflineMembership>, serde_json::Error> {
     if bytes.is_empty() {
         return Ok(None);
@@ -90,10 +88,10 @@ pub async fn unapplied_membership(log: &Log, applied: Option<EntryId>) -> Option
     newest
 }
 
-/// The membership in an entry's payload, if it is one.
+/// Returns the membership in an entry's payload, if there is one.
 ///
 /// # Errors
-/// The payload is none of ours.
+/// The payload does not decode.
 pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, DecodeEntryError> {
     Ok(match log_store::decode(payload)? {
         EntryPayload::Membership(membership) => Some(OfflineMembership::of(&membership)),
@@ -101,7 +99,7 @@ pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, Decod
     })
 }
 
-/// The payload of an entry after which `node` alone votes, and is alone.
+/// Builds the payload of a membership entry that makes `node` the only member and the only voter.
 ///
 /// # Errors
 /// Never for a member that was read from a membership.
@@ -109,7 +107,7 @@ pub fn alone(node: u64, member: &Member) -> io::Result<Bytes> {
     log_store::encode(&EntryPayload::Membership(membership_alone(node, member)?))
 }
 
-/// The same membership as a state keeps it, for the node that wrote `entry`.
+/// Encodes, in the state's format, a membership whose only member is the node that wrote `entry`.
 ///
 /// # Errors
 /// As [`alone`].
@@ -121,7 +119,7 @@ fn membership_alone(node: u64, member: &Member) -> io::Result<Membership> {
     Membership::new(vec![BTreeSet::from([node])], BTreeMap::from([(node, member.clone())])).map_err(io::Error::other)
 }
 
-/// The payload of an entry with this encoded envelope.
+/// Builds the payload of an entry that carries this encoded envelope.
 ///
 /// # Errors
 /// Never: an envelope needs no encoding.

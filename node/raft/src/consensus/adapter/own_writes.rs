@@ -1,7 +1,7 @@
-//! The wait for an applied index. It lets a follower apply its own write as soon as the leader has answered it.
+//! Waits for an applied index, and lets a follower apply its own write as soon as the leader has responded to it.
 //!
 //! The leader sends its commit index only after the follower has acknowledged the entry. For a follower that is far from the
-//! majority, that is one round trip after the answer, which already names the committed entry.
+//! majority, that is one round trip after the response to the write, which already names the committed entry.
 
 use std::sync::PoisonError;
 
@@ -22,7 +22,7 @@ impl Consensus {
     /// Waits until this node has applied the log up to `index`.
     ///
     /// # Errors
-    /// It has not applied that index when `deadline` comes, or it stopped.
+    /// This node has not applied `index` by the `deadline`, or it has stopped.
     pub async fn wait_applied(&self, index: u64, deadline: Instant) -> Result<Progress, NotApplied> {
         let latest = *self.0.own_write.lock().unwrap_or_else(PoisonError::into_inner);
         let hasten = async {
@@ -42,7 +42,8 @@ impl Consensus {
         reached.ok_or_else(|| NotApplied { applied: self.progress().index, wanted: index })
     }
 
-    /// Gives Raft the heartbeat that the entry's leader is about to send. Raft refuses it if another leader has come since.
+    /// Waits until `entry` is in the log, then passes openraft the heartbeat that the entry's leader is about to send. openraft
+    /// refuses that heartbeat if there is a newer leader.
     async fn commit_on_arrival(&self, entry: LogId) -> Option<()> {
         let mut metrics = self.0.raft.data_metrics();
         while metrics.borrow_watched().last_log < Some(entry) {

@@ -25,14 +25,14 @@ use super::types::{Raft, TypeConfig};
 use crate::consensus::leadership::disk_timer::DiskTimer;
 use crate::transport::RoundTrips;
 
-/// How much later than without this a follower may apply what nobody waits for.
+/// Longest delay of the commit index. A follower applies entries that no reader waits for at most this much later.
 const HELD_MAX: Duration = Duration::from_millis(5);
 
 #[derive(Clone, Copy, Default, Debug)]
 struct State {
     /// The index after the last entry of the log.
     next_index: u64,
-    /// How often somebody wanted followers to know.
+    /// Counts the calls of `hurry`. Any change releases the delayed requests.
     hurries: u64,
 }
 
@@ -43,12 +43,12 @@ pub struct Pace {
     pub(in crate::consensus) learners: LearnerHeartbeats,
     pub(in crate::consensus) disk: DiskTimer,
     pub(in crate::consensus) round_trips: RoundTrips,
-    /// The term in which this leader sends nothing, and until when.
+    /// The term in which this leader sends no appends, and the end of that silence.
     silence: Arc<Mutex<Option<(u64, Instant)>>>,
     majority: Arc<OnceLock<Majority>>,
 }
 
-/// Asks Raft whether a majority answers.
+/// Asks openraft whether a majority has recently acknowledged this leader.
 struct Majority(Box<dyn Fn() -> bool + Send + Sync>);
 
 impl std::fmt::Debug for Majority {
@@ -58,7 +58,7 @@ impl std::fmt::Debug for Majority {
 }
 
 impl Pace {
-    /// Shares the round trips with the transport.
+    /// Creates a pace that uses the transport's measured round-trip times.
     pub fn over(round_trips: RoundTrips) -> Self {
         Self { round_trips, ..Self::default() }
     }
@@ -83,17 +83,17 @@ impl Pace {
         silence.is_some_and(|(of, until)| of == term && Instant::now() < until)
     }
 
-    /// The log has entries up to the one before `next_index`.
+    /// Records that the log has grown. `next_index` is the index after its last entry.
     pub(in crate::consensus) fn appended(&self, next_index: u64) {
         self.state.send_modify(|state| state.next_index = next_index);
     }
 
-    /// A follower waits for what is committed.
+    /// Releases the commit index at once, because a follower is waiting for it.
     pub(in crate::consensus) fn hurry(&self) {
         self.state.send_modify(|state| state.hurries += 1);
     }
 
-    /// The same requests, and after one with entries the next is not asked for before it is due.
+    /// Paces `requests`. After a request with entries, the next request waits for new entries, for `hurry` or for `HELD_MAX`.
     pub(in crate::consensus) fn of<S>(
         &self,
         requests: S,
@@ -105,7 +105,7 @@ impl Pace {
         Box::pin(stream::unfold(state, |(mut requests, mut pace, sent)| async move {
             if let Some(sent) = sent {
                 let due = |now: &State| now.next_index > sent.next_index || now.hurries != sent.hurries;
-                // Late, or the log is gone: either way it is due.
+                // The next request is also due after a timeout, or if the log was dropped.
                 let _ = timeout(HELD_MAX, pace.wait_for(due)).await;
             }
             let request = requests.next().await?;
@@ -135,19 +135,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_committed_waits_for_entries_for_a_reader_or_for_its_time() {
+    async fn commit_index_waits_for_new_entries_a_reader_or_the_timeout() {
         let pace = Pace::default();
         pace.appended(3);
         let requests = [request(&[1, 2]), request(&[]), request(&[3]), request(&[]), request(&[4])];
         let mut paced = pace.of(stream::iter(requests));
         assert_eq!(paced.next().await.unwrap().entries.len(), 2);
 
-        // Nothing more comes.
+        // No further entries arrive, so the delay runs out.
         let before = Instant::now();
         assert_eq!(paced.next().await.unwrap().entries.len(), 0);
         assert!(before.elapsed() >= HELD_MAX);
 
-        // After a message without entries nothing is held.
+        // The request that follows an empty request is not delayed.
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);
         pace.appended(4);
         assert!(paced.next().now_or_never().is_none());

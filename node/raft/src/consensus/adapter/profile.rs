@@ -30,7 +30,7 @@ impl Timers {
         }
     }
 
-    /// What a voter waits at least before it asks for votes.
+    /// The shortest election timeout.
     pub const fn election_min(self) -> Duration {
         match self {
             Self::Wan => Duration::from_millis(800),
@@ -38,7 +38,7 @@ impl Timers {
         }
     }
 
-    /// What it waits at most; also how long a leader's lease lasts, so it must be the same on every node.
+    /// The longest election timeout. It is also the length of the leader lease, so it must be the same on every node.
     pub const fn election_max(self) -> Duration {
         match self {
             Self::Wan => Duration::from_millis(1200),
@@ -55,25 +55,26 @@ impl Timers {
 /// How early this node starts an election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Preference {
-    /// A keyed unit: asks for votes as early as the timers allow.
+    /// For a unit's node, which holds the root key. It asks for votes as early as the timers allow.
     Preferred,
-    /// A keyless node: waits for the upper half of the interval, so that a preferred node mostly comes first.
+    /// For a node without the root key. Its timeout lies in the upper half of the range, so a preferred node usually comes first.
     LastResort,
 }
 
-/// Entries of one append message; the byte bound is the log reader's. 32 halves the rate (simulation).
+/// Maximum number of entries in one append; the log reader limits the bytes. In simulation, a limit of 32 halves the throughput.
 pub(crate) const PAYLOAD_ENTRIES: u64 = 300;
-/// How long a whole snapshot may take. openraft's 200 ms would repeat the same snapshot for ever.
+/// Timeout for sending a whole snapshot. With openraft's default of 200 ms, the same snapshot would be retried forever.
 pub(crate) const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-/// Rows that one entry writes: a version of a record is eight, a booking ten.
+/// Typical number of rows that one entry writes: eight for a version of a record, ten for a booking.
 const ROWS_PER_ENTRY: u64 = 8;
-/// How many times `raft.snapshot_entries` snapshots may lie apart.
+/// Snapshots are at most this many times `raft.snapshot_entries` apart.
 const SNAPSHOT_DISTANCE_MAX: u64 = 5;
-/// Quarters of the distance beyond `raft.snapshot_entries` that a node takes, by its number.
+/// Staggers the nodes' snapshots. Chosen by node id, each value is how many quarters of the distance beyond
+/// `raft.snapshot_entries` that node waits.
 const SNAPSHOT_TURNS: [u64; 3] = [2, 4, 3];
 
-/// The settings of one node.
+/// Builds the openraft settings of one node.
 ///
 /// # Panics
 /// Never: a test validates each combination.
@@ -85,13 +86,13 @@ pub(crate) fn config(cluster_name: &str, timers: Timers, preference: Preference,
     )
 }
 
-/// How many entries come between a snapshot and the next one, for `rows` in the state. A snapshot reads and writes every row,
-/// so with a fixed distance a network that holds ten times as much would pay ten times as much for each write: it is made when
-/// the log behind the last one has written about as many rows as there are. The log, which is kept until then, and the memory
-/// that it takes (some 100 bytes a record) bound it.
+/// Returns the number of entries between two snapshots, for a state with `rows` rows. A snapshot reads and writes every row, so
+/// with a fixed distance a cluster with ten times the data would pay ten times as much per write. A snapshot is therefore due
+/// when the log has written about as many rows as the state holds. The distance is capped, because the log is kept until then and
+/// takes about 100 bytes of memory per record.
 ///
-/// All nodes reach an index at the same moment. Where a snapshot takes long, `node` therefore does not take the whole distance, so
-/// that not all of them read all their rows at once while they confirm writes.
+/// All nodes reach an index at the same moment. In a large state the distance therefore varies by `node`, so that the nodes do
+/// not all scan their rows at once while they acknowledge writes.
 pub fn snapshot_distance(snapshot_entries: u64, rows: u64, node: u64) -> u64 {
     let distance =
         (rows / ROWS_PER_ENTRY).clamp(snapshot_entries, snapshot_entries.saturating_mul(SNAPSHOT_DISTANCE_MAX));
@@ -99,7 +100,7 @@ pub fn snapshot_distance(snapshot_entries: u64, rows: u64, node: u64) -> u64 {
     snapshot_entries + (distance - snapshot_entries) / 4 * turn
 }
 
-/// `snapshot_entries`: the least distance of snapshots ([`snapshot_distance`]); a quarter of it stays in the log behind one.
+/// `snapshot_entries` is the minimum [`snapshot_distance`]. A quarter as many entries stay in the log after a snapshot.
 fn unchecked(cluster_name: &str, timers: Timers, preference: Preference, snapshot_entries: u64) -> Config {
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let (min, max) = (millis(timers.election_min()), millis(timers.election_max()));
@@ -115,16 +116,17 @@ fn unchecked(cluster_name: &str, timers: Timers, preference: Preference, snapsho
         heartbeat_min_interval: Some(0),
         install_snapshot_timeout: millis(SNAPSHOT_TIMEOUT),
         max_payload_entries: PAYLOAD_ENTRIES,
-        // [`super::checkpoints::snapshots`] asks for them: when one is due depends on the rows.
+        // [`super::checkpoints::snapshots`] triggers the snapshots, because their distance depends on the number of rows.
         snapshot_policy: SnapshotPolicy::Never,
-        // So that a node which was away briefly needs no snapshot.
+        // Keep some entries, so that a node that was down briefly needs no snapshot.
         max_in_snapshot_log_to_keep: snapshot_entries / 4,
-        // One purge for many entries, not one for each.
+        // Purge entries in batches, not one by one.
         purge_batch_size: 1024,
-        // In-flight proposals are bounded before openraft sees them; the rest are reads and messages of peers.
+        // In-flight proposals are bounded before openraft sees them. The remaining capacity is for reads and peers' messages.
         api_channel_size: Some(8192),
         enable_pre_vote: Some(true),
-        // The least that validate() takes. Without it, an old leader's heartbeats keep a connected majority from electing.
+        // The smallest value that `validate` accepts. Without this setting, an old leader's heartbeats keep a connected majority
+        // from electing.
         quorum_loss_probe_interval: Some(2 * max),
         allow_log_reversion: Some(false),
         // By default a restarted leader campaigns at once: without a pre-vote, during a pause, and before its rows are verified.
@@ -138,9 +140,9 @@ fn unchecked(cluster_name: &str, timers: Timers, preference: Preference, snapsho
 mod tests {
     use super::*;
 
-    /// Each of these was measured or simulated; changing one is a new decision, not an edit.
+    /// Each pinned value was measured or simulated. Changing a value needs a new design decision.
     #[test]
-    fn the_profile_holds() {
+    fn openraft_settings_have_their_pinned_values() {
         for (timers, [heartbeat, min, late, max]) in
             [(Timers::Wan, [250, 800, 1000, 1200]), (Timers::Lan, [100, 400, 500, 600])]
         {
@@ -170,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn snapshots_lie_as_far_apart_as_the_rows_are_many_within_bounds() {
+    fn snapshot_distance_grows_with_rows_within_bounds() {
         let distances =
             |node| [0, 8_000, 8_032, 24_000, 40_000, u64::MAX].map(|rows| snapshot_distance(1_000, rows, node));
         assert_eq!(distances(1), [1_000, 1_000, 1_004, 3_000, 5_000, 5_000]);

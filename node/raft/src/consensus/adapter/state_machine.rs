@@ -33,15 +33,15 @@ use plantao_node_store::storage::snapshot::{self, Snapshots, VerifiedSnapshot};
 use plantao_node_store::storage::state::{self, Batch, EntryId, Frozen, RowSource as _, StateMeta, StateStore};
 use plantao_node_store::storage::throttled_scan::ThrottledScan;
 
-/// Entries that are written as one batch: enough that the engine's cost per batch does not show.
+/// Maximum number of entries in one batch. It is high enough to make the engine's cost per batch negligible.
 const GROUP_ENTRIES_MAX: usize = 512;
-/// Bytes of changes after which a batch is written whatever its entries are.
+/// A batch is written once its changes reach this size, however few entries it has.
 const GROUP_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Jobs that wait for the applier: openraft asks for one thing at a time, a snapshot builder for another.
+/// Capacity of the applier's queue. It is small because openraft and the snapshot builder each submit their jobs in sequence.
 const JOBS_MAX: usize = 4;
-/// Frozen views that may end early (too much changed meanwhile) before applies wait for the snapshot instead.
+/// A frozen view overflows if too many rows change during a snapshot. After this many overflows, applies wait for the snapshot.
 const FREEZES_MAX: usize = 3;
-/// After a snapshot that the disk did not take. The pause doubles.
+/// First pause after a snapshot could not be written to disk. The pause doubles with each failure.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(3_600);
 
@@ -63,17 +63,17 @@ impl Progress {
     }
 }
 
-/// Why entries could not be applied. Each of them stops the node.
+/// Why entries could not be applied. Each of these errors stops the node.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
-    /// Written by a newer version, or damaged in spite of every check.
+    /// The entry does not decode: a newer version wrote it, or it is damaged in spite of every check.
     #[error("entry {index} of the log cannot be decoded")]
     Entry {
         index: u64,
         #[source]
         source: codec::DecodeError,
     },
-    /// The network's format level is not one that this program reads, or cannot be marked.
+    /// This program cannot read the cluster's format level, or cannot record that level on disk.
     #[error("entry {index} of the log cannot be applied by this program (PLT-{})", source.code())]
     Level {
         index: u64,
@@ -96,7 +96,7 @@ pub enum ApplyError {
     /// The state holds a membership that does not parse.
     #[error("the membership in the state cannot be parsed")]
     Membership(#[source] serde_json::Error),
-    /// The thread is gone, after a panic or at the end.
+    /// The applier thread has ended, after a panic or at shutdown.
     #[error("the thread that applies entries has stopped")]
     Stopped,
 }
@@ -119,12 +119,12 @@ type Group = Vec<EntryResponder<TypeConfig>>;
 enum Job {
     Apply(Group, Reply<()>),
     Freeze(Reply<Box<dyn Frozen>>),
-    /// Applies wait while it is built: for a state that changes too fast to be frozen.
+    /// Builds a snapshot while applies wait. This is the fallback for a state that changes too fast to be frozen.
     Build(Reply<Arc<VerifiedSnapshot>>),
     Install(Arc<VerifiedSnapshot>, Reply<()>),
 }
 
-/// openraft's side. Dropping it, and the builders made by it, ends the thread.
+/// openraft's handle of the applier thread. The thread ends when this handle and all its snapshot builders are dropped.
 pub struct StateMachine {
     jobs: mpsc::Sender<Job>,
     store: Arc<dyn StateStore>,
@@ -140,13 +140,13 @@ pub struct Applier {
 }
 
 impl Applier {
-    /// Changes with each batch, after its rows are readable.
+    /// The watched value changes with each batch, after the batch's rows are readable.
     pub fn progress(&self) -> &watch::Receiver<Progress> {
         &self.progress
     }
 
-    /// Waits until the thread has ended, once openraft has let go of the state machine; a snapshot that is being made is given
-    /// up. Blocks.
+    /// Cancels any snapshot in progress and blocks until the applier thread has ended. openraft must drop the state machine
+    /// first.
     pub(crate) fn join(&self) {
         self.snapshots.give_up();
         self.worker.join();
@@ -157,7 +157,7 @@ impl StateMachine {
     /// Starts the applier on an open state.
     ///
     /// # Errors
-    /// The operating system gives no thread.
+    /// The operating system cannot start the thread.
     pub fn start(
         store: Arc<dyn StateStore>,
         snapshots: Arc<Snapshots>,
@@ -171,7 +171,7 @@ impl StateMachine {
         Ok((Self { jobs, store, snapshots }, applier))
     }
 
-    /// Waits here and not in the thread: a simulation has none.
+    /// Waits until the rows are verified. The wait is here because the simulation has no applier thread.
     async fn verified(&self) -> Result<(), ApplyError> {
         let trust = self.store.trust();
         if trust.is_given() {
@@ -195,7 +195,7 @@ struct Worker {
 }
 
 impl Worker {
-    /// The requester may have gone. The job takes effect all the same.
+    /// Runs a job. The job takes effect even if its requester no longer waits for the reply.
     fn run(&self, job: Job) {
         match job {
             Job::Apply(group, reply) => drop(reply.send(self.apply(group))),
@@ -220,7 +220,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Decides entry after entry over one overlay until the batch is full.
+    /// Applies entries in order to one overlay until the batch is full. Returns the batch and the responses for the proposers.
     #[expect(clippy::type_complexity, reason = "the two halves of one batch")]
     fn gather(
         &self,
@@ -254,7 +254,7 @@ impl Worker {
                         codec::decode_envelope(&proposal).map_err(|source| ApplyError::Entry { index, source })?;
                     let unread = |source| ApplyError::Level { index, source };
                     self.levels.check(upgrade::level_needed(&envelope.command)).map_err(unread)?;
-                    // Cluster time never goes back, whichever leader stamped it.
+                    // Cluster time never goes back, whichever leader stamped the entry.
                     last_time = last_time.max(envelope.proposed_at.millis());
                     envelope.proposed_at = ClusterTime::saturating_from_millis(last_time);
                     let view: &dyn View = if planted(Bug::GroupSeesOldRows) { &*self.store } else { &overlay };
@@ -268,7 +268,7 @@ impl Worker {
                     if let Some(level) = level
                         && matches!(done.outcome, Outcome::Confirmed { changed: true, .. })
                     {
-                        // The mark comes before the rows: it keeps out a program that cannot read them.
+                        // Record the format level before writing the rows, to keep out a program that cannot read them.
                         self.levels.reach(level).map_err(unread)?;
                     }
                     bytes += done
@@ -306,7 +306,7 @@ impl Worker {
     }
 
     fn install(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
-        // The mark comes before the file and the rows: after a crash it keeps out a program that cannot read them.
+        // Record the format level before the file and the rows. After a crash, that keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
         self.levels.reach(level_of(snapshot)?).map_err(|source| ApplyError::Level { index, source })?;
         if self.snapshots.current().is_none_or(|current| current.id() != snapshot.id()) {
@@ -320,7 +320,7 @@ impl Worker {
         Ok(())
     }
 
-    /// A snapshot from elsewhere becomes a file of this node, sealed with its key.
+    /// Stores a snapshot from elsewhere as a local file, encrypted with this node's key.
     fn store_snapshot(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), snapshot::Error> {
         let mut receiver = self.snapshots.receive(*snapshot.id())?;
         let mut parts = snapshot.reader(receiver.next_part())?;
@@ -331,7 +331,7 @@ impl Worker {
     }
 }
 
-/// The format level of a snapshot's rows. They are in key order, so those behind the level's are not read.
+/// Reads the format level from a snapshot's rows. The rows are in key order, so the scan stops at the level's row.
 fn level_of(snapshot: &Arc<VerifiedSnapshot>) -> Result<u32, ApplyError> {
     let key = rows::level_key();
     let mut source = snapshot.rows().map_err(ApplyError::Snapshot)?;
@@ -363,7 +363,7 @@ fn stored_membership(bytes: &[u8]) -> Result<StoredMembership, ApplyError> {
     serde_json::from_slice(bytes).map_err(ApplyError::Membership)
 }
 
-/// What openraft must know of a snapshot.
+/// Builds openraft's snapshot metadata: the last entry and the membership.
 pub(in crate::consensus) fn snapshot_meta(meta: &StateMeta) -> Result<SnapshotMeta, ApplyError> {
     Ok(SnapshotMeta { last_log_id: meta.applied.map(log_id), last_membership: stored_membership(&meta.membership)? })
 }
@@ -381,7 +381,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok((meta.applied.map(log_id), stored_membership(&meta.membership)?))
     }
 
-    /// Reads the next group while the applier works on the one before.
+    /// Reads the next group of entries while the applier works on the previous group.
     async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
         S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
@@ -426,7 +426,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
-/// Writes one snapshot, beside the applies.
+/// Writes one snapshot while entries continue to be applied.
 pub struct SnapshotBuilder {
     frozen: Option<Result<Box<dyn Frozen>, ApplyError>>,
     jobs: mpsc::Sender<Job>,
@@ -438,7 +438,7 @@ fn free_blocks(directory: &Path) -> Option<u64> {
     rustix::fs::statvfs(directory).ok().map(|disk| disk.f_bavail)
 }
 
-/// Where a snapshot found no room.
+/// Returns the snapshot's directory if the error is a full disk.
 fn full_directory(error: &snapshot::Error) -> Option<&Path> {
     match error {
         snapshot::Error::File(FsError::Io { path, source, .. }) if source.kind() == io::ErrorKind::StorageFull => {
@@ -449,7 +449,7 @@ fn full_directory(error: &snapshot::Error) -> Option<&Path> {
 }
 
 impl SnapshotBuilder {
-    /// openraft ends the node if a snapshot fails. Rows and log are whole then, so the node goes on and tries again.
+    /// Retries until a snapshot is built. openraft would stop the node after a failed snapshot, although rows and log are intact.
     async fn build_at_last(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
         let mut pause = RETRY_AFTER;
         loop {
@@ -461,7 +461,7 @@ impl SnapshotBuilder {
             };
             self.store.health().map_err(ApplyError::State)?;
             tracing::warn!(error = crate::transport::error_chain(&error), "no snapshot was made, so the log grows");
-            // Another try with the same room would only fill the disk again.
+            // A retry with no more free space would only fill the disk again.
             let too_little = full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {
                 if tokio::time::timeout(pause, self.snapshots.given_up()).await.is_ok() {
@@ -498,8 +498,8 @@ impl SnapshotBuilder {
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     type SnapshotData = Arc<VerifiedSnapshot>;
 
-    /// The checkpoint comes with it, because openraft purges the log up to a snapshot that it was told of, and the log
-    /// may go only where the snapshot, the state and the archive are durable.
+    /// Builds a snapshot and also writes a checkpoint. openraft purges the log up to the returned snapshot, and entries may be
+    /// purged only once the snapshot, the state and the archive are durable.
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<Arc<VerifiedSnapshot>>> {
         let snapshot = self.build_at_last().await?;
         let store = Arc::clone(&self.store);

@@ -20,12 +20,11 @@ pub const PROPOSAL_BYTES_MAX: usize = 64 * 1024;
 /// One replicated command: an encoded envelope, at most [`PROPOSAL_BYTES_MAX`]. Only the state machine decodes it.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Proposal {
-    /// The encoded envelope.
     #[serde(with = "as_bytes")]
     pub payload: Bytes,
 }
 
-/// Shows the size only: an envelope says who did what.
+/// Prints only the size, because an envelope reveals who did what.
 impl fmt::Debug for Proposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Proposal({} bytes)", self.payload.len())
@@ -44,9 +43,8 @@ pub struct Applied {
     /// The encoded outcome; empty for blank and membership entries.
     #[serde(with = "as_bytes")]
     pub outcome: Bytes,
-    /// The index of the entry.
     pub index: u64,
-    /// The entry, if the leader that wrote it has also committed it.
+    /// The entry's id, if the leader that appended the entry also committed it.
     pub committed: Option<LogId>,
 }
 
@@ -56,14 +54,14 @@ impl fmt::Debug for Applied {
     }
 }
 
-/// What the membership says of a node. Replicated in clear: nothing personal, no secret.
+/// A node's data in the membership. It is replicated unencrypted, so it must hold no personal data and no secret.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct Member {
-    /// The operators' name for it.
+    /// The name that operators use for the node.
     pub name: String,
-    /// `host:port` of its peer listener.
+    /// The `host:port` of the node's peer listener.
     pub peer_address: String,
-    /// Whether it may hold the root key. An off-site node never does, and leads last.
+    /// Whether the node may hold the root key. An off-site node never does, and is the last choice as leader.
     pub keyed: bool,
 }
 
@@ -74,7 +72,7 @@ impl fmt::Display for Member {
     }
 }
 
-/// A node's number in openraft. Never reused.
+/// A node's id in openraft. Ids are never reused.
 pub type NodeId = u64;
 /// The handle of a running Raft node with state machine `SM`.
 pub type Raft<SM> = openraft::Raft<TypeConfig, SM>;
@@ -84,19 +82,17 @@ pub type Vote = openraft::type_config::alias::VoteOf<TypeConfig>;
 pub type LeaderId = openraft::type_config::alias::LeaderIdOf<TypeConfig>;
 /// Leader and index of an entry.
 pub type LogId = openraft::type_config::alias::LogIdOf<TypeConfig>;
-/// A log entry.
 pub type Entry = openraft::type_config::alias::EntryOf<TypeConfig>;
 /// What a log entry carries: nothing, a proposal, or a membership.
 pub type EntryPayload = openraft::type_config::alias::EntryPayloadOf<TypeConfig>;
 /// Voters and learners, possibly of a joint configuration.
 pub type Membership = openraft::Membership<NodeId, Member>;
-/// A membership and the entry that made it so.
+/// A membership, with the id of the entry that introduced it.
 pub type StoredMembership = openraft::type_config::alias::StoredMembershipOf<TypeConfig>;
-/// What a snapshot covers.
+/// A snapshot's last entry and membership.
 pub type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<TypeConfig>;
 /// A snapshot with data of type `SD`.
 pub type Snapshot<SD> = openraft::type_config::alias::SnapshotOf<TypeConfig, SD>;
-/// What a running Raft node tells about itself.
 pub type Metrics = openraft::RaftMetrics<TypeConfig>;
 
 /// `Bytes` for serde: a byte string where the format has one, else a sequence.
@@ -148,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proposal_keeps_its_bytes_through_serde_and_shows_none_of_them() {
+    fn proposal_survives_serde_and_never_prints_its_bytes() {
         let proposal = Proposal { payload: Bytes::from_static(b"sealed\x00\xff") };
         let text = serde_json::to_string(&proposal).unwrap();
         assert_eq!(serde_json::from_str::<Proposal>(&text).unwrap(), proposal);

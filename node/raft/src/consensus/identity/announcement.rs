@@ -1,5 +1,5 @@
-//! The Hellos with which a node begins and ends. Only a peer that has a node's latest start on its disk can recognise an
-//! old copy of that node, and any peer may stop at any moment (docs/decisions/replication.md).
+//! Sends the Hellos of a node's start and stop. A peer can detect a rollback of this node only if it has this node's latest start
+//! on disk, and any peer may stop at any moment (docs/decisions/replication.md).
 //!
 //! ```text
 //! start ─► Hello to every member ─► again, until each running voter has saved this start ─► save theirs ─► Raft
@@ -26,48 +26,47 @@ use crate::consensus::links::link_probe::callees;
 use crate::consensus::links::reachability::Reachability;
 use crate::transport::{Lane, Map, PeerChannels};
 
-/// How long one round waits for members that are slow or gone. Those that start at the same moment do not answer yet.
+/// How long one round of Hellos waits for slow or dead members. Members that are starting at the same moment do not respond yet.
 const ROUND_TIME_MAX: Duration = Duration::from_secs(1);
 const ROUND_PAUSE: Duration = Duration::from_millis(50);
-/// A peer takes up to 3 s to notice that the previous start ended, and a voter that this node cannot call hears of the
-/// new one from the leader a second later. After that, waiting does not help.
+/// Timeout of the start announcement. A peer takes up to 3 s to notice that the previous start ended, and a voter that this node
+/// cannot call learns of the new start from the leader a second later. Waiting longer does not help.
 const START_TIME_MAX: Duration = Duration::from_secs(5);
-/// A stop waits less, because an operator waits with it.
+/// The timeout at a stop is shorter, because an operator is waiting.
 const STOP_TIME_MAX: Duration = Duration::from_millis(500);
 
-/// This node, and the members that it greets.
+/// Everything that this node needs to send a Hello to each member.
 pub struct Announcement<'a> {
-    /// Their numbers and addresses. This node may be among them.
+    /// The members' ids and addresses. The list may include this node.
     pub members: &'a [(u64, String)],
-    /// This node.
     pub us: Affiliation,
     /// The newest format level that this node reads.
     pub newest_level: u32,
-    /// Learns what the members say of themselves and of this node.
+    /// Receives the members' progress reports, and their objections to this node.
     pub recognition: &'a Recognition,
-    /// Compares this node's data with theirs.
+    /// Compares this node's data with the members' data.
     pub chains: &'a Chains,
-    /// The connections to them.
     pub channels: &'a PeerChannels,
 }
 
 /// What one round of Hellos showed.
 #[derive(Default, Debug)]
 struct Round {
-    /// The newest incarnation that a member told, if it is newer than ours.
+    /// The newest incarnation that a member reported, if it is newer than this node's.
     newer_incarnation: Option<u32>,
     /// The members that answered, and whether each one still has to save this start.
     owes: BTreeMap<u64, bool>,
-    /// The nodes that a member with a leader reaches. The network works without this node, so it can afford to wait for them.
+    /// The nodes that are reachable from a member that has a leader. The cluster works without this node, so this node can afford
+    /// to wait for them.
     reached: BTreeSet<u64>,
-    /// What the members that answered know about links.
+    /// Each responding member's report on its own links.
     reports: Vec<LinkReport>,
 }
 
 impl Announcement<'_> {
-    /// Tells the members of this start before Raft begins, and waits until the `voters` that run have it on their disks.
-    /// That takes one round trip and one disk write, unless a member is silent or disputes the start.
-    /// Gives the newest incarnation that a member told, if it is newer than ours.
+    /// Announces this start before Raft begins, and waits until the running `voters` have saved it. That takes one round trip and
+    /// one disk write, unless a member is silent or disputes the start. Returns the newest incarnation that a member reported, if
+    /// it is newer than this node's.
     pub async fn start(&self, voters: &BTreeSet<u64>) -> Option<u32> {
         let (deadline, mut settled) = (Instant::now() + START_TIME_MAX, BTreeSet::from([self.us.node]));
         self.chains.follow(voters.clone(), |_| true);
@@ -82,7 +81,7 @@ impl Announcement<'_> {
                 // A member that is behind compares its chain in the second round.
                 None if awaited.is_empty() && (rounds > 1 || !self.chains.has_open_question()) => break,
                 Some(Suspension::OldCopy(_) | Suspension::Outvoted) => break,
-                // A peer that has not noticed the end of the previous start takes this one for another machine.
+                // A peer that has not noticed the end of the previous start mistakes this start for a clone, so keep trying.
                 None | Some(Suspension::Twice { .. }) => {}
             }
             if Instant::now() + ROUND_PAUSE >= deadline {
@@ -95,7 +94,7 @@ impl Announcement<'_> {
         None
     }
 
-    /// Lets the next round reach the members that cannot be called, through those that answered this one.
+    /// Sets up relays for the next round: members that responded forward to those that this node cannot call.
     fn find_relays(&self, round: Round) {
         let (links, now) = (Reachability::new(self.us.node), std::time::Instant::now());
         links.learn(convert::links(round.reports), now);
@@ -108,7 +107,7 @@ impl Announcement<'_> {
         self.channels.tunnels().follow(Map { listens_at: BTreeSet::new(), ..map });
     }
 
-    /// `is_led`: this node hears a leader.
+    /// Sends one Hello to every member. `is_led` says whether this node hears a leader.
     async fn round(&self, is_led: bool, time_max: Duration) -> Round {
         let Self { members, us, newest_level, recognition, chains, channels } = *self;
         let greet = async |(id, _): &(u64, String)| (*id, recognition.greet_with(chains, *id, is_led).await);
@@ -137,10 +136,11 @@ impl Announcement<'_> {
 }
 
 impl Round {
-    /// Member `by` answered. `was_suspended`: this node said so in its question, and a peer learns nothing from such a one.
+    /// Records the response of member `by`. `was_suspended` means that the request reported this node as suspended; a peer saves
+    /// nothing from such a request.
     fn note(&mut self, by: u64, was_suspended: bool, answer: &HelloResponse) {
         self.reports.extend(answer.links.iter().filter(|report| report.node_id == by).cloned());
-        // A member that takes no part, or whose program tells no starts, remembers none.
+        // A member saves no starts if it is suspended, or if its version does not report starts.
         let witness = answer.standing.as_ref().filter(|theirs| !theirs.suspended);
         self.owes
             .insert(by, witness.is_some() && (was_suspended || answer.objection.is_some() || answer.start_unsaved));
@@ -150,7 +150,7 @@ impl Round {
         }
     }
 
-    /// The voters that run and have not saved this start. `settled` keeps the members that owe nothing, from round to round.
+    /// Returns the running voters that have not saved this start. `settled` remembers the finished members between rounds.
     fn awaited(&self, voters: &BTreeSet<u64>, settled: &mut BTreeSet<u64>) -> Vec<u64> {
         settled.retain(|member| !self.owes.contains_key(member));
         settled.extend(self.owes.iter().filter(|(_, owes)| !**owes).map(|(member, _)| *member));
@@ -159,8 +159,8 @@ impl Round {
     }
 }
 
-/// Saves how far the other nodes are, when this one stops. It then recognises every copy that lacks something of theirs
-/// from before its stop.
+/// Fetches and saves the peers' progress when this node stops. After a restart, this node then detects any peer that was rolled
+/// back to before the stop.
 pub async fn take_leave(consensus: &Consensus, us: Affiliation, channels: &PeerChannels) {
     let (status, recognition) = (consensus.status(), consensus.recognition());
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
@@ -177,7 +177,7 @@ mod tests {
     use super::*;
     use plantao_proto::peer::v1::{LinkReport, Objection, Standing, link_report};
 
-    /// Of a member that has saved the start, hears a leader, and reaches these nodes.
+    /// Builds the response of a member that has saved the start, hears a leader, and reaches these nodes.
     fn answer(by: u64, reaches: &[u64]) -> HelloResponse {
         let peer = |node_id| link_report::Peer { node_id, reachable: reaches.contains(&node_id), ..Default::default() };
         let links = vec![LinkReport { node_id: by, peers: (1..=6).map(peer).collect(), ..LinkReport::default() }];
@@ -209,14 +209,14 @@ mod tests {
         for standing in [suspended, None] {
             assert!(awaited(&[&[(3, HelloResponse { standing, ..writes(3).1 })]]).is_empty(), "it is no witness");
         }
-        // A member learns nothing from a caller that takes no part.
+        // A member saves nothing from a suspended caller.
         let mut round = Round::default();
         round.note(3, true, &answer(3, &[]));
         assert_eq!(round.awaited(&BTreeSet::from([3]), &mut BTreeSet::new()), [3]);
     }
 
     #[test]
-    fn a_start_waits_for_a_silent_voter_only_while_a_working_network_reaches_it() {
+    fn start_waits_for_a_silent_voter_only_if_a_member_with_a_leader_reaches_it() {
         let leader = || (1, answer(1, &[2, 3, 4, 6]));
         assert_eq!(awaited(&[&[leader(), (4, answer(4, &[]))]]), [3], "node 5 is off");
         assert_eq!(awaited(&[&[leader(), (3, answer(3, &[]))], &[leader()]]), [4], "node 3 has saved it already");

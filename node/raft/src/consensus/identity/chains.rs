@@ -6,7 +6,7 @@
 //! caller: index, digest ─► peer: same │ differs │ differs, and a majority of the voters has the peer's digest │ not there yet
 //!                                                 └► the caller is suspended, unless a majority has its digest too
 //! ```
-//! A node of 0.4.0 neither asks nor answers, so it is never accused.
+//! A node of version 0.4.0 does not compare digests, so it is never suspended by this check.
 //!
 //! A node compares nothing while it verifies its rows. It takes a gap in its audit trail for damage, not for another timeline.
 
@@ -22,10 +22,10 @@ use super::own_chain::OwnChain;
 
 /// A voter that has fallen silent may be rolled back meanwhile, so its agreement counts only this long.
 const SUPPORT_TTL: Duration = Duration::from_secs(6);
-/// A majority needs a few Hellos to confirm its chain, so only a longer difference is an alarm.
+/// A majority needs a few Hellos to confirm its chain, so a difference raises an alarm only after this long.
 const ALARM_AFTER: Duration = Duration::from_secs(5);
 
-/// The comparison of this node's chain with those of its peers.
+/// Compares this node's chain of audit digests with those of its peers.
 pub struct Chains {
     own: OwnChain,
     peers: Mutex<Peers>,
@@ -41,16 +41,16 @@ struct Peers {
 
 #[derive(Clone, Copy, Default)]
 struct Comparison {
-    /// The index at which the peer last had this node's chain, and when.
+    /// The index at which the peer's digest last matched this node's, and when.
     same: Option<(u64, Instant)>,
-    /// The peer's applied index, if it had not reached the index of the last question.
+    /// The peer's applied index, if the peer had not yet applied the index of the last request.
     behind_at: Option<u64>,
     difference: Option<Difference>,
 }
 
 #[derive(Clone, Copy)]
 struct Difference {
-    /// The lowest index at which the chains were seen to differ. Both nodes go on asking about this one.
+    /// The lowest index at which the chains were seen to differ. Both nodes keep comparing at this index.
     index: u64,
     since: Instant,
     /// A majority of the peer's voters has the peer's digest at that index.
@@ -62,14 +62,14 @@ impl Chains {
         Self { own: OwnChain::new(rows), peers: Mutex::new(Peers { node, ..Peers::default() }) }
     }
 
-    /// Sets the voters, and forgets the nodes that are no members any more.
+    /// Sets the voters, and forgets the nodes that are no longer members.
     pub(in crate::consensus) fn follow(&self, voters: BTreeSet<u64>, is_member: impl Fn(u64) -> bool) {
         let mut peers = self.peers();
         peers.voters = voters;
         peers.results.retain(|peer, _| is_member(*peer));
     }
 
-    /// The link of this node's chain that the next Hello to `peer` carries.
+    /// Returns the index and digest to send in the next Hello to `peer`.
     pub(in crate::consensus) async fn question(&self, peer: u64) -> Option<ChainLink> {
         let known = self.peers().results.get(&peer).copied().unwrap_or_default();
         let applied = self.own.applied();
@@ -77,7 +77,7 @@ impl Chains {
         Some(ChainLink { index, digest: self.own.digest(index).await?.to_vec().into() })
     }
 
-    /// Compares the link in a Hello from `peer` with this node's chain.
+    /// Compares the digest in a Hello from `peer` with this node's digest at the same index.
     pub(crate) async fn answer(&self, peer: u64, theirs: Option<ChainLink>) -> ChainVerdict {
         let Some(ChainLink { index, digest }) = theirs else { return ChainVerdict::Unspecified };
         if index > self.own.applied() {
@@ -93,8 +93,8 @@ impl Chains {
         }
     }
 
-    /// Records the answer of `peer` to the question about `index`. Returns whether this node must be suspended.
-    /// A suspended peer serves nobody, so it neither accuses nor counts as different.
+    /// Records the verdict of `peer` on the digest at `index`. Returns whether this node must be suspended. A suspended peer
+    /// serves no clients, so its verdict is ignored and its differences are forgotten.
     pub(in crate::consensus) fn is_outvoted(&self, peer: u64, index: u64, answer: &HelloResponse) -> bool {
         let mut peers = self.peers();
         if answer.standing.as_ref().is_some_and(|standing| standing.suspended) {
@@ -104,7 +104,7 @@ impl Chains {
         peers.note_answer(peer, index, answer.chain(), answer.applied_index)
     }
 
-    /// Whether a peer could not answer the last question, because it was behind.
+    /// Whether a peer could not compare the last digest, because it was behind.
     pub(in crate::consensus) fn has_open_question(&self) -> bool {
         self.peers().results.values().any(|result| result.behind_at.is_some())
     }
@@ -124,7 +124,7 @@ impl Peers {
         let result = self.results.entry(peer).or_default();
         if is_same {
             result.same = Some((index, Instant::now()));
-            // A snapshot has replaced the rows of one of the two.
+            // The chains match at or after the old difference, so a snapshot has replaced the rows of one of the two nodes.
             result.difference.take_if(|difference| difference.index <= index);
         } else if result.difference.is_none_or(|difference| index < difference.index) {
             result.same = None;
@@ -155,7 +155,8 @@ impl Peers {
         2 * self.voters.iter().filter(agrees).count() > self.voters.len()
     }
 
-    /// Both sides can have a majority, if they have changed their voters since they parted.
+    /// Returns the peers with a lasting difference where neither side has a majority, or both do. Both can, if they have changed
+    /// their voters since they diverged.
     fn undecided(&self) -> Vec<u64> {
         let is_undecided =
             |it: Difference| it.since.elapsed() >= ALARM_AFTER && it.has_majority == self.has_majority(it.index);
@@ -188,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_majority_outvotes_a_node_that_has_none() {
+    async fn node_is_outvoted_when_only_the_other_digest_has_a_majority() {
         let mut peers = first_of_three();
         assert!(peers.note_answer(2, 50, Outvoted, 70));
         peers.note_answer(3, 50, Same, 50);

@@ -1,13 +1,13 @@
-//! Detects that the network continued without this node after a quorum recovery. The node learns of a newer incarnation
-//! from peers that refuse it or that call it. The application then marks the directory and ends the process
+//! Detects that the cluster continued without this node after a quorum recovery. The node learns of a newer incarnation from
+//! peers that refuse it or that call it. The application then marks the directory and ends the process
 //! (docs/decisions/replication.md).
 //!
 //! ```text
 //! start ─► `announcement`: Hello to every known member ─► one refuses for a newer incarnation: no Raft, no services
 //! later ─► Hello of every second; every call that comes in
 //! ```
-//! The first check runs before Raft starts, because two old members could otherwise elect each other before they ask
-//! the third. Old members that cannot reach the recovered network do not learn of it.
+//! The first check runs before Raft starts, because two old members could otherwise elect each other before they ask the third.
+//! Old members that cannot reach the recovered cluster do not learn of it.
 
 use std::sync::Arc;
 
@@ -15,20 +15,19 @@ use tokio::sync::watch;
 use tonic::Status;
 use tonic::metadata::MetadataValue;
 
-/// Metadata of a refusal: the incarnation of the node that refuses.
+/// The gRPC metadata key under which a refusal carries the refusing node's incarnation.
 const KEY: &str = "plantao-incarnation";
 
-/// The newest incarnation that was heard of. Cheap to clone.
+/// The newest incarnation that this node has heard of. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Incarnations(Arc<watch::Sender<u32>>);
 
 impl Incarnations {
-    /// Nothing was heard yet.
     pub fn new() -> Self {
         Self(Arc::new(watch::Sender::new(0)))
     }
 
-    /// A node of our network, by its certificate and its header, is at this incarnation.
+    /// Records a peer's incarnation. The peer's certificate and header must show that it belongs to this cluster.
     pub fn note(&self, incarnation: u32) {
         self.0.send_if_modified(|known| {
             let news = incarnation > *known;
@@ -37,14 +36,14 @@ impl Incarnations {
         });
     }
 
-    /// A peer did not serve a call of ours: perhaps because it is at a newer incarnation.
+    /// Records the incarnation in a peer's refusal, if the refusal carries one.
     pub fn learn(&self, refusal: &Status) {
         if let Some(incarnation) = incarnation_in(refusal) {
             self.note(incarnation);
         }
     }
 
-    /// The newest; 0 before anything was heard.
+    /// Watches the newest incarnation. The value is 0 until a peer reports one.
     pub fn watch(&self) -> watch::Receiver<u32> {
         self.0.subscribe()
     }
@@ -56,7 +55,7 @@ impl Default for Incarnations {
     }
 }
 
-/// Says in a refusal at which incarnation the refusing node is.
+/// Adds the refusing node's incarnation to a refusal.
 pub fn tell(refusal: &mut Status, incarnation: u32) {
     refusal.metadata_mut().insert(KEY, MetadataValue::from(incarnation));
 }
@@ -71,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_tells_its_incarnation_and_the_newest_stays() {
+    fn refusal_carries_its_incarnation_and_the_newest_is_kept() {
         let heard = Incarnations::new();
         let mut refusal = Status::failed_precondition("older");
         heard.learn(&refusal);

@@ -16,7 +16,7 @@ pub(in crate::consensus) async fn contradicts(
     let Some(committed) = committed else { return false };
     let mut earlier = Vec::new();
     for id in ids.filter(|id| *id != committed) {
-        // In one history, later places never have earlier leaders, and a place has one entry.
+        // Within one log, leader ids never decrease as the index grows, and each index has one entry.
         if id.index == committed.index || (id.index > committed.index) != (id > committed) {
             return true;
         }
@@ -36,13 +36,13 @@ pub(in crate::consensus) async fn contradicts(
     earlier.iter().any(|id| ours.get(&id.index).is_some_and(|ours| ours != id))
 }
 
-/// Whether the log has what is committed. While a snapshot is installed it may end before, with entries that never were.
+/// Whether the log reaches the index of `committed`. During a snapshot install it may end earlier, with uncommitted entries.
 fn is_committed(log: &Log, committed: EntryId) -> bool {
     let state = log.state();
     state.last.max(state.purged).is_some_and(|end| end.index >= committed.index)
 }
 
-/// The entry in this place up to `committed`, if it is still in the log.
+/// Returns the id of the entry at `index`, if the log still has it and reaches `committed`.
 pub(in crate::consensus) async fn entry_at(log: &Log, committed: EntryId, index: u64) -> Option<EntryId> {
     if !is_committed(log, committed) {
         return None;
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn other_entries_in_the_place_of_committed_ones_are_found() {
+    async fn conflicts_with_committed_entries_are_detected() {
         let directory = tempfile::tempdir().unwrap();
         let wal = testing::create(directory.path());
         let ids = (0..10).map(|index| id(1, 1, index)).chain((10..15).map(|index| id(2, 2, index)));

@@ -1,4 +1,4 @@
-//! Whether a node is the member that it claims to be, and no clone, old copy or removed member.
+//! Checks that a node is the member that it claims to be, and not a clone, a rolled-back node or a removed member.
 
 pub(super) mod announcement;
 pub(super) mod chains;

@@ -1,4 +1,4 @@
-//! Reads the links of this node's chain from its rows, for the comparison in [`super::chains`].
+//! Reads this node's audit digests from its rows, for the comparison in [`super::chains`].
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -13,13 +13,13 @@ use tokio::time::timeout;
 
 /// A Hello waits this long for the rows. A longer wait would make a slow disk look like a cut link.
 const READ_TIME_MAX: Duration = Duration::from_millis(200);
-/// Digests that stay in memory, so that an idle cluster reads no row.
+/// Number of cached digests. The cache spares an idle cluster from reading rows.
 const DIGESTS_KEPT: usize = 64;
 
 pub(super) struct OwnChain {
     /// Weak, because a node that has stopped must release its files while handles of it still exist.
     rows: Weak<dyn StateStore>,
-    /// One read at a time, so that a disk that hangs holds one thread.
+    /// Allows one read at a time, so that a hanging disk blocks only one thread.
     reading: Arc<Semaphore>,
     digests: Mutex<BTreeMap<u64, [u8; 32]>>,
 }
@@ -29,17 +29,17 @@ impl OwnChain {
         Self { rows: Arc::downgrade(rows), reading: Arc::new(Semaphore::new(1)), digests: Mutex::default() }
     }
 
-    /// The last index that has a link.
+    /// The last applied index, which is also the last index with a digest.
     pub(super) fn applied(&self) -> u64 {
         self.rows.upgrade().and_then(|rows| rows.meta().applied).map_or(0, |entry| entry.index)
     }
 
-    /// Whether the link at an applied index has this digest. `None` as for [`Self::digest`].
+    /// Whether this node's digest at the applied `index` equals `digest`. `None` as for [`Self::digest`].
     pub(super) async fn has(&self, index: u64, digest: &[u8]) -> Option<bool> {
         Some(self.digest(index).await? == digest || planted(Bug::ChainNotCompared))
     }
 
-    /// The digest at an applied index. `None` while the rows are not verified, or do not answer in time.
+    /// The digest at an applied index. `None` while the rows are not verified, or if the read times out.
     pub(super) async fn digest(&self, index: u64) -> Option<[u8; 32]> {
         let digests = || self.digests.lock().unwrap_or_else(PoisonError::into_inner);
         let read = async {

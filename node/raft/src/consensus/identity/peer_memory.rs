@@ -1,22 +1,22 @@
-//! Remembers each peer's last start, last committed entry and vote. A peer that comes back with less is an old copy,
-//! and this node ignores what it says. The check asks nobody and never waits: a peer that this node has never heard
-//! always passes.
+//! Remembers each peer's last start (one run of its process), last committed entry and vote. A peer that comes back with less was
+//! rolled back, and this node ignores its messages. The check asks no other node and never waits: a peer that this node has never
+//! heard always passes.
 //!
 //! ```text
-//! what is told                            the last start is connected     it is not
+//! the peer reports                        the last start is connected     it is not
 //! the start that is known                 an answer: compared             the same
-//! a later one, which follows it           two machines                    a restart: compared, then remembered
-//! one that does not follow it             two machines                    perhaps an old copy, if it lacks something for certain
+//! a later one, which follows it           a clone                         a restart: compared, then remembered
+//! one that does not follow it             a clone                         perhaps rolled back, if it lacks something for certain
 //! ```
 //! Messages can be reordered, and a frozen node reads old ones, so the comparison does not use time. This node compares
 //! a response with what it knew before it sent the request. It compares a new start, which has read its disk first,
 //! with everything that earlier starts reported.
 //!
-//! If two machines run as one node, a peer that has just started may hear the wrong one first. The leader therefore
-//! announces which start it works with, and that start replaces the known one. The remembered entries and vote stay, so
-//! a machine that lacks them is still refused.
+//! If two servers run as one node, a peer that has just started may hear the clone first. The leader therefore announces which
+//! start it accepts, and that start replaces the known one. The remembered entries and vote stay, so a server that lacks them is
+//! still refused.
 //!
-//! A start that is only in memory exposes no old copy once this node has restarted. So each start is saved before it counts.
+//! An unsaved start cannot expose a rollback once this node has restarted, so each start is saved before its messages count.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -34,37 +34,37 @@ use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::starts::Lacks;
 use plantao_node_store::storage::wal::{Ballot, EntryId};
 
-/// Nodes that are remembered: far above any network, so that forged numbers cannot fill the memory.
+/// Limit on the remembered peers, so that forged node ids cannot fill the memory.
 const PEERS_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
-/// A node says something every second. One that is silent for longer is not connected, whatever its connections look like.
+/// A peer that is silent for this long counts as disconnected, even if its connection looks open. Hellos come every second.
 const CONNECTED_MAX: Duration = Duration::from_secs(3);
-/// How long a start counts as connected without a connection of Hello: the leader works with it, or it said that it hears one. Both
-/// are asked every second. It is short, because the end of such a start is not seen.
+/// How long a start without a Hello connection counts as connected, after the leader accepted it or it reported a leader. Both
+/// reports are renewed every second. The time is short because this node cannot see such a start end.
 const WORKS_MAX: Duration = Duration::from_secs(2);
-/// How long a refused machine counts as running after it was last heard.
+/// How long a refused server counts as running after it was last heard.
 const REFUSED_MAX: Duration = Duration::from_secs(5);
-/// A message of a process that ended may still arrive: a machine runs if it was heard over a longer time.
+/// A refused server counts as running only after it was heard for this long, because a dead process's messages may still arrive.
 const REFUSED_MIN: Duration = Duration::from_secs(1);
-/// Between two writes of the file, unless somebody started or voted. It is the pace of Hello, so a node that is killed has
-/// lost little of what it heard. Nothing is written while nothing changes.
+/// Interval between writes of the file; a new start or vote is written at once. It matches the Hello interval, so a killed node
+/// loses little of what it heard. Nothing is written while nothing changes.
 const WRITE_EVERY: Duration = Duration::from_secs(1);
 
 /// Why this node ignores a peer's messages.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Objection {
-    /// Its directory is an old copy.
+    /// The peer's data directory was rolled back.
     #[error("its data directory was rolled back: {0}")]
     OldCopy(Lacks),
-    /// Another machine runs under its number.
+    /// Another server runs under the peer's node id.
     #[error("another server runs with its node number, at {address}")]
     Twice {
-        /// Where that one is.
+        /// The address of the other server.
         address: String,
     },
 }
 
 impl Objection {
-    /// Whether the machine lacks entries or a vote. Otherwise it may still be the right one: another one was heard before it.
+    /// Whether the server lacks entries or a vote. Otherwise it may still be the real node, and a clone was merely heard first.
     pub(in crate::consensus) fn is_certain(&self) -> bool {
         matches!(self, Self::OldCopy(lacks) if lacks.is_certain())
     }
@@ -73,16 +73,16 @@ impl Objection {
 /// The connection of a caller.
 #[derive(Clone)]
 pub struct Connection {
-    /// Where it calls from.
+    /// The caller's remote address.
     pub from: String,
     /// Whether the connection is still open.
     pub is_open: Arc<dyn Fn() -> bool + Send + Sync>,
 }
 
-/// A running machine that this node refuses, as it is reported to operators.
+/// A running server that this node refuses, as it is reported to operators.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Refused {
-    /// The number that it claims.
+    /// The node id that the server claims.
     pub node: u64,
     pub address: String,
     pub objection: Objection,
@@ -98,7 +98,7 @@ pub(in crate::consensus) struct PeerHistory {
 }
 
 impl PeerHistory {
-    /// What a node lacks that had all this.
+    /// Returns the committed entries or the vote that the peer had in this history and lacks in the report `told`.
     fn lacked_by(&self, told: &PeerProgress) -> Option<Lacks> {
         let last = told.progress.last;
         if let Some(held) = self.held
@@ -114,7 +114,7 @@ impl PeerHistory {
         let then = usize::try_from(since).ok().and_then(|since| told.start_ids.get(since));
         match (since, then) {
             (0, Some(id)) if *id == self.start_id => Start::Same,
-            // Away for more starts than are told: entries and votes decide.
+            // The peer has restarted more often than its report lists start ids, so only its entries and vote can be checked.
             (1.., None) => Start::Later,
             (1.., Some(id)) if *id == self.start_id => Start::Later,
             _ => Start::Other,
@@ -137,13 +137,13 @@ enum Start {
     Other,
 }
 
-/// Whether the start that counts is in the file.
+/// Whether the peer's accepted start is saved in the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 enum Saving {
     #[default]
     Due,
     Done,
-    /// The disk refused. The start counts all the same, because a majority must not depend on this file.
+    /// The write failed. The start is accepted anyway, because a majority must not depend on this file.
     Failed,
 }
 
@@ -151,15 +151,15 @@ enum Saving {
 struct PeerState {
     remembered: PeerHistory,
     saving: Saving,
-    /// Since when this start counts.
+    /// When this node accepted the peer's current start.
     since: Option<Instant>,
-    /// The start that counts was heard.
+    /// When the accepted start was last heard.
     heard: Option<Instant>,
-    /// When a majority was last known to work with it.
+    /// When a majority was last known to accept this start.
     worked: Option<Instant>,
     connection: Option<Connection>,
     address: String,
-    /// A start that answered with less than it had told before it was asked.
+    /// A start whose response showed less progress than it had reported before the request, and what it lacked.
     reverted: Option<(u32, Lacks)>,
     refused: Option<RefusedStart>,
 }
@@ -180,12 +180,12 @@ impl PeerState {
         }
     }
 
-    /// Whether a majority works with the start that counts.
+    /// Whether a majority was recently known to accept the peer's current start.
     fn works(&self, now: Instant) -> bool {
         is_young(self.worked, WORKS_MAX, now)
     }
 
-    /// `asked` is what was known before the question was sent that this answers.
+    /// Checks a peer's report for a rollback or a clone. For a response, `asked` is the history from before the request.
     fn judge(&mut self, told: &PeerProgress, asked: Option<&PeerHistory>, now: Instant) -> Result<(), Objection> {
         if let Some((start_id, lacks)) = self.reverted
             && told.start_ids.contains(&start_id)
@@ -200,19 +200,19 @@ impl PeerState {
         let lacks = match start {
             Start::Same => asked.and_then(|asked| asked.lacked_by(told)),
             Start::Later => self.remembered.lacked_by(told),
-            // A call may be late, and tell less than the machine has.
+            // A delayed request may show less than the server has, so only a response proves missing entries or votes.
             Start::Other => Some(asked.and_then(|asked| asked.lacked_by(told)).unwrap_or(Lacks::Start)),
         };
         let Some(lacks) = lacks else { return Ok(()) };
         if start == Start::Same {
-            // A machine that was put back with its memory goes on as the same process.
+            // A virtual machine that was restored with its memory continues as the same start, so remember the rollback.
             self.reverted = Some((told.start_id(), lacks));
         }
         Err(Objection::OldCopy(lacks))
     }
 
     fn learn(&mut self, told: &PeerProgress, connection: Option<&Connection>, now: Instant) {
-        // What was held against this start no longer is.
+        // This start is accepted, so drop any earlier objection to it.
         self.refused.take_if(|refused| refused.start_id == told.start_id());
         if self.remembered.start_id != told.start_id() {
             self.begin();
@@ -227,7 +227,7 @@ impl PeerState {
             self.address = place(told, connection);
             self.connection = Some(connection.clone());
         } else {
-            // The start has outlived the connection of its last Hello, so that connection's end was not its own.
+            // The start has outlived the connection of its last Hello, so the closed connection says nothing about the process.
             self.connection.take_if(|connection| !(connection.is_open)());
             if self.address.is_empty() {
                 self.address.clone_from(&told.peer_address);
@@ -235,15 +235,15 @@ impl PeerState {
         }
     }
 
-    /// Another start counts from now on: nothing is known of its machine.
+    /// Resets the state for a newly accepted start, whose server is still unknown.
     fn begin(&mut self) {
         (self.since, self.heard, self.worked, self.connection) = (None, None, None, None);
         self.saving = Saving::Due;
         self.address.clear();
     }
 
-    /// Whether `start` came before the one that counts, and may simply have ended. The leader then names it only because
-    /// it has not noticed that yet, and going back to it would forget a start that this node has confirmed.
+    /// Whether `start` precedes the accepted start, and may simply have ended. The leader then names it only because it has not
+    /// noticed the restart yet, and going back would forget a start that this node has confirmed.
     fn may_have_ended(&self, start: NodeStart, asked: Instant) -> bool {
         let Some(since) = self.since.filter(|_| start.starts < self.remembered.starts) else { return false };
         let refused = self.refused.as_ref();
@@ -251,12 +251,12 @@ impl PeerState {
         !is_heard && is_young(Some(since), CONNECTED_MAX, asked)
     }
 
-    /// The leader, which was asked at `asked`, works with this start; gives whether another one had counted here.
+    /// Adopts the start that the leader accepts. The leader was asked at `asked`. Returns whether this replaced another start.
     fn follow(&mut self, start: NodeStart, asked: Instant, now: Instant) -> bool {
         let is_other = self.remembered.start_id != start.start_id;
         if is_other {
             if self.since.is_some_and(|since| since > asked) || self.may_have_ended(start, asked) {
-                // The node may have started again since: the next answer tells.
+                // The peer may have restarted since the leader was asked. The leader's next response will show that.
                 return false;
             }
             self.begin();
@@ -274,7 +274,7 @@ impl PeerState {
         match &mut self.refused {
             Some(refused) if refused.start_id == start_id => {
                 refused.last = now;
-                // What is certain stays so when a call shows less.
+                // Keep a certain objection, even if a later request shows only a missing start.
                 if !refused.objection.is_certain() || objection != Objection::OldCopy(Lacks::Start) {
                     refused.objection = objection;
                 }
@@ -292,7 +292,7 @@ fn is_young(at: Option<Instant>, age_max: Duration, now: Instant) -> bool {
     at.is_some_and(|at| now.saturating_duration_since(at) <= age_max)
 }
 
-/// Where a machine is: what it tells others, and where it calls from, because a clone may tell what it was copied with.
+/// Formats a server's advertised address with its remote address, because a clone may advertise the original's address.
 fn place(told: &PeerProgress, connection: &Connection) -> String {
     if told.peer_address.is_empty() {
         connection.from.clone()
@@ -306,32 +306,31 @@ fn place(told: &PeerProgress, connection: &Connection) -> String {
 pub struct PeerMemory {
     us: Affiliation,
     peers: Arc<Mutex<BTreeMap<u64, PeerState>>>,
-    /// Counts starts and votes that were learned: they are written at once.
+    /// Counts newly learned starts and votes. Each change triggers an immediate write of the file.
     urgent: Arc<watch::Sender<u64>>,
 }
 
 impl PeerMemory {
-    /// Remembers nothing yet.
     pub fn new(us: Affiliation) -> Self {
         Self { us, peers: Arc::default(), urgent: Arc::new(watch::Sender::new(0)) }
     }
 
-    /// Whose memory this is.
+    /// This node's id.
     pub(in crate::consensus) fn node(&self) -> u64 {
         self.us.node
     }
 
-    /// What is known of a node, for [`Self::hear`] once it has answered.
+    /// Returns the history of `node`. Take it before a request, and pass it to [`Self::hear`] with the response.
     pub(in crate::consensus) fn known(&self, node: u64) -> PeerHistory {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.get(&node).map(|known| known.remembered).unwrap_or_default()
     }
 
-    /// What node `from` says of itself: in an answer, with what was known before it was asked, or in a call over `connection`. Learns
-    /// from it, unless there is an objection.
+    /// Checks the progress that node `from` reports, and remembers it unless there is an objection. For a response, `asked` is
+    /// the history from before the request. For an incoming Hello, `connection` is its connection.
     ///
     /// # Errors
-    /// The objection: nothing that this machine says may count.
+    /// The objection to the sender. The caller must then ignore the sender's message.
     pub(in crate::consensus) fn hear(
         &self,
         from: u64,
@@ -373,7 +372,7 @@ impl PeerMemory {
         Ok(())
     }
 
-    /// With which start of each other node this one works.
+    /// Returns the accepted start of each connected peer.
     pub(in crate::consensus) fn connected(&self, now: Instant) -> Vec<NodeStart> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let connected = peers.iter().filter(|(_, known)| known.is_connected(now));
@@ -385,7 +384,7 @@ impl PeerMemory {
         connected.map(start).collect()
     }
 
-    /// The leader, which was asked at `asked`, works with these starts: no others count here.
+    /// Adopts the starts that the leader accepts, in place of any others. The leader was asked at `asked`.
     pub(in crate::consensus) fn follow(&self, works_with: &[NodeStart], asked: Instant, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let mut changed = false;
@@ -399,8 +398,8 @@ impl PeerMemory {
         }
     }
 
-    /// A majority works with this start of node `from`, and it lacks nothing that this node has: what came before does not matter any
-    /// more, unless a majority works with that, too.
+    /// Replaces the history of node `from` with this start, which a majority accepts and which has all of this node's committed
+    /// entries. Does nothing if the previous start is still connected and a majority accepts that start too.
     pub(in crate::consensus) fn accept(&self, from: u64, told: &PeerProgress, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = peers.get_mut(&from).filter(|known| !known.is_connected(now) || !known.works(now)) {
@@ -418,7 +417,7 @@ impl PeerMemory {
         }
     }
 
-    /// What is held against a start of `node` that was heard lately, and which start that is.
+    /// Returns the id of a recently refused start of `node`, and the objection to that start.
     pub fn objection(&self, node: u64, now: Instant) -> Option<(u32, Objection)> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let refused = peers.get(&node)?.refused.as_ref()?;
@@ -426,7 +425,7 @@ impl PeerMemory {
         lately.then(|| (refused.start_id, refused.objection.clone()))
     }
 
-    /// The machines that run and are refused.
+    /// Returns the running servers that this node refuses.
     pub fn refused(&self, now: Instant) -> Vec<Refused> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let running = peers.iter().filter_map(|(node, known)| {
@@ -442,7 +441,7 @@ impl PeerMemory {
         running.collect()
     }
 
-    /// Reads what an earlier start had remembered. A file that is damaged, or of another incarnation, says nothing.
+    /// Loads the histories that this node saved before its restart. A damaged file, or one from another incarnation, is ignored.
     ///
     /// # Errors
     /// The file cannot be read.
@@ -468,7 +467,7 @@ impl PeerMemory {
             urgent.mark_unchanged();
             self.save(&file).await;
             tokio::select! {
-                // An error cannot come: this task has a sender.
+                // `changed` cannot fail, because this task holds a sender.
                 _ = urgent.changed() => {}
                 () = sleep(WRITE_EVERY) => {}
             }
@@ -480,7 +479,7 @@ impl PeerMemory {
         self.write(Arc::clone(&file.0).lock_owned().await).await;
     }
 
-    /// The same, unless the start of `node` was written already, or that was tried.
+    /// Brings the file up to date, unless a write of the start of `node` has already succeeded or failed.
     pub(in crate::consensus) async fn save_start(&self, node: u64, file: &PeersFile) {
         let is_due = || {
             let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
@@ -494,13 +493,13 @@ impl PeerMemory {
         }
     }
 
-    /// The random number of the start of `node` that counts, if it is in the file.
+    /// Returns the id of the accepted start of `node`, if that start is saved in the file.
     pub(in crate::consensus) fn saved_start(&self, node: u64) -> Option<u32> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.get(&node).filter(|known| known.saving == Saving::Done).map(|known| known.remembered.start_id)
     }
 
-    /// The lock goes with the write, so a disk that hangs takes one thread, however many callers give up.
+    /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
     async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
         let (memory, record) = (self.clone(), self.record());
         if !open.is_failing && open.file.content() == Some(&record) {
@@ -514,7 +513,7 @@ impl PeerMemory {
             open.is_failing = written.is_err();
             memory.note_saving(&record, if written.is_ok() { Saving::Done } else { Saving::Failed });
         });
-        // An error means that the runtime ends.
+        // An error means that the runtime is shutting down.
         let _ = writing.await;
     }
 
@@ -546,7 +545,7 @@ pub struct PeersFile(Arc<tokio::sync::Mutex<OpenFile>>);
 #[derive(Debug)]
 struct OpenFile {
     file: DoubleFile<Record>,
-    /// The last write failed, and the log has said so.
+    /// The last write failed, and the warning was already logged.
     is_failing: bool,
 }
 
@@ -555,7 +554,7 @@ struct OpenFile {
 #[serde(deny_unknown_fields)]
 pub struct Record {
     cluster: String,
-    /// Who remembers.
+    /// The node that wrote the file.
     node: u64,
     incarnation: u32,
     peers: Vec<Peer>,
@@ -573,9 +572,9 @@ struct Peer {
     node: u64,
     starts: u64,
     start_id: u32,
-    /// Term, leader, index.
+    /// The last committed entry, as term, leader and index.
     held: Option<(u64, u64, u64)>,
-    /// Term, candidate, whether a quorum granted it.
+    /// The vote, as term, candidate and whether a quorum granted it.
     vote: Option<(u64, u64, bool)>,
 }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 const US: Affiliation = Affiliation { cluster: ClusterId::from_bytes([7; 16]), incarnation: 1, node: 1 };
 
-/// Small numbers from a seed.
+/// A seeded generator of small random numbers.
 struct Random(u64);
 
 impl Random {
@@ -15,7 +15,7 @@ impl Random {
     }
 }
 
-/// The directory of node 2.
+/// A model of node 2's data directory.
 #[derive(Clone, Default)]
 struct Disk {
     starts: u64,
@@ -52,7 +52,7 @@ impl Disk {
     }
 }
 
-/// Node 2 calls.
+/// Delivers a request from node 2 with this progress report.
 fn hear(
     memory: &PeerMemory,
     told: &PeerProgress,
@@ -79,9 +79,9 @@ fn disk() -> Disk {
     disk
 }
 
-/// Calls arrive in any order and up to a minute late, as after a freeze; answers come after their question.
+/// Requests arrive in any order and up to a minute late, as after a freeze. A response is always newer than its request.
 #[test]
-fn a_node_that_restarts_and_whose_messages_overtake_each_other_is_never_refused() {
+fn restarts_and_reordered_messages_never_cause_a_refusal() {
     for seed in 0..200 {
         let (memory, mut random, begin) = (PeerMemory::new(US), Random(seed), Instant::now());
         let (mut disk, mut now, mut on_the_way) = (disk(), 0, Vec::new());
@@ -90,7 +90,7 @@ fn a_node_that_restarts_and_whose_messages_overtake_each_other_is_never_refused(
             let asked = memory.known(2);
             match random.below(10) {
                 0 => {
-                    // The process ended, and nothing of it is on its way for long.
+                    // The process restarts, and its messages in flight are lost.
                     on_the_way.clear();
                     disk.start(random.below(u64::from(u32::MAX)) as u32);
                 }
@@ -110,7 +110,7 @@ fn a_node_that_restarts_and_whose_messages_overtake_each_other_is_never_refused(
 }
 
 #[test]
-fn a_copy_that_lacks_anything_that_was_told_is_refused_and_so_is_each_later_start_of_it() {
+fn rolled_back_peer_is_refused_in_every_later_start() {
     for seed in 0..500 {
         let (memory, mut random, now) = (PeerMemory::new(US), Random(seed), Instant::now());
         let mut disk = disk();
@@ -138,9 +138,9 @@ fn a_copy_that_lacks_anything_that_was_told_is_refused_and_so_is_each_later_star
     }
 }
 
-/// A virtual machine that is put back with its memory goes on as the same process.
+/// A virtual machine that is restored with its memory continues as the same process.
 #[test]
-fn a_process_that_was_put_back_is_refused_with_its_first_answer_and_from_then_on() {
+fn process_restored_with_its_memory_is_refused_from_its_first_response() {
     let (memory, now) = (PeerMemory::new(US), Instant::now());
     let mut disk = disk();
     let mut before = disk.clone();
@@ -156,7 +156,7 @@ fn a_process_that_was_put_back_is_refused_with_its_first_answer_and_from_then_on
 }
 
 #[test]
-fn what_a_majority_works_with_is_accepted_unless_one_works_with_the_connected_machine() {
+fn start_backed_by_a_majority_is_accepted_unless_the_connected_start_is_backed_too() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     let (connection, is_open) = connection("10.0.0.2");
     let mut disk = disk();
@@ -174,7 +174,7 @@ fn what_a_majority_works_with_is_accepted_unless_one_works_with_the_connected_ma
 
 /// This node was just started, and heard the clone first.
 #[test]
-fn the_start_that_the_leader_works_with_replaces_the_one_that_was_heard_first() {
+fn start_accepted_by_the_leader_replaces_the_start_heard_first() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     let (connection, _open) = connection("10.0.0.9");
     let original = disk();
@@ -190,14 +190,14 @@ fn the_start_that_the_leader_works_with_replaces_the_one_that_was_heard_first() 
     assert!(matches!(refused, Err(Objection::Twice { .. })), "{refused:?}");
     let connected = memory.connected(at(begin, 1_400));
     assert_eq!(connected, words);
-    // It ends before it has called.
+    // The original restarts before it has sent this node a Hello.
     let mut next = original.clone();
     next.start(12);
     assert_eq!(hear(&memory, &next.progress(), None, at(begin, 3_301)), Ok(()));
 }
 
 #[test]
-fn a_machine_that_lacks_something_is_refused_also_where_the_leader_works_with_it() {
+fn rolled_back_peer_is_refused_even_if_the_leader_accepts_it() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     let mut disk = disk();
     let mut copy = disk.clone();
@@ -211,12 +211,12 @@ fn a_machine_that_lacks_something_is_refused_also_where_the_leader_works_with_it
 }
 
 #[test]
-fn of_two_machines_the_connected_one_stays_and_the_other_is_named_while_both_run() {
+fn connected_server_stays_and_its_running_clone_is_reported() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     let (first, is_open) = connection("10.0.0.2");
     let (second, _) = connection("10.0.0.9");
     let disk = disk();
-    // One copied while it ran, and one copied while it was stopped.
+    // One clone was copied from the running node, and the other from the stopped node.
     for (id, mut clone) in [(21, disk.clone()), (22, Disk { starts: 0, start_ids: Vec::new(), ..disk.clone() })] {
         clone.start(id);
         for second_of in 0..4 {
@@ -241,7 +241,7 @@ fn of_two_machines_the_connected_one_stays_and_the_other_is_named_while_both_run
 }
 
 #[test]
-fn a_machine_without_power_is_not_waited_for() {
+fn restart_is_accepted_once_the_open_connection_has_been_silent_for_three_seconds() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     let (connection, _open) = connection("10.0.0.2");
     let mut disk = disk();
@@ -252,7 +252,7 @@ fn a_machine_without_power_is_not_waited_for() {
 }
 
 #[test]
-fn whoever_denies_what_it_acknowledged_is_refused_with_all_later_starts() {
+fn peer_that_denies_an_acknowledged_entry_is_refused_in_every_later_start() {
     let (memory, now) = (PeerMemory::new(US), Instant::now());
     let mut disk = disk();
     hear(&memory, &disk.progress(), None, now).unwrap();
@@ -265,7 +265,7 @@ fn whoever_denies_what_it_acknowledged_is_refused_with_all_later_starts() {
 }
 
 #[tokio::test]
-async fn a_restart_remembers_and_another_incarnation_does_not() {
+async fn saved_histories_survive_a_restart_but_not_a_new_incarnation() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("peers");
     let (memory, now) = (PeerMemory::new(US), Instant::now());
@@ -291,7 +291,7 @@ async fn a_restart_remembers_and_another_incarnation_does_not() {
 }
 
 #[tokio::test]
-async fn a_disk_that_refuses_confirms_no_start_and_holds_nobody_up() {
+async fn failed_write_confirms_no_start_and_blocks_no_later_message() {
     let directory = tempfile::tempdir().unwrap();
     let (memory, folder) = (PeerMemory::new(US), directory.path().join("data"));
     let file = memory.load(&folder.join("peers")).unwrap();
@@ -308,7 +308,7 @@ async fn a_disk_that_refuses_confirms_no_start_and_holds_nobody_up() {
 
 /// The connection of the previous start still looks open to the leader.
 #[test]
-fn a_leader_that_has_not_noticed_a_restart_makes_nobody_forget_it() {
+fn stale_report_of_the_leader_does_not_undo_a_known_restart() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     let mut disk = disk();
     hear(&memory, &disk.progress(), None, begin).unwrap();
@@ -322,7 +322,7 @@ fn a_leader_that_has_not_noticed_a_restart_makes_nobody_forget_it() {
 }
 
 #[test]
-fn forged_numbers_fill_no_memory() {
+fn forged_node_ids_cannot_fill_the_memory() {
     let (memory, begin) = (PeerMemory::new(US), Instant::now());
     for node in 2..1_000 {
         memory.hear(node, &disk().progress(), None, None, at(begin, node)).unwrap();
@@ -330,9 +330,9 @@ fn forged_numbers_fill_no_memory() {
     assert_eq!(memory.record().peers.len(), PEERS_MAX);
 }
 
-/// Hello and Raft have connections of their own, and a Hello that looks for a node at another address closes its one at once.
+/// Hello and Raft use separate connections, and a Hello that searches at another address closes its connection at once.
 #[test]
-fn a_machine_that_is_still_heard_stays_after_the_connection_of_its_hello_has_closed() {
+fn peer_that_is_still_heard_stays_accepted_after_its_hello_connection_closes() {
     for is_still_heard in [true, false] {
         let (memory, begin, original) = (PeerMemory::new(US), Instant::now(), disk());
         let (hello, is_open) = connection("b");

@@ -11,36 +11,35 @@ use plantao_node_store::storage::wal::{Ballot, EntryId, WalState};
 /// The progress that a node reports. All of it is on the node's disk, so a power cut takes none of it back.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(in crate::consensus) struct PeerProgress {
-    /// How often its directory was started.
+    /// How many times a node was started on this data directory.
     pub(in crate::consensus) starts: u64,
     /// A random number for each start, the newest first.
     pub(in crate::consensus) start_ids: Vec<u32>,
-    /// How far its disk is.
     pub(in crate::consensus) progress: DiskProgress,
-    /// It takes no part, and says so.
+    /// The node is suspended.
     pub(in crate::consensus) suspended: bool,
-    /// It does so only until the leader works with it.
+    /// The suspension ends as soon as the leader accepts this start.
     pub(in crate::consensus) disputed: bool,
-    /// It hears a leader, so a majority is with it; only told in Hello.
+    /// The node hears a leader, so it is on the side of a majority. Only a Hello sets this field.
     pub(in crate::consensus) led: bool,
-    /// Where others are to call it; only told in Hello.
+    /// The node's advertised address. Only a Hello sets this field.
     pub(in crate::consensus) peer_address: String,
 }
 
 impl PeerProgress {
-    /// The random number of the running start.
+    /// The random id of the current start.
     pub(in crate::consensus) fn start_id(&self) -> u32 {
         self.start_ids.first().copied().unwrap_or(0)
     }
 }
 
-/// Identifies one start of one node. It distinguishes two machines that run under the same number.
+/// Identifies one start of one node. It distinguishes two servers that run under the same node id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::consensus) struct NodeStart {
     pub(in crate::consensus) node: u64,
-    /// How often its directory had been started then.
+    /// The data directory's start count at this start.
     pub(in crate::consensus) starts: u64,
-    /// The random number of this start.
+    /// The random id of this start.
     pub(in crate::consensus) start_id: u32,
 }
 
@@ -51,15 +50,15 @@ pub(in crate::consensus) struct DiskProgress {
     pub(in crate::consensus) last: Option<EntryId>,
     /// The last entry that is known to be committed: it is never truncated.
     pub(in crate::consensus) held: Option<EntryId>,
-    /// Whom it voted for. Whether a quorum did too is left out: openraft may learn that before it is written.
+    /// The node's vote. Its `committed` flag is always reported as false, because openraft may set the flag before it is on disk.
     pub(in crate::consensus) vote: Option<Ballot>,
 }
 
-/// What Raft has put on the disk since the start: the last entry, the vote, and the last entry that is committed here.
+/// Returns openraft's progress since the start: the last synced entry, the saved vote, and the last entry that is committed here.
 type Watched = Box<dyn Fn() -> (Option<EntryId>, Option<Ballot>, Option<EntryId>) + Send + Sync>;
 
 impl DiskProgress {
-    /// What a start finds: the log, and rows that may be further, because a snapshot was installed just before the end.
+    /// Reads the progress at a start. The rows may be ahead of the log, if the process ended right after a snapshot install.
     pub(in crate::consensus) fn found(log: &Log, applied: Option<EntryId>) -> Self {
         let WalState { vote, last, committed, .. } = log.state();
         Self { last: last.max(applied), held: committed.max(applied), vote }
@@ -69,11 +68,11 @@ impl DiskProgress {
 /// Reads this node's current [`DiskProgress`].
 pub(in crate::consensus) struct OwnProgress {
     log: Log,
-    /// As the start found it.
+    /// The progress that was on disk at the start.
     found: DiskProgress,
     raft: OnceLock<Watched>,
     held: Mutex<Option<EntryId>>,
-    /// A commit that openraft was not told of yet, because the storage engine is behind.
+    /// The last committed entry that is withheld from openraft, because the storage engine is behind.
     withheld: Mutex<Option<EntryId>>,
 }
 
@@ -82,7 +81,7 @@ impl OwnProgress {
         Self { log, found, raft: OnceLock::new(), held: Mutex::new(found.held), withheld: Mutex::default() }
     }
 
-    /// From now on Raft says what is on disk.
+    /// Makes `raft` the source of this node's progress.
     pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>) {
         let (log, vote, committed) =
             (raft.watch_log_progress(), raft.watch_vote_progress(), raft.watch_commit_progress());

@@ -1,13 +1,13 @@
-//! Detects old copies and clones of a node, among the callers and in this node itself. An old copy of a data directory
-//! has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised since
-//! (docs/decisions/replication.md).
+//! Detects rolled-back nodes and clones, among the callers and in this node itself. A rolled-back node runs on an old copy of its
+//! data directory. It has the node's identity, keys and certificate, but lacks the entries and votes that the node has promised
+//! since (docs/decisions/replication.md).
 //!
 //! ```text
 //! our calls, our answers ─► how far this node is                       calls, answers ─► `peer_memory` ─► do they count?
 //! start ─► `announcement` to every member ─► an objection? ─► `suspension`: no votes, no acknowledgements, no lead
 //! ```
-//! If two machines run under one number, each peer accepts the one that it hears first, so peers may disagree. The
-//! leader decides: its Hello says which start of each node it works with.
+//! If two servers run under one node id, each peer accepts the server that it hears first, so peers may disagree. The leader
+//! decides: its Hello says which start of each node it accepts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -37,18 +37,18 @@ use plantao_node_store::storage::wal::{Ballot, EntryId};
 pub struct Recognition(Arc<Inner>);
 
 struct Inner {
-    /// How often this node was started, and the numbers of its starts; `None`: it tells nothing, as programs that know nothing of it.
+    /// This node's start count and start ids. With `None`, the node reports no progress, like a version without this check.
     starts: Option<(u64, Vec<u32>)>,
-    /// Where others are to call it.
+    /// This node's advertised address.
     address: String,
     progress: OwnProgress,
     peers: PeerMemory,
-    /// Where `peers` is kept; a node without a directory forgets.
+    /// The file that persists `peers`. A node without a data directory has none.
     file: Option<PeersFile>,
     suspensions: Suspensions,
-    /// The last entry that each follower acknowledged to this leader, under which vote. It never denies one later.
+    /// The last entry that each follower acknowledged, with this leader's vote. A correct follower never denies that entry.
     acknowledged: Mutex<BTreeMap<u64, (Ballot, EntryId)>>,
-    /// Nodes that have other entries in the place of those that are committed here.
+    /// The peers whose logs conflict with entries that are committed here.
     forked: Mutex<BTreeSet<u64>>,
     /// When another node last said that it hears a leader.
     led_elsewhere: Mutex<Option<Instant>>,
@@ -64,9 +64,9 @@ pub struct Begun {
     suspensions: Suspensions,
 }
 
-/// How long it counts that another node heard a leader.
+/// A peer's report of a live leader is trusted for this long.
 const LED_AGE_MAX: Duration = Duration::from_secs(5);
-/// How long the answer to a Hello waits for the disk. A longer wait would make a slow disk look like a cut link.
+/// How long the response to a Hello waits for the disk. A longer wait would make a slow disk look like a cut link.
 const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// What this node knew of a peer before it sent a request. The response must show at least this much progress.
@@ -74,7 +74,7 @@ const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
 pub(in crate::consensus) struct RequestBaseline {
     node: u64,
     known: PeerHistory,
-    /// What it had acknowledged to this leader.
+    /// The last entry that the peer had acknowledged to this leader.
     acknowledged: Option<EntryId>,
 }
 
@@ -93,7 +93,7 @@ pub(in crate::consensus) struct Greeting {
 #[error("this node is excluded from the cluster: `plantao status` says why")]
 pub struct Suspended;
 
-/// A follower denies what it acknowledged.
+/// A follower denies an entry that it had acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("node {node} no longer has entry {index}, which it had acknowledged: its data directory was rolled back")]
 pub struct Reverted {
@@ -102,8 +102,8 @@ pub struct Reverted {
 }
 
 impl Recognition {
-    /// Of a node that starts on its directory: counts the start, and reads how far the others were when they were last heard.
-    /// Others are to call it at `address`; `applied` is the last entry in its rows.
+    /// Records this start of the node, and loads each peer's last known progress. `address` is this node's advertised address,
+    /// and `applied` is the last entry applied to its rows.
     ///
     /// # Errors
     /// A file of the directory cannot be read or written.
@@ -130,7 +130,7 @@ impl Recognition {
         Ok(Self::go_on(begun, log, applied))
     }
 
-    /// Of a node whose log was opened again since its start was counted.
+    /// Resumes after Raft restarts inside the same process. Peers do not see a new start.
     pub fn go_on(begun: Begun, log: &Log, applied: Option<state::EntryId>) -> Self {
         let Begun { starts, address, peers, file, suspensions } = begun;
         let progress = OwnProgress::new(
@@ -150,7 +150,7 @@ impl Recognition {
         }))
     }
 
-    /// This start, for [`Self::go_on`]. It holds neither Raft nor the log.
+    /// Returns the state of this start, for [`Self::go_on`]. The value keeps neither Raft nor the log alive.
     pub fn begun(&self) -> Begun {
         let Inner { starts, address, peers, file, suspensions, .. } = &*self.0;
         Begun {
@@ -162,7 +162,7 @@ impl Recognition {
         }
     }
 
-    /// Of a node that tells nothing of itself.
+    /// Creates a detector that reports no progress to peers and saves nothing, for tests.
     #[cfg(test)]
     pub fn untold(us: Affiliation, log: impl Into<Log>) -> Self {
         Self(Arc::new(Inner {
@@ -178,7 +178,7 @@ impl Recognition {
         }))
     }
 
-    /// Keeps on disk how far the others are, for as long as the node runs.
+    /// Keeps saving the peers' progress to disk, for as long as the node runs.
     pub async fn keep_peers(self) {
         match self.0.file.clone() {
             Some(file) => self.0.peers.clone().keep(file).await,
@@ -186,72 +186,72 @@ impl Recognition {
         }
     }
 
-    /// Writes down now how far the others are.
+    /// Saves the peers' progress to disk now.
     pub(in crate::consensus) async fn save_peers(&self) {
         if let Some(file) = &self.0.file {
             self.0.peers.save(file).await;
         }
     }
 
-    /// Waits until the start of `node` that counts here is on disk, or the disk has refused it. Nothing that the start says
-    /// may count before. Only the first messages of a start wait.
+    /// Waits until the accepted start of `node` is on disk, or the write has failed. No message of that start may take effect
+    /// earlier. Only the first messages of a start have to wait.
     pub(in crate::consensus) async fn save_start(&self, node: u64) {
         if let Some(file) = &self.0.file {
             self.0.peers.save_start(node, file).await;
         }
     }
 
-    /// Whether this start of `node` is on disk, for the answer to its Hello. It waits a moment for that.
+    /// Waits briefly for this start of `node` to be saved, and returns whether it is, for the response to the node's Hello.
     pub(crate) async fn confirm_start(&self, node: u64, start_id: Option<u32>) -> bool {
         let Some(start_id) = start_id.filter(|_| self.0.file.is_some()) else { return true };
         let _ = timeout(CONFIRM_TIME_MAX, self.save_start(node)).await;
         self.0.peers.saved_start(node) == Some(start_id)
     }
 
-    /// From now on Raft says how far this node is.
+    /// Makes `raft` the source of this node's progress.
     pub(in crate::consensus) fn follow(&self, raft: &Raft<StateMachine>) {
         self.0.progress.follow(raft);
     }
 
-    /// Why this node takes no part, if so.
+    /// Returns why this node is suspended, if it is.
     pub fn suspension(&self) -> Option<Suspension> {
         self.0.suspensions.now(Instant::now())
     }
 
-    /// Whether this node takes no part only because a peer may not have noticed its restart yet.
+    /// Whether this node is suspended only because a peer may not have noticed its restart yet.
     pub fn may_be_taken_for_a_clone(&self) -> bool {
         self.0.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
     }
 
-    /// Machines that run under a number of this network and are refused here.
+    /// Returns the running servers that claim a node id of this cluster and that this node refuses.
     pub fn refused(&self) -> Vec<Refused> {
         self.0.peers.refused(Instant::now())
     }
 
     /// # Errors
-    /// This node takes no part.
+    /// This node is suspended.
     pub(in crate::consensus) fn takes_part(&self) -> Result<(), Suspended> {
         if self.suspension().is_some() { Err(Suspended) } else { Ok(()) }
     }
 
-    /// How far this node is, for every call and answer of Raft.
+    /// Returns the progress report that this node attaches to every Raft request and response.
     pub(in crate::consensus) fn standing(&self) -> Option<wire::Standing> {
         self.encode_progress(false, "")
     }
 
-    /// The same for Hello.
+    /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
     pub(crate) fn introduction(&self, is_led: bool) -> Option<wire::Standing> {
         self.encode_progress(is_led, &self.0.address)
     }
 
-    /// With which start of each node this one, which leads, works: for Hello.
+    /// Returns the start of each node that this node accepts, its own included. A leader sends this list in its Hello responses.
     pub(crate) fn works_with(&self) -> Vec<wire::NodeStart> {
         let peers = &self.0.peers;
         let own = self.start().map(|(starts, start_id)| NodeStart { node: peers.node(), starts, start_id });
         peers.connected(Instant::now()).into_iter().chain(own).map(convert::wire_start).collect()
     }
 
-    /// This start of this node: which one it is, and its random number.
+    /// Returns this node's start count and the id of its current start.
     fn start(&self) -> Option<(u64, u32)> {
         let (starts, ids) = self.0.starts.as_ref()?;
         Some((*starts, *ids.first()?))
@@ -273,24 +273,24 @@ impl Recognition {
         }))
     }
 
-    /// Whether what `from` asks may count. A program that tells nothing of itself is believed.
+    /// Checks the progress report in a request from node `from`. A request without a report always passes.
     ///
     /// # Errors
-    /// The objection.
+    /// The caller is a rolled-back node or a clone.
     pub(in crate::consensus) fn admit_call(&self, from: u64, told: Option<wire::Standing>) -> Result<(), Objection> {
         let Some(told) = told.map(convert::standing) else { return Ok(()) };
         self.0.peers.hear(from, &told, None, None, Instant::now())
     }
 
-    /// Before `node` is asked something under `vote`.
+    /// Captures what this node knows of `node`, before it sends a request under `vote`.
     pub(in crate::consensus) fn before_asking(&self, node: u64, vote: Option<Ballot>) -> RequestBaseline {
         RequestBaseline { node, known: self.0.peers.known(node), acknowledged: self.acknowledged(node, vote) }
     }
 
-    /// Whether the answer may count.
+    /// Checks the progress report in a response against the baseline from before the request.
     ///
     /// # Errors
-    /// The objection.
+    /// The responder is a rolled-back node or a clone.
     pub(in crate::consensus) fn admit_answer(
         &self,
         asked: &RequestBaseline,
@@ -300,7 +300,7 @@ impl Recognition {
         self.0.peers.hear(asked.node, &told, Some(&asked.known), None, Instant::now())
     }
 
-    /// Before Hello is asked of `node`. `is_led`: this node hears a leader.
+    /// Prepares a Hello to `node`. `is_led` says whether this node hears a leader.
     pub(in crate::consensus) fn greet(&self, node: u64, is_led: bool) -> Greeting {
         let standing = self.introduction(is_led);
         let held = standing.as_ref().and_then(|standing| standing.held).map(convert::stored_id);
@@ -312,7 +312,8 @@ impl Recognition {
         Greeting { asked: self.before_asking(node, None), sent: Instant::now(), held, standing, objection, chain: None }
     }
 
-    /// As [`Self::greet`], with a link of this node's chain. A node that is suspended for good has nothing more to find out.
+    /// As [`Self::greet`], and adds an audit digest to compare. A permanently suspended node sends none, since no verdict could
+    /// change its state.
     pub(in crate::consensus) async fn greet_with(&self, chains: &Chains, node: u64, is_led: bool) -> Greeting {
         let chain = if self.0.suspensions.is_for_good() { None } else { chains.question(node).await };
         Greeting { chain, ..self.greet(node, is_led) }
@@ -330,7 +331,7 @@ impl Recognition {
         }
     }
 
-    /// Node `from` asks Hello; gives what this node holds against it.
+    /// Handles a Hello from node `from`, and returns this node's objection to the caller, if any.
     pub(crate) async fn on_hello(
         &self,
         from: u64,
@@ -344,8 +345,8 @@ impl Recognition {
         if theirs.is_some() {
             self.objected(from, theirs, &told, is_led).await;
         }
-        // Who takes no part has no say about others. Nor has a node that hears no leader about those that committed something
-        // else: a majority may have gone on without it, and must not be stopped by what it remembers.
+        // A suspended node objects to no peer. A node without a leader does not object to a peer with conflicting commits either:
+        // a majority may have continued without this node, and this node's memory must not stop that majority.
         if self.takes_part().is_err() || (!is_led && self.is_forked(from, &told, None).await) {
             return None;
         }
@@ -353,7 +354,7 @@ impl Recognition {
         Some(convert::wire_objection(told.start_id(), objection))
     }
 
-    /// What a node says of itself in Hello. Whom only followers dispute takes part for the leader, which decides.
+    /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
     fn heard(&self, told: wire::Standing, is_led: bool) -> PeerProgress {
         let told = convert::standing(told);
         let leads = is_led && self.0.progress.now().vote.is_some_and(|vote| vote.node == self.0.peers.node());
@@ -366,21 +367,21 @@ impl Recognition {
         }
     }
 
-    /// Whether another node hears a leader, so that the network takes orders.
+    /// Whether a peer has recently reported a live leader, which means that the cluster accepts commands.
     pub fn is_led_elsewhere(&self) -> bool {
         let led = *self.0.led_elsewhere.lock().unwrap_or_else(PoisonError::into_inner);
         led.is_some_and(|led| led.elapsed() <= LED_AGE_MAX)
     }
 
-    /// The entry that is committed here in the place of the caller's last committed one.
+    /// Returns the entry that is committed here at the index of the caller's last committed entry.
     pub(crate) async fn in_place(&self, caller: Option<&wire::Standing>) -> Option<wire::EntryId> {
         let held = caller?.held.as_ref()?;
-        // What is not committed may be replaced, and shows nothing.
+        // An uncommitted entry may still be replaced, so it proves no conflict.
         let ours = self.0.progress.now().held.filter(|ours| held.index <= ours.index)?;
         entry_at(self.0.progress.log(), ours, held.index).await.map(convert::wire_stored_id)
     }
 
-    /// A node answered Hello, with its own standing and what it holds against this node.
+    /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
     pub(in crate::consensus) async fn answered(
         &self,
         greeting: Greeting,
@@ -397,7 +398,7 @@ impl Recognition {
         }
         let in_place = answer.in_place.take().map(convert::stored_id);
         let here = greeting.held.zip(in_place).filter(|(held, theirs)| held.index == theirs.index);
-        // Also a node that is refused for another machine may have the only copy of something.
+        // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
         if self.is_forked(by, &told, here).await {
             if told.led && !is_led {
                 self.outvoted().await;
@@ -415,8 +416,8 @@ impl Recognition {
         }
     }
 
-    /// With which starts the leader works, if it is `by` who answers, and if this node has not voted in a later term. If it works with
-    /// this start, objections of its followers do not count.
+    /// Returns the starts that the leader accepts, if the responder `by` is the leader and this node has not voted in a later
+    /// term. If the list has this node's own start, the objections of the leader's followers no longer count.
     fn starts_accepted_by_leader(
         &self,
         by: u64,
@@ -436,38 +437,39 @@ impl Recognition {
         starts
     }
 
-    /// Whether node `node` went on from another history than this node's; `here` are both entries in one place.
+    /// Whether the log of `node` has diverged from this node's. `here` has both nodes' committed entries at one index.
     async fn is_forked(&self, node: u64, told: &PeerProgress, here: Option<(EntryId, EntryId)>) -> bool {
         let forked = here.is_some_and(|(ours, theirs)| ours != theirs)
             || self.contradicts(self.committed(), told.progress.held.into_iter()).await;
         let mut known = self.0.forked.lock().unwrap_or_else(PoisonError::into_inner);
         match (forked, here) {
             (true, _) => drop(known.insert(node)),
-            // Only a comparison in one place shows that it is no longer so.
+            // Only equal entries at the same index prove that a known conflict has ended.
             (false, Some(_)) => drop(known.remove(&node)),
             (false, None) => return known.contains(&node),
         }
         forked
     }
 
-    /// What node `by` holds against this one. A majority that works with this node knows better than one that hears no leader.
+    /// Records the objection of node `by` to this node, or its absence. While this node hears a leader, it ignores objections
+    /// from peers that hear none.
     async fn objected(&self, by: u64, objection: Option<wire::Objection>, told: &PeerProgress, led_here: bool) {
         let ours = self.start().map(|(_, start_id)| start_id);
-        // One against an earlier start of this node is out of date.
+        // An objection to an earlier start of this node is out of date.
         let objection = objection.filter(|objection| Some(objection.start_id) == ours && (told.led || !led_here));
         let objection = objection.and_then(convert::objection);
         let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
         let suspensions = self.0.suspensions.clone();
         let said = PeerVerdict { by, objection, vote: told.progress.vote, led: told.led };
         let note = move || suspensions.answered(said, Instant::now());
-        // Only what is certain is written down.
+        // Only a certain objection is written to disk, so only that case can block.
         let noted = if is_certain { plantao_node_base::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
         if let Err(error) = noted {
             tracing::error!(%error, "the data directory cannot be marked as rolled back; the other nodes still refuse it");
         }
     }
 
-    /// This entry of the log is committed, although openraft does not know it yet.
+    /// Records a committed entry whose commit is withheld from openraft.
     pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
         self.0.progress.note_committed(committed);
     }
@@ -486,7 +488,7 @@ impl Recognition {
         contradicts(self.0.progress.log(), committed, ids).await
     }
 
-    /// A majority has other entries than those that are committed here.
+    /// Suspends this node permanently, because a majority has other entries than those committed here.
     pub(in crate::consensus) async fn outvoted(&self) {
         let suspensions = self.0.suspensions.clone();
         let noted = plantao_node_base::work::blocking(move || suspensions.outvoted()).await.unwrap_or(Ok(()));
@@ -500,7 +502,7 @@ impl Recognition {
         acknowledged.get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
     }
 
-    /// Follower `node` acknowledged everything up to `last` to this leader.
+    /// Records that follower `node` has acknowledged this leader's entries up to `last`.
     pub(in crate::consensus) fn note_acknowledged(&self, node: u64, vote: Ballot, last: Option<EntryId>) {
         let Some(last) = last else { return };
         let mut acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
@@ -508,10 +510,10 @@ impl Recognition {
         *known = if known.0 == vote { (vote, known.1.max(last)) } else { (vote, last) };
     }
 
-    /// The follower that was asked says that it does not have `previous`. openraft would panic if it had acknowledged it.
+    /// Checks a follower's claim that it lacks the entry `previous`. openraft panics if the follower had acknowledged it.
     ///
     /// # Errors
-    /// It had.
+    /// The follower has acknowledged the entry to this leader.
     pub(in crate::consensus) fn check_denial(
         &self,
         asked: &RequestBaseline,
@@ -522,7 +524,7 @@ impl Recognition {
         let Some(last) = self.acknowledged(asked.node, Some(vote)).filter(|last| index <= last.index) else {
             return Ok(());
         };
-        // One that acknowledged it after it was asked had answered before.
+        // Only an acknowledgement from before the request proves a rollback. A later one may have overtaken this response.
         if let Some(had) = asked.acknowledged.filter(|had| index <= had.index) {
             let lacks = Lacks::Entries { had: had.index, has: index.saturating_sub(1) };
             self.0.peers.note_reverted(asked.node, lacks);

@@ -13,7 +13,7 @@ fn id(term: u64, node: u64, index: u64) -> EntryId {
     EntryId { term, node, index }
 }
 
-/// Entries 0 to 9 of node 1's first term, and 10 to 14 of node 2's second.
+/// Builds a log with entries 0 to 9 from leader 1 in term 1, and entries 10 to 14 from leader 2 in term 2.
 async fn log(directory: &Path) -> Log {
     log_of(directory, (0..10).map(|index| id(1, 1, index)).chain((10..15).map(|index| id(2, 2, index)))).await
 }
@@ -25,7 +25,7 @@ async fn log_of(directory: &Path, ids: impl Iterator<Item = EntryId>) -> Log {
     wal.into()
 }
 
-/// Random numbers that are all the same.
+/// An entropy source that repeats one byte.
 struct Same(u8);
 
 impl Entropy for Same {
@@ -34,7 +34,7 @@ impl Entropy for Same {
     }
 }
 
-/// Node `node` as it starts on what is in `directory`, where the log has come to `progress`.
+/// Starts node `node` on its files in `directory`, with `progress` on its disk.
 fn start(directory: &Path, node: u64, start_id: u8, log: &Log, progress: DiskProgress) -> Recognition {
     let identity = NodeIdentity {
         cluster: us(node).cluster,
@@ -58,20 +58,20 @@ fn connection() -> Connection {
     Connection { from: "10.0.0.2".to_owned(), is_open: Arc::new(|| false) }
 }
 
-/// That of a machine that runs on.
+/// Returns a connection that stays open, like that of a running server.
 fn open_connection() -> Connection {
     Connection { is_open: Arc::new(|| true), ..connection() }
 }
 
-/// A node, its number, and whether it hears a leader.
+/// A node's detector, its id, and whether it hears a leader.
 type Machine<'a> = (&'a Recognition, u64, bool);
 
-/// What `asker` learns from a Hello to `asked`, as it goes over the wire.
+/// Exchanges one Hello from `asker` to `asked`, in wire messages.
 async fn hello(asker: Machine<'_>, asked: Machine<'_>) {
     hello_over(&connection(), asker, asked).await;
 }
 
-/// Who hears a leader and has its own vote leads.
+/// Exchanges one Hello over `connection`. A node acts as the leader if it hears a leader and has voted for itself.
 async fn hello_over(connection: &Connection, asker: Machine<'_>, asked: Machine<'_>) {
     let ((asker, from, is_led_here), (asked, to, is_led_there)) = (asker, asked);
     let greeting = asker.greet(to, is_led_here);
@@ -92,7 +92,7 @@ fn denied(recognition: &Recognition, asked: &RequestBaseline, term: u64, index: 
 }
 
 #[tokio::test]
-async fn a_denial_is_kept_from_openraft_within_the_lead_that_heard_the_acknowledgement() {
+async fn denial_of_an_entry_acknowledged_in_the_same_term_never_reaches_openraft() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
@@ -119,7 +119,7 @@ async fn a_denial_is_kept_from_openraft_within_the_lead_that_heard_the_acknowled
 }
 
 #[tokio::test]
-async fn an_old_copy_is_told_takes_no_part_and_knows_it_after_a_restart() {
+async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let before = DiskProgress { last: Some(id(1, 1, 9)), held: Some(id(1, 1, 9)), vote: None };
@@ -142,7 +142,7 @@ async fn an_old_copy_is_told_takes_no_part_and_knows_it_after_a_restart() {
     hello((&copy, 2, false), (&centro, 1, true)).await;
     assert_eq!(copy.takes_part(), Err(Suspended));
 
-    // Its answer shows what it lacks, and the next question tells it.
+    // The first response shows what the copy lacks, and the second Hello carries the objection.
     hello((&centro, 1, true), (&copy, 2, false)).await;
     hello((&centro, 1, true), (&copy, 2, false)).await;
     let restarted = start(directory.path(), 2, 4, &log, before);
@@ -155,7 +155,7 @@ async fn an_old_copy_is_told_takes_no_part_and_knows_it_after_a_restart() {
     );
 }
 
-/// `jardins` and `cofre` went on from an old copy while `centro` was away, and that cannot be undone.
+/// `jardins` and `cofre` continued from a rolled-back state while `centro` was down, and that cannot be undone.
 #[tokio::test]
 async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() {
     let directory = tempfile::tempdir().unwrap();
@@ -170,14 +170,14 @@ async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() 
     assert_eq!(centro.admit_call(2, jardins.standing()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let old = start(directory.path(), 2, 3, &theirs, there);
-    // For a moment nobody leads there.
+    // For a moment the other side has no leader.
     hello((&centro, 1, false), (&old, 2, false)).await;
     hello((&old, 2, false), (&centro, 1, false)).await;
     assert_eq!((centro.suspension(), old.suspension()), (None, None));
     hello((&centro, 1, false), (&old, 2, true)).await;
     assert_eq!((centro.suspension(), old.suspension()), (Some(Suspension::Outvoted), None));
 
-    // The others may take it for an old copy by then.
+    // After its restart, the other nodes may mistake `centro` for a rolled-back node.
     let restarted = start(directory.path(), 1, 4, &log, here);
     let start_id = restarted.introduction(false).unwrap().start_ids[0];
     let objection = convert::wire_objection(start_id, Objection::OldCopy(Lacks::Vote));
@@ -185,20 +185,20 @@ async fn a_node_that_was_outvoted_keeps_its_disk_and_does_not_stop_the_others() 
     assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");
 }
 
-/// Everybody has the same, and `centro` leads.
+/// Starts three nodes with the same log and `centro` as leader, and a clone of `jardins`.
 async fn network(directory: &Path) -> ([Recognition; 3], Recognition) {
     let log = log(directory).await;
     let vote = Some(Ballot { term: 3, node: 1, committed: false });
     let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote };
     let nodes = [1, 2, 3].map(|node| start(directory, node, u8::try_from(node).unwrap(), &log, progress));
-    // It counts on from the directory of `jardins`, as the copy of a running machine does.
+    // The clone continues the start count of `jardins`, as a copy of a running server does.
     let clone = start(directory, 2, 9, &log, progress);
     (nodes, clone)
 }
 
 /// `cofre` was just started, and hears the clone of `jardins` before `jardins`.
 #[tokio::test]
-async fn a_node_that_heard_the_clone_first_follows_the_leader_and_the_original_works_on() {
+async fn node_that_heard_the_clone_first_adopts_the_leaders_choice_of_the_original() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = network(directory.path()).await;
     let (centro, jardins, cofre) = ((&centro, 1, true), (&jardins, 2, true), (&cofre, 3, true));
@@ -216,9 +216,9 @@ async fn a_node_that_heard_the_clone_first_follows_the_leader_and_the_original_w
     assert_eq!((jardins.0.takes_part(), clone.takes_part()), (Ok(()), Err(Suspended)));
 }
 
-/// `cofre` reaches `jardins`, and not the leader. The clone reaches only `cofre`, and both would be a majority.
+/// `cofre` reaches `jardins`, but not the leader. The clone reaches only `cofre`, and those two would be a majority.
 #[tokio::test]
-async fn a_node_without_a_leader_works_with_the_machine_that_has_one() {
+async fn node_without_a_leader_accepts_the_server_that_hears_a_leader() {
     let directory = tempfile::tempdir().unwrap();
     let ([_, jardins, cofre], clone) = network(directory.path()).await;
     let open = open_connection();
@@ -231,7 +231,7 @@ async fn a_node_without_a_leader_works_with_the_machine_that_has_one() {
 
 /// After a power cut `centro` hears `jardins` first, and `cofre` the clone.
 #[tokio::test]
-async fn two_machines_that_start_with_everybody_else_are_both_refused_until_the_leader_works_with_one() {
+async fn original_and_clone_are_both_suspended_until_the_leader_accepts_one() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = network(directory.path()).await;
     let open = open_connection();
@@ -253,7 +253,7 @@ async fn two_machines_that_start_with_everybody_else_are_both_refused_until_the_
 }
 
 #[tokio::test]
-async fn the_machine_that_a_new_leader_heard_first_stays_and_the_original_is_no_old_copy() {
+async fn clone_heard_first_by_the_leader_stays_and_the_original_is_not_marked_rolled_back() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = network(directory.path()).await;
     let open = open_connection();
@@ -271,7 +271,7 @@ async fn the_machine_that_a_new_leader_heard_first_stays_and_the_original_is_no_
 
 /// The clone was heard first, and is gone.
 #[tokio::test]
-async fn nobody_becomes_an_old_copy_because_another_machine_was_heard_first() {
+async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = network(directory.path()).await;
     hello((&clone, 2, false), (&cofre, 3, false)).await;
@@ -293,7 +293,7 @@ async fn nobody_becomes_an_old_copy_because_another_machine_was_heard_first() {
 }
 
 #[tokio::test]
-async fn a_refused_machine_finds_out_that_the_others_lost_what_it_has() {
+async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entries() {
     let (directory, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let theirs = log_of(theirs.path(), (0..14).map(|index| id(5, 2, index))).await;
     let log = log(directory.path()).await;
@@ -312,9 +312,9 @@ async fn a_refused_machine_finds_out_that_the_others_lost_what_it_has() {
     assert_eq!(centro.suspension(), Some(Suspension::Outvoted));
 }
 
-/// The same, but `cofre` had everything: nothing is lost, so all three go on.
+/// `jardins` was rolled back while `centro` was down, but `cofre` had every entry. Nothing is lost, so all three nodes continue.
 #[tokio::test]
-async fn an_old_copy_that_caught_up_with_a_majority_is_accepted_by_a_node_that_was_away() {
+async fn rolled_back_node_that_caught_up_with_a_majority_is_accepted_by_a_returning_node() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let here = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
@@ -329,9 +329,9 @@ async fn an_old_copy_that_caught_up_with_a_majority_is_accepted_by_a_node_that_w
     assert_eq!(centro.admit_call(2, copy.standing()), Ok(()));
 }
 
-/// No task writes the file here, as if `cofre` were killed at the moment of its answer.
+/// No background task writes the file in this test, as if `cofre` were killed right after its response.
 #[tokio::test]
-async fn a_start_that_was_confirmed_exposes_an_old_copy_after_a_kill() {
+async fn confirmed_start_exposes_a_rollback_after_the_peer_was_killed() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };
@@ -339,7 +339,7 @@ async fn a_start_that_was_confirmed_exposes_an_old_copy_after_a_kill() {
     let start_id = |of: &Recognition| of.start().map(|(_, start_id)| start_id);
     let cofre = start(directory.path(), 3, 3, &log, progress);
     let first = start(directory.path(), 2, 1, &log, progress);
-    // `cofre` has only called it, so it cannot see the connection of this start end.
+    // Only `cofre` has sent a Hello, so it has no incoming connection whose closing would show that this start ended.
     hello((&cofre, 3, true), (&first, 2, true)).await;
     let starts = directory.path().join("node-2/starts");
     let copy = std::fs::read(&starts).unwrap();
@@ -358,7 +358,7 @@ async fn a_start_that_was_confirmed_exposes_an_old_copy_after_a_kill() {
 }
 
 #[tokio::test]
-async fn a_log_that_is_opened_again_is_no_new_start() {
+async fn reopening_the_log_does_not_count_as_a_new_start() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let progress = DiskProgress { last: Some(id(2, 2, 14)), held: Some(id(2, 2, 12)), vote: None };

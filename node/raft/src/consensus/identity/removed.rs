@@ -1,9 +1,9 @@
-//! Whether a node was removed from the network.
+//! Checks whether a node was removed from the cluster.
 
 use plantao_domain::{NodeId, View, layout};
 
-/// Whether the rows say that this node was removed. Rows that cannot be read say nothing: the applier stops the node for
-/// them.
+/// Whether the rows record that `node` was removed. Unreadable rows give `false`, because the applier stops the node in that
+/// case.
 pub fn is_removed(rows: &dyn View, node: u64) -> bool {
     layout::is_removed(rows, NodeId(node)).unwrap_or(false)
 }

@@ -5,11 +5,10 @@
 //! another node says                       suspended until
 //! entries or a vote are lacking           it joins anew: written down
 //! a start is lacking                      that node takes it back, or the leader works with this start
-//! another machine runs                    the same, or that node is silent. After 5 s under a leader: until it is started again
+//! a clone runs                            the same, or that node is silent. After 5 s under a leader: until it is started again
 //! committed entries are other ones there  it joins anew, or the network goes on with this disk: written down
 //! ```
-//! A peer that has just started may have heard the other machine first. So this node believes the leader rather than
-//! its followers.
+//! A peer that has just started may have heard the clone first. So this node believes the leader rather than its followers.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -22,32 +21,31 @@ use plantao_node_store::storage::fs::FsError;
 use plantao_node_store::storage::starts::{OldCopy, Starts};
 use plantao_node_store::storage::wal::Ballot;
 
-/// Who objected and then fell silent holds nobody up for longer. As long counts what the leader said.
+/// A peer's report of a clone expires after this long unless the peer repeats it. So does the leader's acceptance of this start.
 const WORD_AGE_MAX: Duration = Duration::from_secs(3);
-/// From then on it is no restart that somebody noticed late: two machines run, and only an operator can say which is right.
+/// A dispute that lasts this long is no restart that a peer noticed late: two servers run, and an operator must choose one.
 const TWICE_AFTER: Duration = Duration::from_secs(5);
 
 /// Why this node is suspended.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Suspension {
-    /// Its directory is an old copy. For good, if it lacks entries or a vote.
+    /// This node's data directory was rolled back. The suspension is permanent if the node lacks entries or a vote.
     OldCopy(OldCopy),
-    /// Another machine runs under its number.
+    /// Another server runs under this node's id.
     Twice {
-        /// Where that one is, as a node that hears both says.
+        /// The other server's address, as reported by a peer that hears both servers.
         address: String,
     },
-    /// A majority went on without entries that were committed here: its disk may have the only copy.
+    /// A majority continued without entries that were committed here. This node's disk may have the only copy of them.
     Outvoted,
 }
 
 /// A peer's objection to this start, if it has one, and that peer's own vote and leader contact.
 pub(in crate::consensus) struct PeerVerdict {
     pub(in crate::consensus) by: u64,
-    /// `None`: nothing is held against this start.
     pub(in crate::consensus) objection: Option<Objection>,
     pub(in crate::consensus) vote: Option<Ballot>,
-    /// It hears a leader.
+    /// Whether the peer hears a leader.
     pub(in crate::consensus) led: bool,
 }
 
@@ -57,21 +55,21 @@ pub(in crate::consensus) struct Suspensions(Arc<Mutex<State>>);
 
 #[derive(Debug)]
 struct State {
-    /// `None`: a node without a directory of its own, as in tests.
+    /// `None` for a node without its own data directory, as in tests.
     starts: Option<Starts>,
     lasting: Option<Suspension>,
-    /// By who says it.
+    /// The open disputes, by objecting peer.
     disputes: BTreeMap<u64, Dispute>,
-    /// The vote of the leader that works with this start, and when it last said so.
+    /// The vote of the leader that accepts this start, and when the leader last said so.
     leader: Option<(Ballot, Instant)>,
 }
 
-/// A peer's claim that another machine may be the real node.
+/// A peer's claim that another server may be the real node.
 #[derive(Debug)]
 struct Dispute {
     suspension: Suspension,
     vote: Option<Ballot>,
-    /// Since when it has been said under a leader.
+    /// Since when the peer has repeated this claim while it heard a leader.
     since: Instant,
     last: Instant,
 }
@@ -82,13 +80,13 @@ fn is_young(at: Instant, now: Instant) -> bool {
 
 impl Dispute {
     fn holds(&self, now: Instant) -> bool {
-        // Who knew a later start and is gone may have been the only one that knew it.
+        // A claim of a rollback never expires, because the silent peer may be the only node that knew the later start.
         matches!(self.suspension, Suspension::OldCopy(_)) || is_young(self.last, now)
     }
 }
 
-/// Whether the leader with this vote decides what node `by` disputes. A node that voted later may follow another leader, which works
-/// with the other machine.
+/// Whether the leader with this vote overrules the objection of node `by`. A node with a later vote may follow another leader,
+/// which accepts the other server.
 fn is_decided(leader: Ballot, by: u64, vote: Option<Ballot>) -> bool {
     by != leader.node && vote <= Some(leader)
 }
@@ -101,25 +99,25 @@ impl Suspensions {
         Self(Arc::new(Mutex::new(State { starts, lasting, disputes: BTreeMap::new(), leader: None })))
     }
 
-    /// What holds now.
+    /// Returns the suspension that is in force at `now`, if any.
     pub(in crate::consensus) fn now(&self, now: Instant) -> Option<Suspension> {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let dispute = || state.disputes.values().find(|dispute| dispute.holds(now));
         state.lasting.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
     }
 
-    /// Whether this node takes no part only until the leader works with it.
+    /// Whether this node is suspended only until the leader accepts its start.
     pub(in crate::consensus) fn is_disputed(&self, now: Instant) -> bool {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.lasting.is_none() && state.disputes.values().any(|dispute| dispute.holds(now))
     }
 
-    /// Whether it is written down why this node takes no part.
+    /// Whether the suspension is permanent. Only permanent suspensions are recorded on disk.
     pub(in crate::consensus) fn is_for_good(&self) -> bool {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).is_for_good()
     }
 
-    /// The leader with this vote works with this start, or does not.
+    /// Records whether the leader with this vote accepts this start. If it does, the disputes that it overrules end.
     pub(in crate::consensus) fn led_by(&self, vote: Ballot, works_with_us: bool, now: Instant) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.leader = works_with_us.then_some((vote, now));
@@ -128,7 +126,7 @@ impl Suspensions {
         }
     }
 
-    /// Another node answered, with or without an objection. Blocks for the disk where the directory turns out to be an old copy.
+    /// Records a peer's verdict on this start. Blocks on a disk write if the verdict proves a rollback.
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
@@ -164,10 +162,10 @@ impl Suspensions {
         Ok(())
     }
 
-    /// A majority has other entries in the place of those that were committed here. Blocks for the disk.
+    /// Suspends this node permanently, because a majority has other entries than those committed here. Blocks on a disk write.
     ///
     /// # Errors
-    /// That cannot be written; the node is suspended all the same.
+    /// The mark cannot be written; the node is suspended all the same.
     pub(in crate::consensus) fn outvoted(&self) -> Result<(), FsError> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if state.is_for_good() {
@@ -177,7 +175,7 @@ impl Suspensions {
             code = "PLT-2323",
             "the others went on without entries that were acknowledged and are on this disk: keep it; this node takes no part"
         );
-        // Also where another machine runs: what is only on this disk must not be switched off and forgotten.
+        // This overrides a suspension as a clone, so that operators do not discard the only copy of some entries.
         state.lasting = Some(Suspension::Outvoted);
         state.starts.as_mut().map_or(Ok(()), Starts::mark_outvoted)
     }
@@ -221,13 +219,13 @@ mod tests {
         Ballot { term, node, committed: false }
     }
 
-    /// Node `by`, which follows node 1 in term 4.
+    /// Builds a verdict from node `by`, which follows node 1 in term 4.
     fn said(by: u64, objection: Option<Objection>) -> PeerVerdict {
         PeerVerdict { by, objection, vote: Some(vote(4, 1)), led: true }
     }
 
     #[test]
-    fn a_dispute_ends_with_the_next_answer_unless_it_lasts() {
+    fn dispute_ends_when_withdrawn_unless_it_lasted_five_seconds_under_a_leader() {
         let (node, start) = (Suspensions::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
         let suspended = Some(Suspension::Twice { address: "b:7402".to_owned() });
@@ -251,9 +249,9 @@ mod tests {
         assert_eq!(node.now(at(60_000)), suspended, "an operator decides");
     }
 
-    /// Node 2 was just started and heard the clone first; node 1 leads and works with this machine.
+    /// Node 2 was just started and heard the clone first. Node 1 leads and accepts this server.
     #[test]
-    fn the_leader_decides_what_its_followers_dispute() {
+    fn leader_overrules_the_objections_of_its_followers() {
         let (node, start) = (Suspensions::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
         let old_copy = || Some(Objection::OldCopy(Lacks::Start));
@@ -282,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_copy_stays_one_and_a_disk_to_be_kept_is_not_called_one_later() {
+    fn first_permanent_suspension_is_never_replaced() {
         let (node, now) = (Suspensions::new(None), Instant::now());
         node.answered(said(1, Some(Objection::OldCopy(Lacks::Vote))), now).unwrap();
         node.answered(said(1, None), now).unwrap();
@@ -296,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_machine_with_entries_that_the_others_lost_says_that_its_disk_is_to_be_kept() {
+    fn outvoted_suspension_replaces_a_suspension_as_a_clone() {
         let (node, start) = (Suspensions::new(None), Instant::now());
         for second in 0..=5 {
             node.answered(said(1, Some(twice())), start + Duration::from_secs(second)).unwrap();

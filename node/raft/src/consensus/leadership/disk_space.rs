@@ -1,9 +1,9 @@
-//! Tracks the free space below the Raft log, on this node and as the others report it. A full disk stops a node, so the
-//! network stops writing before that happens. It resumes by itself when there is space again.
+//! Tracks the free space on the Raft log's disk, on this node and as peers report it. A full disk stops a node, so the cluster
+//! stops writing before that happens. It resumes by itself when there is space again.
 //!
 //! ```text
 //! free ≥ reserve        enough
-//! free < reserve        low    the lead goes elsewhere; no program writes while a majority of the voters is so
+//! free < reserve        low    leadership moves away; clients cannot write while a majority of the voters is low
 //! free < reserve / 4    full   entries are refused; heartbeats, votes and reads go on, and nothing of it is lost
 //! ```
 //! The rest of the reserve is for checkpoints, merges and snapshots, which free space.
@@ -15,26 +15,26 @@ use std::time::{Duration, Instant};
 
 use plantao_domain::bounds::MEMBERS_MAX;
 
-/// Of the reserve, below which nothing is appended.
+/// The disk counts as full when the free space is below the reserve divided by this number.
 const FULL_DIVISOR: u64 = 4;
-/// So much more than the reserve must be free until a node that was low has space again: a tenth.
+/// Hysteresis: to leave the state low or full, the free space must exceed that state's limit by a tenth.
 const AGAIN_DIVISOR: u64 = 10;
-/// What was heard longer ago says nothing: the node is down, or cut off.
+/// A peer's report expires after this long, because the peer is then down or cut off.
 const AGE_MAX: Duration = Duration::from_secs(15);
 
 /// How much space a node has.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum DiskSpace {
-    /// More than its reserve.
+    /// The free space is at least the reserve.
     Enough,
-    /// Less than its reserve.
+    /// The free space is below the reserve.
     Low,
-    /// Nothing is appended any more.
+    /// The node appends no more entries.
     Full,
 }
 
 impl DiskSpace {
-    /// With so many bytes free, after it was `before`.
+    /// Classifies the free space. The previous state, `before`, provides hysteresis.
     pub fn of(free_bytes: u64, reserve_bytes: u64, before: Self) -> Self {
         let again = |limit: u64, was: bool| if was { limit.saturating_add(limit / AGAIN_DIVISOR) } else { limit };
         if free_bytes < again(reserve_bytes / FULL_DIVISOR, before == Self::Full) {
@@ -63,17 +63,16 @@ pub struct DiskSpaceTable {
 }
 
 impl DiskSpaceTable {
-    /// What this node has, as it was measured last; enough until then.
+    /// This node's last measured state. It is `Enough` until the first measurement.
     pub fn own(&self) -> DiskSpace {
         DiskSpace::from_u8(self.own.load(Ordering::Relaxed))
     }
 
-    /// It was measured.
     pub fn set_own(&self, space: DiskSpace) {
         self.own.store(space as u8, Ordering::Relaxed);
     }
 
-    /// A node said whether it is low.
+    /// Records a peer's report of whether it is low on disk space.
     pub(in crate::consensus) fn note(&self, peer: u64, is_low: bool, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.retain(|_, (_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
@@ -82,7 +81,7 @@ impl DiskSpaceTable {
         }
     }
 
-    /// Of these nodes those that are low, `us` included; of whom nothing is known is not.
+    /// Returns the `nodes` that are low on disk space. `us` is this node's id. A peer without a recent report is not low.
     pub fn low(&self, us: u64, nodes: impl Iterator<Item = u64>, now: Instant) -> Vec<u64> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let is_low = |node: &u64| {
@@ -102,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn space_that_is_nearly_there_again_is_not_there_yet() {
+    fn low_and_full_end_only_a_tenth_above_their_limits() {
         let of = |free, before| DiskSpace::of(free, 1_000, before);
         assert_eq!(
             [1_000, 999, 250, 249, 0].map(|free| of(free, DiskSpace::Enough)),
@@ -117,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn who_said_nothing_lately_is_not_low() {
+    fn peer_without_a_recent_report_does_not_count_as_low() {
         let (table, now) = (DiskSpaceTable::default(), Instant::now());
         table.note(2, true, now);
         table.note(3, false, now);

@@ -1,4 +1,4 @@
-//! Times the writes to this node's disk, to notice one that hangs or crawls while the process lives on.
+//! Times the writes to this node's disk, to detect a disk that hangs or is very slow while the process keeps running.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Far above the sync of any busy disk, and short enough for a failover within 15 s.
+/// A write that takes this long is a hang. That is far above any busy disk's sync, and short enough for a failover within 15 s.
 const HANGS_AFTER: Duration = Duration::from_secs(5);
-/// A disk that stutters must not count as sound between two stalls.
+/// A hang is reported for this long after it ends, so that a stuttering disk does not count as healthy between two stalls.
 const SOUND_AFTER: Duration = Duration::from_secs(5);
 const PROBES: usize = 12;
-/// An election is repeated, so a rare slow sync does no harm. This many among the last probes do, because it needs several in a row.
+/// A disk counts as slow if this many of the recent probes were slow. A rare slow sync is harmless, because elections are
+/// retried. Frequent slow syncs are not, because an election needs several syncs in a row.
 pub(crate) const FREQUENT: usize = 4;
 
 #[derive(Default, Debug)]
@@ -25,7 +26,7 @@ struct State {
     probes: VecDeque<Duration>,
 }
 
-/// Cheap to clone.
+/// Times the writes and probes of one disk. Cheap to clone.
 #[derive(Clone, Default, Debug)]
 pub struct DiskTimer(Arc<Mutex<State>>);
 
@@ -45,7 +46,7 @@ impl DiskTimer {
         TimedWrite { timer: self.clone(), number }
     }
 
-    /// Whether the last probe of the disk ended with an error.
+    /// Records whether the last probe of the disk failed.
     pub fn set_refuses(&self, refuses: bool) {
         self.state().refuses = refuses;
     }
@@ -56,7 +57,7 @@ impl DiskTimer {
         state.probes.truncate(PROBES);
     }
 
-    /// The time that a third of the last probes took at least, or all of the first few.
+    /// Returns the duration that the slowest third of the recent probes reached. With few probes, returns the shortest duration.
     pub(super) fn frequent_sync(&self) -> Duration {
         let mut probes = Vec::from(self.state().probes.clone());
         probes.sort_unstable();
@@ -102,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_write_is_no_hang_and_a_hang_outlasts_its_write() {
+    fn hang_is_reported_after_five_seconds_and_outlasts_its_write() {
         let timer = DiskTimer::default();
         let (write, began) = (timer.begin(), Instant::now());
         let hangs = |seconds| timer.hangs(began + Duration::from_secs(seconds));

@@ -1,9 +1,9 @@
-//! Whether each node can store and apply entries, as it reports in its Hellos. A node that answers is not yet a node that works.
+//! Tracks whether each node can store and apply entries, as it reports in its Hellos. A node that responds may still not work.
 //!
 //! ```text
 //! its disk is full, hangs or refuses   it counts as no spare, does not lead, and passes its callers on
-//! its disk is too slow for a vote      it counts as no spare, and the lead does not return to it
-//! it applies entries late              it is not handed the lead, and imports wait for it
+//! its disk is too slow for a vote      it counts as no spare, and leadership does not return to it
+//! it applies entries late              it is not handed the leadership, and imports wait for it
 //! its memory is nearly used up         imports slow down
 //! the leader cannot get a write done   every node treats that like a lost majority
 //! ```
@@ -20,13 +20,13 @@ use super::disk_timer::DiskTimer;
 use crate::consensus::handle::Consensus;
 use crate::consensus::status::{MemberStatus, Status};
 
-/// What was heard longer ago says nothing: the node is down, or cut off.
+/// A peer's report expires after this long, because the peer is then down or cut off.
 const AGE_MAX: Duration = Duration::from_secs(15);
-/// A node is late if it lacks what this one had applied so long before. A sound node has it by its next Hello.
+/// A peer is late if it has not applied what this node had applied this long ago. A healthy peer catches up by its next Hello.
 const LATE_AFTER: Duration = Duration::from_millis(2_500);
-/// A slow disk may need this long for one flush of rows. A node that applies nothing for longer holds up no import.
+/// Imports stop waiting for a peer that has applied nothing for this long. A slow disk may need this long for one flush of rows.
 const PROGRESS_WITHIN: Duration = Duration::from_secs(60);
-/// For this long, the lead does not return by itself to a node that gave it up.
+/// For this long, leadership does not return automatically to a node that gave it up.
 const SHUNNED_FOR: Duration = Duration::from_secs(300);
 
 /// Why a node cannot store entries.
@@ -34,7 +34,7 @@ const SHUNNED_FOR: Duration = Duration::from_secs(300);
 pub enum DiskFault {
     /// See [`DiskSpace::Full`].
     Full,
-    /// A write has had no answer for seconds.
+    /// A write has not completed for several seconds.
     Hangs,
     /// Writes end with an error, as on a file system that has turned read-only.
     Refuses,
@@ -69,7 +69,7 @@ impl DiskFault {
     }
 }
 
-/// What a peer said last, and how its applying keeps up with this node's.
+/// A peer's last report, and how well its applied index keeps up with this node's.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::consensus) struct Report {
     at: Instant,
@@ -81,7 +81,8 @@ pub(in crate::consensus) struct Report {
     is_low_on_memory: bool,
     pub(in crate::consensus) applied: u64,
     advanced_at: Instant,
-    /// What this node had applied when the peer last reached its goal, and when that was.
+    /// The index that the peer must apply next to keep up, and since when. It is this node's applied index when the peer met its
+    /// previous goal.
     goal: (u64, Instant),
 }
 
@@ -174,17 +175,17 @@ impl Consensus {
         self.0.fitness.of_peer(peer).map(|report| (report.applied, report.at))
     }
 
-    /// Whether a stand-in for a lost hub answers under this number.
+    /// Whether a temporary relay responds under this node id, in place of a lost relay.
     pub fn only_relays(&self, node: u64) -> bool {
         self.0.fitness.of_peer(node).is_some_and(|report| report.only_relays)
     }
 
-    /// Whether `node` may answer and still counts towards no majority.
+    /// Whether `node` cannot store entries. Such a node may respond, but counts towards no majority.
     pub fn stores_nothing(&self, node: u64) -> bool {
         self.disk_fault(node).is_some() || self.only_relays(node)
     }
 
-    /// Whether the leader would not confirm a write now, although it may confirm reads.
+    /// Whether the leader could not commit a write now, although it may still confirm reads.
     pub fn writes_stall(&self) -> bool {
         let status = self.status();
         if !status.leads() {
@@ -192,21 +193,21 @@ impl Consensus {
             return leader.is_some_and(|leader| leader.writes_stall);
         }
         let voters = || status.members.iter().filter(|member| member.voter);
-        // While most disks are low on space, programs are refused at once and the nodes' own entries go on.
+        // A lack of disk space is not a stall: clients are refused at once, and the nodes' own entries are still written.
         let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
             && 2 * voters().filter(|voter| self.stores(&status, voter)).count() <= voters().count()
             && self.disks_stop_writes().is_none();
         lacks_disks || self.0.fitness.known().is_stalled
     }
 
-    /// Whether a member answers this leader and has a sound disk.
+    /// Whether a member responds to this leader and has a healthy disk.
     pub(super) fn stores(&self, status: &Status, member: &MemberStatus) -> bool {
         let silent_max = self.timers().election_max() * 2;
         let answers = member.id == status.node || member.silent_for.is_some_and(|silent| silent <= silent_max);
         answers && self.disk_fault(member.id).is_none()
     }
 
-    /// A voter that makes progress and is late. Imports wait for it, so that it stays able to take over.
+    /// Names a voter that makes progress but applies late. Imports wait for that voter, so that it stays able to take over.
     pub fn slow_voter(&self) -> Option<String> {
         let is_slow = |id| self.0.fitness.of_peer(id).is_some_and(|report| report.holds_up_imports());
         self.status().members.into_iter().find(|member| member.voter && is_slow(member.id)).map(|slow| slow.member.name)
@@ -218,7 +219,7 @@ impl Consensus {
         plantao_node_base::memory::is_short() || self.0.fitness.known().peers.values().any(is_low)
     }
 
-    /// Whether the lead should not go to this peer by itself.
+    /// Whether automatic leadership transfers should avoid this peer.
     pub(super) fn is_unfit_to_lead(&self, peer: u64) -> bool {
         self.0
             .fitness
@@ -226,7 +227,7 @@ impl Consensus {
             .is_some_and(|report| report.disk.is_some() || report.votes_late || report.is_late() || report.gave_up_lead)
     }
 
-    /// Whether this node gave the lead up lately because it could not get a write done.
+    /// Whether this node recently gave up the leadership because it could not complete a write.
     pub(crate) fn gave_up_lead(&self) -> bool {
         self.0.fitness.known().gave_up_at.is_some_and(|at| at.elapsed() < SHUNNED_FOR)
     }
@@ -243,7 +244,7 @@ impl Consensus {
 mod tests {
     use super::*;
 
-    /// For each second, whether an import waits. This node applies 100 entries a second.
+    /// Returns, for each second, whether an import waits. This node applies 100 entries a second.
     fn waits(peer_applied: impl Fn(u64) -> u64, seconds: u64) -> Vec<bool> {
         let (start, mut report) = (Instant::now(), None);
         let look = |second| {
@@ -255,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn imports_wait_for_a_slow_voter_and_neither_for_a_sound_nor_for_a_dead_one() {
+    fn imports_wait_for_a_slow_voter_but_not_for_a_healthy_or_dead_one() {
         assert!(!waits(|second| (100 * second).saturating_sub(90), 30).contains(&true));
         assert_eq!(waits(|second| 10 * second, 6), [false, false, false, false, true, true]);
         let stuck = waits(|_| 0, 70);

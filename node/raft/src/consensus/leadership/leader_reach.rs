@@ -1,7 +1,7 @@
-//! Compares how well the voters reach the members, so that the lead goes to one that reaches all and stays there.
+//! Compares how well the voters reach the members, so that leadership moves to a voter that reaches all of them and stays there.
 //!
-//! Only the leader sends entries, so a member that it does not reach stops working. A relay usually bridges a cut link, but
-//! two slow lines in a row may be too slow for heartbeats.
+//! Only the leader sends entries, so a member that it does not reach stops working. A relay usually bridges a cut link, but two
+//! slow links in a row may be too slow for heartbeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,31 +11,31 @@ use tokio::time::Instant;
 use crate::consensus::links::reachability::{CUT_AFTER, Link};
 use crate::consensus::status::Status;
 
-/// How long a voter's links must have been whole before the lead returns to it by itself.
+/// How long a voter's links must have worked before leadership returns to that voter automatically.
 const WHOLE_FOR: Duration = Duration::from_secs(60);
 
 /// The other voters, compared with the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(in crate::consensus) struct Comparison {
-    /// They reach a member that the leader has lost, and more members in all.
+    /// The voters that reach a member that the leader has lost, and that reach more members in total.
     pub(in crate::consensus) better: BTreeSet<u64>,
-    /// They lack a link that the leader has, or did a moment ago.
+    /// The voters that lack a link that the leader has, or lacked it recently.
     pub(in crate::consensus) worse: BTreeSet<u64>,
 }
 
-/// Remembers when each node last lacked a link of its own to each running member.
+/// Remembers when each node's link to each running member was last cut or relayed.
 #[derive(Default)]
 pub(in crate::consensus) struct LinkHistory(BTreeMap<(u64, u64), Instant>);
 
 impl LinkHistory {
-    /// Followers note it too, because the one that takes over must not hand the lead straight back.
+    /// Records the missing links. Followers do this too, because a new leader must not hand the leadership straight back.
     pub(in crate::consensus) fn note(&mut self, links: &[Link], now: Instant) {
         let lacks = |link: &&Link| link.cut || (link.way.relay().is_some() && link.lasting >= CUT_AFTER);
         self.0.extend(links.iter().filter(lacks).map(|link| ((link.from, link.to), now)));
         self.0.retain(|_, lacked| now.duration_since(*lacked) < WHOLE_FOR);
     }
 
-    /// `status` is the leader's.
+    /// Compares each other voter's links with the leader's. `status` must be the leader's status.
     pub(in crate::consensus) fn compare(&self, status: &Status, links: &[Link]) -> Comparison {
         let of = |node: u64| links.iter().filter(move |link| link.from == node);
         let is_unheard = |link: &Link| {

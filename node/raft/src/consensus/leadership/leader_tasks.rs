@@ -11,7 +11,7 @@
 //!                               keyless, and a keyed voter could lead ────────────────────┴ for 2 s ─► transfer
 //!                               clock off, and no majority agrees on another ─► warn
 //! ```
-//! The last two reasons never move the lead to a voter with worse links (`leader_reach`). `stalled_lead` handles a leader
+//! The last two reasons never move the leadership to a voter with worse links (`leader_reach`). `stalled_lead` handles a leader
 //! that cannot write.
 
 use std::future::Future;
@@ -27,42 +27,42 @@ use crate::consensus::handle::Consensus;
 use crate::consensus::status::Status;
 use crate::consensus::time::clock_skew::Verdict;
 
-/// Between two looks.
+/// Interval between the leader's checks.
 const TICK: Duration = Duration::from_millis(500);
-/// How long a reason to hand over must stand.
+/// How long a reason for a transfer must persist before the leader acts on it.
 const HYSTERESIS: Duration = Duration::from_secs(2);
-/// How long the preferred node must have stayed, with everything that the leader has.
+/// How long the preferred node must stay reachable and caught up before it gets the leadership.
 const PREFERRED_FOR: Duration = Duration::from_secs(10);
-/// A voter at the end of a longer line would slow every write down if it led.
+/// A voter with a longer round trip than this would slow down every write if it led.
 const FAR: Duration = Duration::from_millis(400);
-/// After a transfer that did not work.
+/// Pause after a failed transfer.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// The leader's clock and the others do not agree. An operator must look at the clocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ClockWarning {
-    /// The clock that a majority agrees on, or else the middle one, minus this node's: milliseconds.
+    /// The reference clock minus this node's clock. The reference is the majority's clock, or else the median clock.
     pub offset_ms: i64,
 }
 
 /// What operators have asked the leader to do with its leadership. A [`HandoverDriver`] supplies it.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct HandoverPlan {
-    /// A switchover whose time has come: to this node, or to any.
+    /// A scheduled switchover that is due. The inner value is the target node, or `None` for any node.
     pub scheduled: Option<Option<u64>>,
-    /// Nothing is to happen by itself; what an operator asked for still does.
+    /// Turns automatic transfers off. Transfers that an operator requested still happen.
     pub hands_off: bool,
 }
 
 /// Supplies the leader's [`HandoverPlan`] and carries out its handovers.
 pub trait HandoverDriver: Send + 'static {
-    /// What is to be done now; asked at each look of a leader.
+    /// Returns the current plan. The periodic check calls this on every tick.
     fn orders(&mut self) -> HandoverPlan;
 
-    /// Hands over, with whatever must be written before.
+    /// Writes any entries that must precede the transfer, then transfers the leadership to `to`.
     ///
     /// # Errors
-    /// The lead stays.
+    /// The transfer failed.
     fn hand_over(
         &mut self,
         to: u64,
@@ -90,7 +90,7 @@ struct SuccessorOptions<'a> {
     links: &'a Comparison,
 }
 
-/// To whom a leader should hand over and why; `None` when it should stay. What an operator asked for comes first.
+/// Chooses the leader's successor and the reason, or `None` if the leader should stay. Operators' requests take priority.
 fn successor(
     status: &Status,
     verdict: &Verdict,
@@ -118,7 +118,7 @@ fn successor(
     let keyed = |id: u64| status.member(id).is_some_and(|member| member.member.keyed);
     let roomy = || free().filter(|id| !low.contains(id));
     if low.contains(&status.node) {
-        // One without keys leads a network as well; what it cannot do is done by the units' nodes.
+        // Even a node without the root key can lead. The units' nodes do the work that needs the key.
         return roomy().next().map(|to| (to, LeadCause::HandedOver));
     }
     if let Some(to) = roomy().find(|id| links.better.contains(id)) {
@@ -127,15 +127,15 @@ fn successor(
     let free = || roomy().filter(|id| !links.worse.contains(id));
     match wishes.preferred {
         Some(home) if home == status.node => None,
-        // Where it belongs, once that node lacks nothing.
+        // Return the leadership to the preferred node once that node has caught up.
         Some(home) if free().any(|id| id == home) && status.lag(home) == Some(0) => Some((home, LeadCause::Preferred)),
         _ if keyed(status.node) => None,
         _ => free().find(|id| keyed(*id)).map(|to| (to, LeadCause::Preferred)),
     }
 }
 
-/// How long a reason must stand before it is acted on. A node that has just come back may go again, so the lead returns to
-/// it only when it has stayed for a while; what an operator asked for waits for nothing.
+/// Returns how long a reason must persist before the leader acts. A node that has just returned may fail again, so the preferred
+/// node waits longer. A drain or a scheduled switchover does not wait.
 fn hysteresis(cause: LeadCause, wishes: &LeaderPreference) -> Duration {
     match cause {
         LeadCause::Drain | LeadCause::Scheduled => Duration::ZERO,
@@ -144,7 +144,7 @@ fn hysteresis(cause: LeadCause, wishes: &LeaderPreference) -> Duration {
     }
 }
 
-/// Runs for as long as the node does; idle while it does not lead.
+/// Runs the leader's periodic checks for as long as the node runs. It is idle while the node does not lead.
 pub struct LeaderTasks<S> {
     consensus: Consensus,
     steering: S,
@@ -152,13 +152,13 @@ pub struct LeaderTasks<S> {
 }
 
 impl<S: HandoverDriver> LeaderTasks<S> {
-    /// The receiver holds a warning while one stands.
+    /// The returned receiver holds the current clock warning, if there is one.
     pub fn new(consensus: Consensus, steering: S) -> (Self, watch::Receiver<Option<ClockWarning>>) {
         let (warning, warnings) = watch::channel(None);
         (Self { consensus, steering, warning }, warnings)
     }
 
-    /// Never ends by itself; dropping it is fine at any time.
+    /// Runs forever. The future may be dropped at any time.
     pub async fn run(mut self) {
         let mut due: Option<(u64, LeadCause, Instant)> = None;
         let mut not_before = Instant::now();
@@ -214,7 +214,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
 
     fn warn(&self, warning: Option<ClockWarning>) {
         self.warning.send_if_modified(|current| {
-            // The offset wanders by milliseconds; that is no news.
+            // Notify only when the warning appears or clears, because the offset always drifts by milliseconds.
             let news = current.is_some() != warning.is_some();
             if news {
                 match &warning {
@@ -297,7 +297,7 @@ mod tests {
         LeaderPreference { preferred, drained: drained.iter().copied().collect() }
     }
 
-    /// All links among three nodes; those between `ends` have been `way` for five seconds, and `None` is a cut.
+    /// Builds all links among three nodes. The links between `ends` have used `way` for five seconds; `None` is a cut.
     fn links_with(ends: [u64; 2], way: Option<Way>) -> Vec<Link> {
         let pairs = (1..=3).flat_map(|from| (1..=3).filter(move |to| *to != from).map(move |to| (from, to)));
         let link = |(from, to)| {
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lead_goes_to_the_voter_that_reaches_all_and_returns_after_a_minute_of_whole_links() {
+    fn leadership_moves_to_the_voter_that_reaches_all_and_returns_a_minute_after_repair() {
         let (start, mut history) = (Instant::now(), LinkHistory::default());
         let mut next = |status: &Status, links: &[Link], seconds| {
             history.note(links, start + Duration::from_secs(seconds));
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lead_goes_where_it_belongs_once_that_node_lacks_nothing() {
+    fn leadership_moves_to_the_preferred_node_once_it_has_caught_up() {
         let orders = HandoverPlan::default();
         let mut status = status([true, true, true]);
         let home =
@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn a_drained_leader_goes_at_once_and_only_to_one_that_is_not() {
+    fn drained_leader_hands_over_at_once_and_only_to_an_undrained_voter() {
         let status = status([true, true, false]);
         let hands_off = HandoverPlan { scheduled: None, hands_off: true };
         let drained = |drained: &[u64]| successor(&status, &Verdict::Agrees, ALL, &wishes(None, drained), &hands_off);
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_paused_does_only_what_was_asked_for() {
+    fn paused_leader_makes_only_the_transfers_that_operators_requested() {
         let keyless = status([false, true, true]);
         let off = Verdict::Off { offset_ms: 9, better: vec![3] };
         let with = |orders: &HandoverPlan| successor(&keyless, &off, ALL, &wishes(Some(2), &[]), orders);
@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_is_low_on_room_hands_over_to_one_that_is_not() {
+    fn leader_low_on_disk_space_hands_over_to_a_voter_with_enough() {
         let status = status([true, true, false]);
         let to = |low: &[u64], wishes: &LeaderPreference| {
             successor(&status, &Verdict::Agrees, SuccessorOptions { low, ..ALL }, wishes, &HandoverPlan::default())

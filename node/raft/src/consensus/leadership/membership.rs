@@ -25,48 +25,48 @@ pub const LAG_MAX: u64 = PAYLOAD_ENTRIES;
 /// Which node should lead if several could. It is only a preference: a drained node leads if no other can.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct LeaderPreference {
-    /// Before all others.
+    /// The first choice as leader.
     pub preferred: Option<u64>,
-    /// After all others.
+    /// The last choices as leader.
     pub drained: BTreeSet<u64>,
 }
 
-/// Why leadership stays where it is.
+/// Why a leadership transfer failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
     /// Only a leader can hand over.
     #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
-        /// Who does, as far as it is known.
+        /// The current leader, if this node knows it.
         leader: Option<u64>,
     },
-    /// It would never be elected.
+    /// The target is not a voter, so it cannot be elected.
     #[error("{}", text!("raft-transfer-not-voter", node))]
     NotVoter { node: u64 },
-    /// It has not answered heartbeats; writes would stop for a whole election.
+    /// The target has not responded to recent heartbeats. A transfer would stop writes for a whole election.
     #[error("{}", text!("request-peer-unreachable", node))]
     Unreachable { node: u64 },
-    /// It lacks too many entries.
+    /// The target lacks too many entries.
     #[error("{}", text!("raft-change-behind", node, lag))]
     Behind {
         node: u64,
-        /// How many entries it lacks.
+        /// The number of entries that the target lacks.
         lag: u64,
     },
-    /// It has not verified its rows yet.
+    /// The target has not verified its rows yet.
     #[error("{}", text!("raft-transfer-verifying", node))]
     Verifying { node: u64 },
-    /// Its clock is not the network's: it would have to hand over again at once.
+    /// The target's clock disagrees with the cluster's, so the target would have to hand over again at once.
     #[error("{}", text!("raft-transfer-clock-off", node, offset_ms))]
     ClockOff {
         node: u64,
-        /// Its clock minus that of the majority.
+        /// The target's clock minus the majority's clock.
         offset_ms: i64,
     },
     /// There is no voter to hand over to.
     #[error("{}", Phrase("raft-transfer-no-candidate"))]
     NoCandidate,
-    /// It did not take over before the deadline; an election may be under way.
+    /// The target did not take over before the deadline. An election may be under way.
     #[error("{}", text!("raft-transfer-timed-out", node))]
     TimedOut { node: u64 },
     /// Raft has stopped.
@@ -74,38 +74,38 @@ pub enum TransferError {
     Stopped,
 }
 
-/// Why the membership stays as it is.
+/// Why a membership change failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
-    /// Only a leader that votes can change it.
+    /// Only a leader that is a voter can change the membership.
     #[error("{}", Phrase("raft-propose-not-leader"))]
     NotLeader {
-        /// Who does, as far as it is known.
+        /// The current leader, if this node knows it.
         leader: Option<u64>,
     },
-    /// Another change is under way; repeat it later.
+    /// Another change is under way. Retry later.
     #[error("another membership change is under way")]
     InProgress,
-    /// It is not a member; it must be a learner first.
+    /// The node is not a member. It must be added as a learner first.
     #[error("node {node} is not a member")]
     NotMember { node: u64 },
-    /// Numbers are never reused.
+    /// Another member has this node id. Ids are never reused.
     #[error("node {node} is a member already, with another name")]
     Taken { node: u64 },
-    /// A learner that lags would delay every commit.
+    /// The learner lags too far. As a voter, it would delay every commit.
     #[error("{}", text!("raft-change-behind", node, lag))]
     Behind {
         node: u64,
-        /// How many entries it lacks.
+        /// The number of entries that the learner lacks.
         lag: u64,
     },
-    /// The leader hands over first.
+    /// The node is the leader, and must transfer the leadership first.
     #[error("node {node} leads; switch over to another node first")]
     Leads { node: u64 },
     /// There would be no voter left.
     #[error("node {node} is the only voter")]
     LastVoter { node: u64 },
-    /// It may take effect yet: look at the membership before you repeat it.
+    /// The change may still take effect. Check the membership before retrying.
     #[error("it is not known whether the change takes effect")]
     Unknown,
 }
@@ -134,8 +134,8 @@ impl Consensus {
         self.transfer_lead(to, status.term, deadline).await
     }
 
-    /// Hands leadership to the best other voter that answers now, keyed ones first, the ones with the most entries first
-    /// among those. A node that does not lead has nothing to do.
+    /// Hands leadership to the best other voter that responds now. Voters with the root key come first, then those with the most
+    /// entries. Does nothing on a node that does not lead.
     ///
     /// # Errors
     /// See [`TransferError`]; `NoCandidate` within two heartbeat intervals.
@@ -150,17 +150,16 @@ impl Consensus {
         }
     }
 
-    /// Who should lead from now on, as far as others can as well.
+    /// Sets the preferred and the drained nodes. They only rank the voters that are able to lead.
     pub fn set_wishes(&self, wishes: LeaderPreference) {
         *self.0.wishes.write().unwrap_or_else(PoisonError::into_inner) = wishes;
     }
 
-    /// Who should lead, as it was set last.
     pub fn wishes(&self) -> LeaderPreference {
         self.0.wishes.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The voter that this leader would hand over to: the wished one, else the best that answers a heartbeat now.
+    /// Returns this leader's successor: the preferred voter, or else the best voter that responds to a heartbeat now.
     ///
     /// # Errors
     /// `NotLeader`, or `NoCandidate` within two heartbeat intervals.
@@ -172,7 +171,7 @@ impl Consensus {
         self.answering_candidate(deadline).await.ok_or(TransferError::NoCandidate)
     }
 
-    /// Whether this leader could hand over to that node now; changes nothing.
+    /// Checks whether this leader could hand over to node `to` now, and changes nothing.
     ///
     /// # Errors
     /// See [`TransferError`].
@@ -193,8 +192,8 @@ impl Consensus {
         self.transfer_leader(best, deadline).await
     }
 
-    /// The best of the voters that could take over and answer a heartbeat of this very moment: one that stopped just now
-    /// still looks alive by its last answer, and this node would wait for it for nothing.
+    /// Returns the best candidate that responds to a fresh heartbeat. A voter that has just stopped still looks alive by its last
+    /// response, and a transfer to it would wait in vain.
     async fn answering_candidate(&self, deadline: Instant) -> Option<u64> {
         let asked = Instant::now();
         let deadline = deadline.min(asked + self.timers().heartbeat() * 2);
@@ -213,7 +212,7 @@ impl Consensus {
             }
             match timeout_at(deadline, metrics.changed()).await {
                 Ok(Ok(())) => {}
-                // The second best is better than to wait longer.
+                // Take the best voter that has responded, rather than wait longer.
                 Ok(Err(_)) | Err(_) => return answering,
             }
         }
@@ -254,21 +253,21 @@ impl Consensus {
         }
     }
 
-    /// Adds a node that replicates and does not vote. Adding it again is fine.
+    /// Adds a learner. Adding the same node again succeeds.
     ///
     /// # Errors
     /// See [`ChangeError`].
     pub async fn add_learner(&self, node: u64, member: Member, deadline: Instant) -> Result<(), ChangeError> {
         let _one = self.begin_change()?;
         if let Some(known) = self.status().member(node) {
-            // Its address may have changed since it joined: see `set_address`.
+            // Do not compare addresses: `set_address` may have changed the address since the node joined.
             let same = (&known.member.name, known.member.keyed) == (&member.name, member.keyed);
             return if same { Ok(()) } else { Err(ChangeError::Taken { node }) };
         }
         self.change(ChangeMembers::AddNodes(BTreeMap::from([(node, member)])), Retain::No, deadline).await
     }
 
-    /// Writes where a member is to be called. Its vote and everybody else's stay as they are.
+    /// Changes a member's peer address. The set of voters stays the same.
     ///
     /// # Errors
     /// See [`ChangeError`].
@@ -282,7 +281,7 @@ impl Consensus {
         self.change(ChangeMembers::SetNodes(BTreeMap::from([(node, member)])), Retain::Yes, deadline).await
     }
 
-    /// Makes a learner that has caught up a voter. Promoting a voter is fine.
+    /// Promotes a learner that has caught up. Promoting a voter does nothing.
     ///
     /// # Errors
     /// See [`ChangeError`].
@@ -300,7 +299,7 @@ impl Consensus {
         self.change(ChangeMembers::AddVoterIds(BTreeSet::from([node])), Retain::No, deadline).await
     }
 
-    /// Takes a node's vote; it replicates on. Demoting a learner is fine.
+    /// Demotes a voter to a learner. Demoting a learner does nothing.
     ///
     /// # Errors
     /// See [`ChangeError`].
@@ -315,8 +314,8 @@ impl Consensus {
         self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node])), Retain::Yes, deadline).await
     }
 
-    /// One learner that has caught up gets the vote of a voter, which replicates on: one joint change, so that there are
-    /// never more voters or fewer between.
+    /// Promotes the caught-up learner `comes` and demotes the voter `goes` in one joint change, so that the number of voters
+    /// never differs in between.
     ///
     /// # Errors
     /// See [`ChangeError`].
@@ -334,8 +333,8 @@ impl Consensus {
         self.change(ChangeMembers::ReplaceAllVoters(after), Retain::Yes, deadline).await
     }
 
-    /// Finishes a joint change whose leader fell between its two entries: nobody else proposes the second one. A leader that
-    /// would not be in it hands over first. Whether there was anything to do.
+    /// Finishes a joint change whose leader failed between the two entries; nothing else would propose the second entry. A leader
+    /// that is not among the new voters hands over instead. Returns whether there was a change to finish.
     ///
     /// # Errors
     /// See [`ChangeError`]; `InProgress` while this leader makes a change itself.
@@ -354,7 +353,7 @@ impl Consensus {
             let handed = self.hand_over_to(&goal, deadline).await;
             return handed.map(|()| true).map_err(|_| ChangeError::Leads { node: self.node() });
         }
-        // Nothing more is asked for: from a joint membership this leads to its goal.
+        // An empty change takes a joint membership to its target configuration.
         self.change(ChangeMembers::AddVoterIds(BTreeSet::new()), Retain::Yes, deadline).await.map(|()| true)
     }
 
@@ -366,7 +365,7 @@ impl Consensus {
         if others == 0 { Err(ChangeError::LastVoter { node }) } else { Ok(()) }
     }
 
-    /// Takes a node out of the membership, vote and all. Its number never comes back.
+    /// Removes a voter or a learner from the membership. Its node id is never reused.
     ///
     /// # Errors
     /// See [`ChangeError`].

@@ -1,4 +1,4 @@
-//! Who leads and who votes: handovers, changes of membership, and what makes a node fit to lead.
+//! Decides which node leads and which nodes vote: leadership transfers, membership changes, and a node's fitness to lead.
 
 pub mod disk_space;
 pub(super) mod disk_timer;

@@ -8,25 +8,25 @@ use std::time::{Duration, Instant};
 use crate::consensus::handle::Consensus;
 use plantao_node_store::storage::state::Trust;
 
-/// What was heard longer ago says nothing: nodes are asked every second.
+/// A peer's report expires after this long. Peers are asked every second.
 const AGE_MAX: Duration = Duration::from_secs(15);
-/// Nodes that are remembered: above any cluster.
+/// Limit on the remembered peers. It is above the size of any cluster.
 const NODES_MAX: usize = 64;
 
 /// The verification progress of this node and of its peers.
 pub(in crate::consensus) struct RowVerification {
     own: Trust,
-    /// Rows that others had verified, of a hundred, and when they said so.
+    /// The percentage of rows that each peer has verified, and when the peer reported it.
     peers: Mutex<BTreeMap<u64, (u32, Instant)>>,
 }
 
 impl RowVerification {
-    /// `own` is what is known of this node's rows.
+    /// `own` is the verification state of this node's rows.
     pub(in crate::consensus) fn new(own: Trust) -> Self {
         Self { own, peers: Mutex::default() }
     }
 
-    /// A node said how far it is; `None`: its rows are verified, or its program is of a version that verifies them first.
+    /// Records a peer's progress. `None` means that its rows are verified, or that its version verifies them before starting.
     pub(in crate::consensus) fn note(&self, peer: u64, verified_percent: Option<u32>, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         match verified_percent {
@@ -38,7 +38,7 @@ impl RowVerification {
         }
     }
 
-    /// How far another node is; `None` once it is through, or when nothing is known.
+    /// Returns the percentage that a peer has verified. `None` if the peer has finished, or has no recent report.
     fn of_peer(&self, peer: u64, now: Instant) -> Option<u32> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let said = peers.get(&peer).filter(|(_, at)| now.saturating_duration_since(*at) <= AGE_MAX);
@@ -52,7 +52,7 @@ impl Consensus {
         self.0.starts.own.is_given()
     }
 
-    /// How many rows of a hundred `node` has verified since it started; `None` once it is through, and when nothing is known.
+    /// The percentage of rows that `node` has verified since it started. `None` if it has finished, or has no recent report.
     pub fn verified_percent(&self, node: u64) -> Option<u32> {
         if node == self.node() {
             let verifying = self.0.starts.own.verifying()?;
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_is_starting_until_it_says_otherwise_or_says_nothing_more() {
+    fn peer_counts_as_verifying_until_it_finishes_or_its_report_expires() {
         let (starts, now) = (RowVerification::new(Trust::given()), Instant::now());
         starts.note(2, Some(40), now);
         starts.note(3, Some(4_000), now);

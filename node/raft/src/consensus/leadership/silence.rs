@@ -3,8 +3,8 @@
 //! ```text
 //! last message ── heartbeat interval ──► due ── usual delay ──► late: probe ── usual delay + 100 ms ──► suspected
 //! ```
-//! The usual delay is the longest of the last 15 to 30 minutes. So a suspicion that proves false makes this node twice as patient
-//! as that silence was long, and on a bad line the election timers come first.
+//! The usual delay is the longest delay of the last 15 to 30 minutes. After a false suspicion, this node therefore waits about
+//! twice as long as that silence lasted. On a bad link, the election timers fire first.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -15,9 +15,9 @@ use tokio::time::Instant;
 use crate::consensus::adapter::profile::Timers;
 use crate::consensus::adapter::types::LeaderId;
 
-/// The usual delay of the best link.
+/// Lower bound of the usual delay, even on the best link.
 const DELAY_MIN: Duration = Duration::from_millis(50);
-/// The time for a probe on a short line, beside the usual delay.
+/// A probe's timeout on a low-latency link is this time plus the usual delay.
 const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
 /// How long a link is watched before its delays count as known.
 const LEARNING_TIME: Duration = Duration::from_secs(2);
@@ -42,11 +42,11 @@ struct Heard {
 pub(super) struct Patience {
     pub(super) heard_at: Instant,
     pub(super) late_at: Instant,
-    /// The time for a probe, without the round trips of a long line.
+    /// The probe's timeout, before the link's round trips are added.
     pub(super) probe_time: Duration,
 }
 
-/// What one node has heard of other nodes while they led.
+/// Records when this node last heard a leader, and the heartbeat delays on its link to each leader.
 #[derive(Debug)]
 pub(in crate::consensus) struct Silences {
     timers: Timers,
@@ -58,7 +58,7 @@ impl Silences {
         Self { timers, heard: Mutex::default() }
     }
 
-    /// A message of this leader has arrived.
+    /// Records that a message from `leader` has arrived.
     pub(in crate::consensus) fn note(&self, leader: LeaderId, now: Instant) {
         let mut heard = self.heard();
         let before = heard.last.replace((leader, now)).filter(|(former, _)| *former == leader);
@@ -77,7 +77,7 @@ impl Silences {
         self.heard().last.map(|(_, at)| at)
     }
 
-    /// `None` unless this leader was the last one heard, over a link whose delays are known.
+    /// Returns how long to wait for `leader`. `None` unless it was the last leader heard, over a link whose delays are known.
     pub(super) fn patience(&self, leader: LeaderId) -> Option<Patience> {
         let heard = self.heard();
         let (_, heard_at) = heard.last.filter(|(last, _)| *last == leader)?;
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_heartbeat_makes_a_voter_patient_for_half_an_hour_at_most() {
+    fn late_heartbeat_delays_suspicion_for_at_most_half_an_hour() {
         let mut follower = Follower::new();
         assert_eq!(follower.hear(FIRST, 8, 250), None, "the link is not known yet");
         assert_eq!(follower.hear(FIRST, 1, 250), Some(450));
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn outages_elections_and_other_links_say_nothing_about_a_link() {
+    fn outages_elections_and_other_links_do_not_change_a_links_usual_delay() {
         let mut follower = Follower::new();
         follower.hear(FIRST, 10, 250);
         assert_eq!(follower.hear(FIRST, 1, 60_000), Some(450));

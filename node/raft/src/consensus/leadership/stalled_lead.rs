@@ -1,8 +1,8 @@
-//! Makes a leader give way that answers heartbeats and gets no write done.
+//! Makes a leader step down if it still exchanges heartbeats but completes no write.
 //!
 //! ```text
 //! its disk is full, hangs or refuses ──────────────────────┐
-//! it has not applied what it inherited, and another has ───┼─► a voter has its whole log: transfer the lead
+//! it has not applied what it inherited, and another has ───┼─► a voter has its whole log: transfer leadership
 //! entries have waited 5 s, and none was applied ───────────┘   else: fall silent, so that the others elect
 //! ```
 //! Unlike `leader_tasks`, this reads no rows and writes no entry, because either may be what hangs.
@@ -18,18 +18,18 @@ use crate::consensus::status::Status;
 const TICK: Duration = Duration::from_millis(250);
 /// How long entries may wait while none is applied.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
-/// A new leader answers nothing until it has applied the entries of its predecessors.
+/// How long a new leader may take to apply its predecessors' entries. It serves no request until it has applied them.
 const BEHIND_AFTER: Duration = Duration::from_millis(1_500);
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 
-/// The progress of one leadership.
+/// Tracks this leader's apply progress within one term.
 #[derive(Clone, Copy, Debug)]
 struct Watch {
     term: u64,
     /// The last entry of the log when this leadership was first seen.
     inherited: u64,
     applied: u64,
-    /// Since when entries wait without progress, and the last entry at that time.
+    /// Since when entries have waited without progress, and the last log index at that time.
     waiting: Option<(Instant, u64)>,
 }
 
@@ -47,7 +47,7 @@ impl Watch {
     }
 }
 
-/// Runs for as long as the node does; idle while it does not lead.
+/// Watches for a stalled leadership for as long as the node runs. It is idle while the node does not lead.
 pub async fn watch_lead(consensus: Consensus) {
     let (mut before, mut not_before) = (None, Instant::now());
     loop {
@@ -66,7 +66,7 @@ pub async fn watch_lead(consensus: Consensus) {
 }
 
 impl Consensus {
-    /// Whether it tried to.
+    /// Transfers the leadership or falls silent, if this leader is stalled or its disk is faulty. Returns whether it tried.
     async fn give_way(&self, status: &Status, watch: &Watch, now: Instant) -> bool {
         let (disk, is_stalled) = (self.disk_fault(status.node), watch.has_waited(STALLED_AFTER, now));
         let is_behind =
@@ -99,12 +99,13 @@ impl Consensus {
         }
         tracing::warn!(cause, "this leader falls silent, so that the others elect one of themselves");
         self.note_giving_way(true);
-        // Its lease ends, then the wait of a voter, and then comes the election.
+        // The silence must cover this leader's lease, a voter's election timeout, and the election itself.
         self.0.pace.fall_silent(status.term, now + self.timers().election_max() * 4);
         true
     }
 
-    /// Other nodes see a bad disk by themselves, and see when it is sound again. They cannot see any other cause.
+    /// Marks this node as unfit to lead for a while, unless its disk is the cause. Peers see a disk fail and recover, but cannot
+    /// see any other cause.
     fn note_giving_way(&self, is_cause_unknown: bool) {
         if is_cause_unknown {
             self.0.fitness.note_gave_up();
@@ -116,7 +117,7 @@ impl Consensus {
 mod tests {
     use super::*;
 
-    /// Whether a leader is stalled after these looks at its last and its applied index, one each second.
+    /// Whether a leader is stalled after these samples of its last and its applied index, taken one second apart.
     fn is_stalled(looks: impl IntoIterator<Item = (u64, u64)>) -> bool {
         let (mut now, mut watch) = (Instant::now(), None);
         for (last, applied) in looks {

@@ -30,9 +30,8 @@ use plantao_node_base::work;
 /// What this node remembers of terms that ended by a transfer or by the leader's exit, rather than by a timeout.
 #[derive(Default, Debug)]
 pub(in crate::consensus) struct TransferState {
-    /// The newest term whose leader is known to have given its lead away; 0: none.
+    /// The newest term whose leader is known to have given up the leadership, or 0 if there is none.
     open_in: AtomicU64,
-    /// What happened lately to the lead of one term.
     ends: Mutex<LeadEndEvents>,
     /// This node is stopping.
     leaving: AtomicBool,
@@ -41,7 +40,7 @@ pub(in crate::consensus) struct TransferState {
 /// The ways in which this node saw a leadership end, with the latest event of each kind.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(in crate::consensus) struct LeadEndEvents {
-    /// Its leader asked this node to take over.
+    /// The leader asked this node to take over.
     pub(in crate::consensus) asked: Option<TermInstant>,
     /// This node led, and began to hand over.
     pub(in crate::consensus) passed_on: Option<TermInstant>,
@@ -50,7 +49,7 @@ pub(in crate::consensus) struct LeadEndEvents {
 }
 
 impl TransferState {
-    /// The leader of this term does not go on with it.
+    /// Records that the leader of `term` has given up the leadership.
     pub(in crate::consensus) fn open(&self, term: u64) {
         self.open_in.fetch_max(term, Ordering::Relaxed);
     }
@@ -64,34 +63,35 @@ impl TransferState {
     }
 }
 
-/// Whether nobody can go on with the lead of this vote: it is a candidate's, or a leader's who gave it away.
+/// Whether no node can continue to lead under this vote, because it belongs to a candidate or to a leader that stepped down.
 fn is_open(vote: &Vote, open_in: u64) -> bool {
     !vote.committed || vote.leader_id.term <= open_in
 }
 
-/// The vote of the leader `from` that gives way to `to`: one above its own, and nobody's lead yet.
+/// Builds the vote request with which the leader `from` votes for `to` in the next term. The vote is not committed, so it makes
+/// no node leader.
 fn vote_for(to: u64, from: u64, term: u64) -> VoteRequest<TypeConfig> {
     let leader_id = LeaderId { term: term + 1, node_id: to };
     VoteRequest {
         vote: Vote { leader_id, committed: false },
-        // It is not asked for what it has: nobody is elected by this vote alone.
+        // Claim the longest possible log, so that the vote is granted. That is safe, because this vote alone elects no node.
         last_log_id: Some(LogId { leader_id, index: u64::MAX }),
         leadership_transfer_from: Some(Vote::new_committed(term, from)),
     }
 }
 
 impl Consensus {
-    /// Whether a node may stand though leaders do not change by themselves: nobody can go on with the last lead that this node
-    /// knows of. A node that led when it stopped finds its own lead open, and may go on with it.
+    /// Whether this node may start an election while automatic elections are paused, because no node can continue the last known
+    /// leadership. A node that was the leader when it stopped finds its own leadership open after the restart.
     pub fn is_lead_open(&self) -> bool {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
-        // After a start openraft takes a leader's own vote back in memory only; its metrics show the one on the disk.
+        // After a restart, openraft demotes a leader's own vote only in memory. Its metrics still show the vote that is on disk.
         let has_led = metrics.vote.leader_id.node_id == metrics.id && metrics.state != ServerState::Leader;
         has_led || is_open(&metrics.vote, self.0.transfers.open_in.load(Ordering::Relaxed))
     }
 
-    /// This node is stopping, and stands in no further election. It still votes.
+    /// Marks this node as stopping, so that it starts no further election. It still votes.
     pub fn stand_no_more(&self) {
         self.0.transfers.leaving.store(true, Ordering::Relaxed);
         self.set_elections(false);
@@ -101,7 +101,7 @@ impl Consensus {
         self.0.transfers.leaving.load(Ordering::Relaxed)
     }
 
-    /// The leader of this term asks `to` to take over. It asks every voter, so that each knows.
+    /// Records that the leader of `term` asks `to` to take over. The leader sends this request to every voter.
     pub(in crate::consensus) fn note_transfer(&self, term: u64, to: u64) {
         self.0.transfers.open(term);
         if to == self.node() {
@@ -109,18 +109,19 @@ impl Consensus {
         }
     }
 
-    /// The last request was not for this node after all.
+    /// Forgets that this node was asked to take over, after openraft has refused the request.
     pub(in crate::consensus) fn forget_transfer(&self) {
         self.0.transfers.note(|ends| ends.asked = None);
     }
 
-    /// The log announces that the leader of this term hands over, and that leader is not heard any more.
+    /// Records that the leader of `term` has given up the leadership, for example when the log announces a handover and that
+    /// leader falls silent.
     pub fn note_handover(&self, term: u64) {
         self.0.transfers.open(term);
     }
 
-    /// A voter would lead and lacks entries that this node has, while no leader is heard. In a pause nobody could be elected then,
-    /// unless this node stands.
+    /// Marks the leadership as open if no leader is heard and this node refused a pre-vote from a shorter log. During a pause, no
+    /// node could be elected otherwise, because this node would never stand.
     pub(in crate::consensus) fn note_pre_vote(&self, asked: Option<LogId>, answer: &VoteResponse<TypeConfig>) {
         let silent = || self.leader_heard().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
         if !answer.vote_granted && answer.last_log_id > asked && !self.leads() && silent() {
@@ -128,13 +129,13 @@ impl Consensus {
         }
     }
 
-    /// How long a node that is to take over may take: as long as any voter waits for a leader.
+    /// How long the target of a transfer may take to become leader. Every voter waits this long for a leader.
     fn handover_time_max(&self) -> Duration {
         self.timers().election_max() + self.timers().heartbeat() / 2
     }
 
-    /// Hands this node's lead of `term` to a voter that was checked, and waits until that voter leads. Dropping the future does not stop
-    /// the transfer, nor what follows if it fails.
+    /// Transfers this node's leadership of `term` to a voter that the caller has checked, and waits until that voter leads.
+    /// Dropping the future stops neither the transfer nor the election that follows a failed transfer.
     pub(in crate::consensus) async fn transfer_lead(
         &self,
         to: u64,
@@ -154,7 +155,7 @@ impl Consensus {
                 match leader {
                     Some(leader) if leader == to => return Ok(()),
                     Some(leader) if leader != node => return Err(TransferError::NotLeader { leader: Some(leader) }),
-                    // It went on itself.
+                    // This node was elected again in a later term.
                     Some(_) if now > term => return Err(TransferError::TimedOut { node: to }),
                     _ => {}
                 }
@@ -185,7 +186,7 @@ impl Consensus {
             return;
         }
         tracing::warn!(node = to, term, "the node did not take over in time: an election follows");
-        // The vote that the other node would have had. It may still use it.
+        // Cast the vote that the target would have requested. The target may still use that vote.
         if self.0.raft.vote(vote_for(to, self.node(), term)).await.is_ok() {
             let _ = self.stand().await;
         }
@@ -201,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lead_is_open_when_nobody_can_go_on_with_it() {
+    fn leadership_is_open_after_a_transfer_or_under_a_candidates_vote() {
         assert!(!is_open(&vote(7, 2, true), 0), "a leader that is only silent may come back");
         assert!(is_open(&vote(7, 2, true), 7), "it handed over");
         assert!(!is_open(&vote(8, 3, true), 7), "and another took it");

@@ -8,8 +8,8 @@
 //! a majority (ReadIndex). A needless election therefore costs a moment and breaks no promise. A node starts at most
 //! one per [`ELECTION_INTERVAL_MIN`].
 //!
-//! A leader that renews its certificate or loses a connection still answers on its port. One whose port is closed while it works
-//! still has its own calls open.
+//! Both signs are needed to conclude that the process has exited. A leader that renews its certificate or loses a connection
+//! still answers on its port. A working leader whose port is closed still has its append calls open.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -32,17 +32,17 @@ use crate::consensus::adapter::types::{LogId, TypeConfig, Vote};
 use crate::consensus::handle::Consensus;
 use crate::transport::{Lane, PeerChannels};
 
-/// Between two elections that one node starts for this reason.
+/// Minimum interval between two fast elections that one node starts.
 const ELECTION_INTERVAL_MIN: Duration = Duration::from_secs(2);
-/// For the answer of another voter on a short line, beside the time of its probe.
+/// Timeout for another voter's response on a low-latency link, in addition to the time of that voter's probe.
 const ASK_TIMEOUT: Duration = Duration::from_millis(300);
 /// How much later one node may see the end of a process than another.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(150);
-/// Pauses before each dial. While a process ends, its port may still take a connection that nobody will answer.
+/// Pauses before each dial. While a process is exiting, its port may still accept a connection that it will never serve.
 const DIAL_PAUSES: [Duration; 3] = [Duration::ZERO, Duration::from_millis(10), Duration::from_millis(30)];
-/// A timer that fires later than this shows that this node stood still itself, so it may have missed an answer.
+/// A timer that fires later than this shows that this node was paused itself, so it may have missed a response.
 const TIMER_DELAY_MAX: Duration = Duration::from_millis(30);
-/// Questions of other voters that this node works on at a time. It answers "no" to more.
+/// Limit on the other voters' requests that this node checks concurrently. Further requests get the response "not gone".
 const ANSWERS_MAX: usize = 4;
 
 /// A voter that has lost the leader, with the facts that rank it as the next leader.
@@ -54,13 +54,14 @@ struct Candidate {
     may_lead: bool,
 }
 
-/// How many nodes are to stand before `node`; `None`: it is not to stand. All who ask the same voters get the same order.
+/// Returns how many nodes stand for election before `node`, or `None` if `node` must not stand. Nodes with the same witnesses
+/// compute the same order.
 fn rank(node: u64, witnesses: &[Candidate], voters: usize, wishes: &LeaderPreference) -> Option<usize> {
     let is_majority = |count: usize| 2 * count > voters;
     if !is_majority(witnesses.len()) {
         return None;
     }
-    // No voter votes for a node that has less than itself.
+    // A voter never votes for a node whose log is behind its own.
     let can_win = |one: &&Candidate| is_majority(witnesses.iter().filter(|other| other.last <= one.last).count());
     let mut order: Vec<&Candidate> = witnesses.iter().filter(|one| one.may_lead).filter(can_win).collect();
     order.sort_by_key(|one| {
@@ -74,16 +75,16 @@ struct Inner {
     consensus: Consensus,
     us: Affiliation,
     channels: PeerChannels,
-    /// Open append calls by the node that made them.
+    /// The number of open append calls from each node.
     calls: Mutex<BTreeMap<u64, usize>>,
     answers: Semaphore,
-    /// The leader's last call has ended.
+    /// Notified when the leader's last append call ends.
     call_ended: Notify,
-    /// When this node last started an election for this reason.
+    /// When this node last started a fast election.
     stood_at: Mutex<Option<Instant>>,
 }
 
-/// Watches the leader's calls to one node. Cheap to clone.
+/// Watches the leader's calls to this node, and starts a fast election when the leader is gone. Cheap to clone.
 #[derive(Clone)]
 pub struct Succession(Arc<Inner>);
 
@@ -100,7 +101,7 @@ impl Drop for AppendCall {
 }
 
 impl Succession {
-    /// It answers other voters at once, and stands for election only while [`Self::watch`] runs.
+    /// The new value responds to other voters at once, but starts elections only while [`Self::watch`] runs.
     pub fn new(consensus: Consensus, us: Affiliation, channels: PeerChannels) -> Self {
         Self(Arc::new(Inner {
             consensus,
@@ -113,7 +114,7 @@ impl Succession {
         }))
     }
 
-    /// Node `from` has begun an append call.
+    /// Records that node `from` has opened an append call.
     pub fn begin_call(&self, from: u64) -> AppendCall {
         *self.0.calls.lock().unwrap_or_else(PoisonError::into_inner).entry(from).or_default() += 1;
         AppendCall { succession: self.clone(), from }
@@ -139,7 +140,7 @@ impl Succession {
         self.0.calls.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&from)
     }
 
-    /// The vote by which another node leads, as far as this node knows, and that node's address.
+    /// Returns the vote and the address of `leader`, if it is another node and this node follows it.
     fn lead_of(&self, leader: u64) -> Option<(Vote, String)> {
         let metrics = self.0.consensus.0.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -200,7 +201,7 @@ impl Succession {
         }
     }
 
-    /// Another voter asks whether this node has lost the leader too.
+    /// Responds to another voter that asks whether this node has also lost the leader.
     pub async fn confirm(&self, leader: Option<wire::VoteState>) -> wire::ConfirmLeaderGoneResponse {
         let no = wire::ConfirmLeaderGoneResponse::default();
         let (Ok(vote), Ok(_permit)) = (convert::vote(leader, "leader"), self.0.answers.try_acquire()) else {
@@ -218,7 +219,8 @@ impl Succession {
         }
     }
 
-    /// Asks `node` about the leader with this vote. A question without a vote is answered at once.
+    /// Asks `node` whether it has lost the leader with this vote. A request without a vote gets an immediate response, so it
+    /// serves as a probe.
     async fn ask(
         &self,
         node: u64,
@@ -232,7 +234,7 @@ impl Succession {
         timeout_at(deadline, rpc::call(channel, question)).await.ok()?.ok()
     }
 
-    /// The voters that have lost the leader, unless this node has not. They all look at the same time.
+    /// Returns the voters that have lost the leader, or `None` if this node has not. All voters check concurrently.
     async fn witnesses(&self, vote: &Vote, others: &[u64]) -> Option<Vec<Candidate>> {
         let consensus = &self.0.consensus;
         let probe_time = self.patience(vote).map_or(Duration::ZERO, |patience| patience.probe_time);
@@ -248,7 +250,7 @@ impl Succession {
         Some(answers.into_iter().flatten().chain([consensus.candidate()]).collect())
     }
 
-    /// Looks for the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
+    /// Checks the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
     pub async fn watch(self) {
         let (consensus, timers) = (&self.0.consensus, self.0.consensus.timers());
         let followed = || Some(self.lead_of(consensus.leader()?)?.0);
@@ -280,7 +282,7 @@ impl Succession {
         let Some(witnesses) = self.witnesses(&vote, &others).await else { return };
         let Some(rank) = rank(self.0.us.node, &witnesses, voters.len(), &consensus.wishes()) else { return };
         let found = TermInstant::now(vote.leader_id.term);
-        // Each node before this one gets the time to connect and win.
+        // Give each higher-ranked node time to connect and win.
         let turn = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
         sleep(turn * u32::try_from(rank).unwrap_or(u32::MAX)).await;
         let is_back = consensus.leader_heard().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
@@ -291,10 +293,11 @@ impl Succession {
         consensus.0.transfers.note(|ends| ends.found_dead = Some(found));
         let term = vote.leader_id.term;
         tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
-        // openraft ignores the lease only in elections that the leader asked for, so this node asks itself in its name.
+        // openraft ignores the lease only in an election that the leader requested, so this node sends itself a transfer request
+        // in the leader's name.
         let request = TransferLeaderRequest::<TypeConfig>::new(vote, self.0.us.node, None);
         let _ = consensus.0.raft.handle_transfer_leader(request).await;
-        // The connections for its first entry are made while the votes travel.
+        // Open the connections for this node's first entry as leader while the votes travel.
         let deadline = Instant::now() + ASK_TIMEOUT;
         join_all(others.iter().map(|voter| self.ask(*voter, Lane::Entries, None, deadline))).await;
     }
@@ -305,7 +308,7 @@ impl Consensus {
         self.0.raft.metrics().borrow_watched().membership_config.membership().voter_ids().collect()
     }
 
-    /// This node, as the next leader.
+    /// Describes this node as a candidate for the next leader.
     fn candidate(&self) -> Candidate {
         let node = self.node();
         let last = self.0.raft.data_metrics().borrow_watched().last_log;
@@ -317,8 +320,8 @@ impl Consensus {
         Candidate { node, last, keyed, may_lead }
     }
 
-    /// Whether the off-site node `from` has to wait, because this unit is as good a candidate and its own timer is about to fire.
-    /// The timers cannot keep that order, because each one ends with the lease.
+    /// Whether to refuse the pre-vote of the off-site node `from`, because this node is as good a candidate and its own timer is
+    /// about to fire. The timers alone cannot keep that order, because each of them ends with the lease.
     pub(in crate::consensus) fn stands_before(&self, from: u64, offered: Option<LogId>) -> bool {
         let (own, turn) = (self.candidate(), self.timers().silence_max() + self.timers().heartbeat());
         let is_better = own.keyed && own.may_lead && own.last >= offered && !self.wishes().drained.contains(&own.node);
@@ -355,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn those_who_can_win_stand_in_the_order_in_which_they_should_lead() {
+    fn candidates_that_can_win_are_ranked_by_leader_preference() {
         let none = LeaderPreference::default();
         let keyless = Candidate { keyed: false, ..witness(2, 9) };
         assert_eq!(order(&[keyless.clone(), witness(3, 9)], 3, &none), [3, 2]);

@@ -25,14 +25,14 @@ use crate::consensus::handle::Consensus;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Tenure {
     pub term: u64,
-    /// Who led before, as far as this node saw since it started; itself, when it won again.
+    /// The previous leader that this node has seen since it started. It is this node itself after a re-election.
     pub from: Option<u64>,
-    /// The leader before asked it to take over.
+    /// Whether the previous leader asked this node to take over.
     pub handed_over: bool,
-    /// From the last message of the leader before until this node found it gone, or was seen to stand for election.
+    /// The time from the previous leader's last message until this node found that leader gone, or stood for election.
     pub detected: Option<Duration>,
-    /// From that message, from the request to take over, or from this node's own handover that came to nothing, until an entry of
-    /// the term was committed.
+    /// The time until an entry of this term was committed. It starts at the request to take over, at the previous leader's last
+    /// message, or at this node's own failed transfer.
     pub gap: Option<Duration>,
 }
 
@@ -59,7 +59,7 @@ struct RaftObservation {
     term: u64,
     leader: Option<u64>,
     stands: bool,
-    /// It leads, and an entry of its term is committed.
+    /// This node leads, and an entry of its term is committed.
     leads: bool,
 }
 
@@ -82,12 +82,13 @@ struct TenureTracker {
     leader: Option<(u64, u64)>,
     /// Since when this node has stood for election without a leader.
     stood: Option<Instant>,
-    /// The last term that was told.
+    /// The last term that was reported as a `Tenure`.
     told: Option<u64>,
 }
 
 impl TenureTracker {
-    /// `heard` is the last message of another node's leader.
+    /// Returns a `Tenure` the first time that this node is seen leading in a term. `heard` is when a leader on another node was
+    /// last heard.
     fn observe(
         &mut self,
         node: u64,
@@ -105,7 +106,7 @@ impl TenureTracker {
             return None;
         }
         let before = self.leader;
-        // Its own messages reach it from nowhere: after a term of its own there is nothing to measure from.
+        // A leader receives no messages from itself, so after its own term there is no last message to measure from.
         let from_other = before.filter(|(leader, _)| *leader != node);
         let of_last = |moment: &TermInstant| before.is_some_and(|(_, term)| term == moment.term);
         let asked = ends.asked.filter(|asked| from_other.is_some() && of_last(asked));
@@ -137,7 +138,6 @@ pub struct Tenures {
 }
 
 impl Tenures {
-    /// From now on.
     pub fn watch(consensus: Consensus) -> Self {
         let metrics = consensus.0.raft.metrics();
         Self { consensus, metrics, story: TenureTracker::default() }
@@ -180,7 +180,7 @@ mod tests {
         let mut story = TenureTracker::default();
         assert_eq!(story.observe(1, FOLLOWS, after(start, 100), heard, NOTHING), None);
         assert_eq!(story.observe(1, STANDS, after(start, 1_700), heard, NOTHING), None);
-        // A second try does not make it later.
+        // A second election attempt does not move the detection time.
         assert_eq!(story.observe(1, RaftObservation { term: 6, ..STANDS }, after(start, 2_700), heard, NOTHING), None);
         let leads = RaftObservation { term: 6, ..LEADS };
         let uncommitted = RaftObservation { leads: false, ..leads };
@@ -195,7 +195,7 @@ mod tests {
         };
         assert_eq!(tenure, Some(expected));
         assert_eq!(story.observe(1, leads, after(start, 2_900), heard, NOTHING), None, "once");
-        // It leads again without another leader between: there is no message to measure from.
+        // The node is re-elected with no other leader in between, so there is no message to measure from.
         let again = story.observe(1, RaftObservation { term: 9, ..LEADS }, after(start, 9_000), heard, NOTHING);
         let expected = Tenure { term: 9, from: Some(1), handed_over: false, detected: None, gap: None };
         assert_eq!(again, Some(expected));
@@ -212,16 +212,16 @@ mod tests {
             Tenure { term: 5, from: Some(2), handed_over: true, detected: None, gap: Some(Duration::from_millis(40)) };
         assert_eq!(tenure, Some(expected));
 
-        // Asked by a leader of long ago: this time nobody asked.
+        // The transfer request is from an older term, so this election is not a handover.
         let mut story = TenureTracker::default();
         story.observe(1, FOLLOWS, start, Some(start), asked(3));
         let tenure = story.observe(1, LEADS, after(start, 2_000), Some(start), asked(3));
         assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detected.is_some())), Some((false, true)));
     }
 
-    /// Its election may be over before anybody looks.
+    /// The election may be over before the metrics are polled.
     #[test]
-    fn a_leader_whose_process_ended_is_detected_when_that_was_found() {
+    fn detection_time_ends_when_the_leaders_exit_is_found() {
         let start = Instant::now();
         let found = |term| LeadEndEvents { found_dead: Some(TermInstant { term, at: after(start, 30) }), ..NOTHING };
         let mut story = TenureTracker::default();
@@ -230,7 +230,7 @@ mod tests {
         assert_eq!((tenure.detected, tenure.gap), (Some(after(start, 30) - start), Some(after(start, 70) - start)));
         assert!(!tenure.handed_over);
 
-        // That was another leader, long ago.
+        // The exit that was found belongs to a leader of an older term.
         let mut story = TenureTracker::default();
         story.observe(1, FOLLOWS, start, Some(start), found(3));
         story.observe(1, STANDS, after(start, 1_600), Some(start), found(3));
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_handover_that_came_to_nothing_is_measured_from_its_start() {
+    fn failed_handover_is_measured_from_its_start() {
         let start = Instant::now();
         let mut story = TenureTracker::default();
         story.observe(1, RaftObservation { term: 4, ..LEADS }, start, None, NOTHING);
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn who_heard_nobody_measures_nothing() {
+    fn node_that_never_heard_a_leader_reports_no_durations() {
         let start = Instant::now();
         let mut story = TenureTracker::default();
         story.observe(1, STANDS, start, None, NOTHING);

@@ -5,7 +5,7 @@
 //! ```text
 //! steps = by how much each clock has moved | for each link report that is no news: node, age, by how much its links have aged
 //! ```
-//! An abridged message has only `steps`, and the link reports that are news.
+//! An abridged message has only `steps`, and the link reports that have changed.
 
 use super::reachability::NODES_MAX;
 use plantao_proto::peer::v1::{AppendRequest, AppendResponse, HelloRequest, HelloResponse, LinkReport};
@@ -16,38 +16,38 @@ use tonic::Status;
 /// Durations travel in whole milliseconds, so those of an unchanged report do not grow by exactly the same number.
 const ROUNDING_MS: u64 = 2;
 
-/// The numbers of a message that change although nothing has happened.
+/// The clock fields of a message, which change even while the nodes are idle.
 type Clocks = [i64; 2];
 
 /// A message that can be abridged.
 pub(crate) trait Repeating: Clone + Default + PartialEq + Send + 'static {
-    /// Sets the clocks, and gives those that it had.
+    /// Replaces the clocks, and returns the previous values.
     fn swap_clocks(&mut self, clocks: Clocks) -> Clocks;
 
     fn steps(&mut self) -> &mut Vec<i64>;
 
-    /// Sets the link reports, and gives those that it had.
+    /// Replaces the link reports, and returns the previous reports.
     fn swap_links(&mut self, _links: Vec<LinkReport>) -> Vec<LinkReport> {
         Vec::new()
     }
 
-    /// It is too large to be remembered.
+    /// Whether the message is too large to remember. Such a message is always sent whole.
     fn is_unique(&self) -> bool {
         false
     }
 }
 
-/// What one end of a call remembers of one direction. Both ends change it alike.
+/// The compression state for one direction of a call. Sender and receiver update their copies identically.
 #[derive(Default)]
 pub(crate) struct Memory<M> {
-    /// Without its clocks and link reports.
+    /// The last whole message, without its clocks and link reports.
     last: Option<M>,
     clocks: Clocks,
     links: BTreeMap<u64, LinkReport>,
 }
 
 impl<M: Repeating> Memory<M> {
-    /// What to send for `message`. It stays whole unless `may_abridge`.
+    /// Returns the form of `message` to send. The message stays whole unless `may_abridge` is set.
     pub(crate) fn abridge(&mut self, message: M, may_abridge: bool) -> M {
         if message.is_unique() {
             return message;
@@ -77,10 +77,10 @@ impl<M: Repeating> Memory<M> {
         abridged
     }
 
-    /// The whole message for one that arrived.
+    /// Restores the whole message from a received message, which may be abridged.
     ///
     /// # Errors
-    /// It refers to something that this call has not carried. The call must end.
+    /// The message refers to data that this call has not carried. The call must end.
     #[allow(clippy::result_large_err)]
     pub(crate) fn restore(&mut self, mut message: M) -> Result<M, Status> {
         let steps = take(message.steps());
@@ -108,7 +108,7 @@ impl<M: Repeating> Memory<M> {
     fn remember(&mut self, rest: Option<M>, clocks: Clocks, links: &[LinkReport]) {
         (self.last, self.clocks) = (rest.or(self.last.take()), clocks);
         for report in links {
-            // A call lasts for months, and members come and go.
+            // Bound the map, because a call lasts for months while members come and go.
             let is_large = report.peers.len().max(report.elsewhere.len()) > NODES_MAX;
             if is_large || self.links.len() > 2 * NODES_MAX {
                 self.links.clear();
@@ -200,7 +200,7 @@ mod tests {
     use proptest::test_runner::RngSeed;
     use prost::Message as _;
 
-    /// At `second`, with the reports of these nodes. The link of each to node 9 came up at `since`.
+    /// Builds a Hello response at time `second`. Each pair in `reports` is a node, and the time when its link to node 9 came up.
     fn hello(second: u64, leader_id: u64, reports: &[(u64, u64)]) -> HelloResponse {
         let report = |(node_id, since): &(u64, u64)| {
             let peer = |node_id, since| Peer {
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hello_without_news_takes_a_few_bytes() {
+    fn unchanged_hello_takes_only_a_few_bytes() {
         let (mut memory, reports) = (Memory::default(), [(1, 0), (2, 0), (3, 0)]);
         let mut bytes = |second, may_abridge| memory.abridge(hello(second, 1, &reports), may_abridge).encoded_len();
         assert!(bytes(100, true) > 150 && bytes(101, true) <= 18 && bytes(102, false) > 150);

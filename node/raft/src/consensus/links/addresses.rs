@@ -11,23 +11,22 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// How long a member is silent before it is looked for at addresses that nobody gave for it.
+/// How long a member must be silent before this node searches addresses that the member did not advertise.
 const SILENT: Duration = Duration::from_secs(2);
-/// Between two tries at first; it doubles after each round over all places.
+/// First pause between two attempts. The pause doubles after each round over all candidate addresses.
 const PAUSE: Duration = Duration::from_secs(1);
-/// And no further than this.
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The address at which this node calls one peer, and the state of the search for another one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Route {
-    /// What the membership says.
+    /// The peer's address in the membership.
     member: String,
-    /// Where it is called.
+    /// The address at which this node calls the peer.
     at: String,
-    /// Where it answered before.
+    /// The previous value of `at`.
     before: Option<String>,
-    /// What it said of itself when it was tried last.
+    /// The advertised address that the peer had at the last attempt.
     said: Option<String>,
     silent_since: Option<Instant>,
     tries: u32,
@@ -58,7 +57,7 @@ pub(in crate::consensus) struct Routes {
 }
 
 impl Routes {
-    /// Takes the membership as it is now: an address that is new there is where its node is called.
+    /// Updates the routes from the membership. A peer whose address has changed there is called at the new address.
     pub(in crate::consensus) fn follow(&mut self, members: &BTreeMap<u64, String>) {
         self.known.retain(|node, _| members.contains_key(node));
         for (node, address) in members {
@@ -72,7 +71,7 @@ impl Routes {
         }
     }
 
-    /// Where a peer is called.
+    /// Returns the address at which this node calls `peer`.
     pub(in crate::consensus) fn at(&self, peer: u64) -> Option<&str> {
         self.known.get(&peer).map(|route| route.at.as_str())
     }
@@ -83,12 +82,12 @@ impl Routes {
         elsewhere.map(|(peer, route)| (*peer, route.at.clone())).collect()
     }
 
-    /// Another place to look for a peer now, if there is a reason to. `said` is what it says of itself.
+    /// Returns another address to try for `peer`, if an attempt is due. `said` is the address that the peer advertises.
     pub(in crate::consensus) fn other(&mut self, peer: u64, said: Option<String>, now: Instant) -> Option<String> {
         let others: Vec<String> = self.known.values().map(|route| route.member.clone()).collect();
         let route = self.known.get_mut(&peer)?;
         if said.is_some() && said != route.said {
-            // News is worth a try at once.
+            // Try a newly advertised address at once.
             (route.tries, route.not_before) = (0, None);
             route.said.clone_from(&said);
         }
@@ -112,14 +111,14 @@ impl Routes {
         place
     }
 
-    /// Whether a peer answered where it is called.
+    /// Records whether `peer` responded at its current address.
     pub(in crate::consensus) fn note(&mut self, peer: u64, answered: bool, now: Instant) {
         if let Some(route) = self.known.get_mut(&peer) {
             route.silent_since = if answered { None } else { route.silent_since.or(Some(now)) };
         }
     }
 
-    /// A peer was found at another place, and is called there from now on.
+    /// Switches the calls to `peer` to the address where it was found.
     pub(in crate::consensus) fn found(&mut self, peer: u64, address: String) {
         if let Some(route) = self.known.get_mut(&peer).filter(|route| route.at != address) {
             route.go_to(address);
@@ -130,15 +129,15 @@ impl Routes {
 /// One node's report on its connection to a member that may have moved.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::consensus) struct RouteReport<'a> {
-    /// Whether it reaches it.
+    /// Whether the reporting node reaches the member.
     pub(in crate::consensus) reachable: bool,
-    /// For how long this has been so.
+    /// How long `reachable` has had its current value.
     pub(in crate::consensus) lasting: Duration,
-    /// Where, when that is not where the membership says.
+    /// The address at which the member is reached, if it differs from the membership's address.
     pub(in crate::consensus) elsewhere: Option<&'a str>,
 }
 
-/// How long a node must be out of everybody's reach before its own word for its address is enough.
+/// How long a node must be unreachable for all peers before its advertised address is stored without proof.
 const LOST_AFTER: Duration = Duration::from_secs(10);
 
 /// Whether the membership should store `said` as a node's address. It should if the node is reached there, or if the
@@ -150,7 +149,7 @@ pub(in crate::consensus) fn has_moved(said: &str, calls_get_through: bool, sight
         return false;
     }
     let lost = |sight: &RouteReport<'_>| !sight.reachable && sight.lasting >= LOST_AFTER;
-    // Nobody ever reaches a node behind NAT there, and programs that do not look elsewhere never say so.
+    // A node behind NAT is never reached at its advertised address, and versions that try no other addresses never report one.
     sights.iter().any(there) || (calls_get_through && !sights.is_empty() && sights.iter().all(lost))
 }
 
@@ -167,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_node_says_of_itself_is_tried_at_once_and_then_ever_more_rarely() {
+    fn advertised_address_is_tried_at_once_and_then_with_backoff() {
         let (mut routes, start) = (Routes::default(), Instant::now());
         routes.follow(&members(["a:1", "b:1", "c:1"]));
         assert_eq!(routes.other(2, Some("b:1".to_owned()), start), None, "it is called there");
@@ -185,9 +184,9 @@ mod tests {
         assert_eq!(routes.at(2), Some("z:1"), "the membership has news");
     }
 
-    // All three moved on by one, so nobody can tell anybody.
+    // All three nodes have rotated their addresses, so no node can tell another its new address.
     #[test]
-    fn a_silent_node_is_looked_for_wherever_one_was() {
+    fn silent_node_is_searched_for_at_every_known_address() {
         let (mut routes, start) = (Routes::default(), Instant::now());
         routes.follow(&members(["a:1", "b:1", "c:1"]));
         routes.note(2, false, start);
@@ -204,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn the_membership_changes_only_when_nobody_loses_a_node_by_it() {
+    fn stored_address_changes_only_if_no_peer_would_lose_the_node() {
         let seen = |reachable, lasting, elsewhere| RouteReport { reachable, lasting: seconds(lasting), elsewhere };
         let (here, there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
         for (sights, expected) in [

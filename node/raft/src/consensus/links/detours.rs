@@ -12,16 +12,16 @@ use crate::transport::{Map, PeerChannels, Way};
 
 /// How long a node keeps its control connections after the last sign that it needs them.
 const NEEDED_FOR: Duration = Duration::from_secs(60);
-/// Between two tries of the direct way. The pause doubles with each failure, because behind NAT it never works.
+/// First pause between attempts at a direct connection. It doubles with each failure, because behind NAT no attempt succeeds.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(16);
 /// Direct calls that must succeed in a row before a working detour is given up.
 const SUCCESSES_MIN: u32 = 3;
 
-/// Draws the [`Map`] of one node.
+/// Computes this node's [`Map`] of relays and control connections from the link reports.
 pub(in crate::consensus) struct Surveyor {
     node: u64,
-    /// When another node last failed to call this one.
+    /// When another node last failed to call this node directly.
     needed: Option<Instant>,
 }
 
@@ -40,7 +40,7 @@ impl Surveyor {
         let tried: Vec<&Link> = links.iter().filter(|link| link.from == node).collect();
         let others = members.keys().copied().filter(|member| *member != node);
         let listens_at = if !tried.is_empty() && tried.iter().all(|link| !link.is_direct()) {
-            // It hears nothing of the others, or only what they bring. Any of them may be the one that can be called.
+            // This node calls no peer directly, so it has few link reports or none. Any member may be the one that it can call.
             others.collect()
         } else if self.needed.is_some_and(|needed| now.duration_since(needed) < NEEDED_FOR) {
             others.filter(|member| links.iter().any(|link| link.to == *member && link.is_direct())).collect()
@@ -51,14 +51,15 @@ impl Surveyor {
     }
 }
 
-/// For each member, the nodes through which `node` can reach it. Those that `node` can call come first.
+/// Returns, for each member, the relays through which `node` can reach it. Relays that `node` calls directly come first.
 fn relays(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMap<u64, Vec<u64>> {
     let hops = || links.iter().filter(|link| link.reachable && link.way.relay().is_none());
     let mut firsts: Vec<&Link> = hops().filter(|link| link.from == node).collect();
     firsts.sort_by_key(|link| link.way);
     let mut relays: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for relay in firsts.into_iter().map(|link| link.to) {
-        // A hub that was put back from a snapshot is suspended. It must still relay, or no majority could replace it.
+        // A relay that was restored from a snapshot is suspended and reports no links. It must still relay, or no majority could
+        // replace it.
         let reached: Vec<u64> = match is_mute(relay, links) {
             true => members.keys().copied().filter(|member| *member != relay).collect(),
             false => hops().filter(|link| link.from == relay).map(|link| link.to).collect(),
@@ -74,14 +75,14 @@ fn is_mute(node: u64, links: &[Link]) -> bool {
     links.iter().all(|link| link.from != node)
 }
 
-/// The search for a better way to one node.
+/// The state of the search for a better route to one node.
 struct Trial {
     due: Instant,
     pause: Duration,
     successes: u32,
 }
 
-/// Moves connections from detours to better ways, for as long as it runs.
+/// Keeps moving connections from detours to better routes, until the future is dropped.
 pub(in crate::consensus) async fn leave_detours(channels: &PeerChannels) {
     let mut trials: BTreeMap<u64, Trial> = BTreeMap::new();
     loop {
@@ -132,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_listens_only_while_somebody_cannot_call_it_and_only_where_calls_arrive() {
+    fn control_connections_go_only_to_callable_peers_and_only_while_needed() {
         let (mut surveyor, start) = (Surveyor::new(1), Instant::now());
         let mut listens_at = |text, seconds| {
             Vec::from_iter(surveyor.map(&members(), &links(text), start + Duration::from_secs(seconds)).listens_at)

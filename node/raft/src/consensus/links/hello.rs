@@ -20,20 +20,19 @@ use crate::consensus::identity::recognition::Greeting;
 use crate::transport::{Lane, PeerChannels};
 use plantao_node_store::storage::level::LEVEL_FIRST;
 
-/// What the caller sends with a Hello.
+/// The data that the caller sends with a Hello.
 #[derive(Default)]
 pub(in crate::consensus) struct HelloPayload {
-    /// What it knows of links.
     pub(in crate::consensus) links: Vec<LinkReport>,
-    /// How far it is.
+    /// The caller's progress report.
     pub(in crate::consensus) standing: Option<Standing>,
-    /// What it holds against the node that it asks.
+    /// The caller's objection to the called node.
     pub(in crate::consensus) objection: Option<Objection>,
     pub(in crate::consensus) chain: Option<ChainLink>,
 }
 
 impl HelloPayload {
-    /// What belongs to the question whether this node is what it was, and `links`.
+    /// Combines the rollback and clone checks in `greeting` with the link reports.
     pub(in crate::consensus) fn of(greeting: &Greeting, links: Vec<LinkReport>) -> Self {
         Self {
             links,
@@ -44,7 +43,7 @@ impl HelloPayload {
     }
 }
 
-/// Hello over a call that stays open.
+/// The streaming call that carries repeated Hellos.
 struct Hellos(ForwardServiceClient<Channel>);
 
 impl Method for Hellos {
@@ -82,8 +81,8 @@ fn question(id: u64, us: Affiliation, newest_level: u32, told: HelloPayload, cha
     }
 }
 
-/// Asks one node at its address, whose certificate must have its number. `None`: it could not be reached, or said nothing until
-/// the deadline.
+/// Sends one Hello to a node, whose certificate must carry the node's id. Returns `None` if no channel could be made, or if the
+/// node did not respond before the deadline.
 pub(in crate::consensus) async fn ask(
     (id, address): (u64, &str),
     us: Affiliation,
@@ -101,11 +100,11 @@ pub(in crate::consensus) async fn ask(
 #[derive(Default)]
 struct Greetings {
     calls: OpenCalls<Hellos>,
-    /// The node itself gave the last answer. A temporary relay, which may answer in its place, takes single calls only.
+    /// Whether the node itself sent the last response. A temporary relay may respond instead, and accepts no streaming calls.
     is_node: AtomicBool,
 }
 
-/// As [`ask`], for a node that is asked every second.
+/// As [`ask`], but reuses a streaming call, for a node that gets a Hello every second.
 pub(in crate::consensus) async fn ask_again(
     (id, address): (u64, &str),
     us: Affiliation,
@@ -125,7 +124,7 @@ pub(in crate::consensus) async fn ask_again(
     Some(answer)
 }
 
-/// Asks these nodes at the same time, ourselves left out, and returns what those answered that did so in time.
+/// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `time_max`.
 pub(in crate::consensus) async fn ask_all(
     nodes: Vec<(u64, String)>,
     us: Affiliation,

@@ -21,14 +21,15 @@ use crate::consensus::handle::Consensus;
 use crate::consensus::status::{MemberStatus, Status};
 use crate::transport::{Lane, Map, PeerChannels, Way};
 
-/// Between two calls to one peer.
+/// Interval between two Hellos to one peer.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The pause until the clocks of a majority are known. It is short because a new leader needs those clocks.
 const PAUSE_AT_FIRST: Duration = Duration::from_millis(150);
-/// An answer that took longer says too little about the other clock.
+/// A slower response is too imprecise to measure the peer's clock.
 const CLOCK_TIME_MAX: Duration = Duration::from_millis(500);
 
-/// Whom a node calls: a voter everybody, because any voter may come to lead; a learner the voters.
+/// Returns the peers that get this node's Hellos. A voter calls every member, because it may become leader. A learner calls only
+/// the voters.
 pub(in crate::consensus) fn callees(status: &Status) -> Vec<u64> {
     let votes = status.member(status.node).is_some_and(|member| member.voter);
     let others = status.members.iter().filter(|member| member.id != status.node && (votes || member.voter));
@@ -38,16 +39,16 @@ pub(in crate::consensus) fn callees(status: &Status) -> Vec<u64> {
 /// The addresses that this node has from its configuration and from joining.
 #[derive(Clone, Default, Debug)]
 pub struct PeerAddresses {
-    /// Where this node is to be called.
+    /// This node's advertised address.
     pub address: String,
     /// The members at the time of joining.
     pub seeds: BTreeMap<u64, String>,
-    /// Where else a silent member is looked for.
+    /// Further addresses at which to search for a silent member.
     pub hints: Vec<String>,
 }
 
 impl PeerAddresses {
-    /// The nodes that `node` stays in touch with, and where else it looks for them.
+    /// Returns the peers that `node` stays in touch with, and further addresses at which to search for them.
     ///
     /// A new node replays the memberships from before it joined. Those may lack the relay, or have a former address of it, and
     /// behind NAT the rest of the log arrives only through that relay. So the seeds count until a membership names this node.
@@ -58,7 +59,7 @@ impl PeerAddresses {
     }
 }
 
-/// Calls the other nodes for as long as this one runs, and looks for those that are silent. Dropping it is fine at any time.
+/// Sends Hellos to the peers and searches for silent peers, for as long as the node runs. The future may be dropped at any time.
 pub async fn watch_links(consensus: Consensus, us: Affiliation, channels: PeerChannels, about: PeerAddresses) {
     tokio::join!(greet_all(consensus, us, channels.clone(), about), leave_detours(&channels));
 }
@@ -78,7 +79,7 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
                         routes.found(peer, found);
                     }
                 }
-                // It panicked, and does not say for whom.
+                // A Hello task panicked, and the error does not say which peer it was calling.
                 Err(_) => under_way.clear(),
             }
         }
@@ -112,7 +113,7 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
         links.retain_own(&greeted);
         for peer in greeted {
             let Some(at) = routes.at(peer).map(str::to_owned) else { continue };
-            // One that answers late holds up nobody but itself.
+            // Each peer has at most one Hello in flight, so a slow peer delays no other peer.
             if under_way.insert(peer) {
                 let other = routes.other(peer, links.said_address(peer, now), now);
                 calls.spawn(greet(consensus.clone(), us, channels.clone(), (peer, at), other));
@@ -126,11 +127,11 @@ async fn greet_all(consensus: Consensus, us: Affiliation, channels: PeerChannels
 struct HelloOutcome {
     peer: u64,
     answered: bool,
-    /// Another address, at which it is called from now on.
+    /// A new address at which the peer was found, and is called from then on.
     found: Option<String>,
 }
 
-/// Asks a peer where it is called, and at the same time at the `other` place where it may be.
+/// Sends a Hello to a peer's current address and, concurrently, to the `other` address where the peer may be.
 async fn greet(
     consensus: Consensus,
     us: Affiliation,
@@ -194,20 +195,22 @@ async fn greet(
     HelloOutcome { peer, answered, found }
 }
 
-/// An old copy answers too, with its node's certificate, and may stand where that node was before it moved.
+/// Whether the responder is not suspended. A rolled-back copy responds with the node's certificate too, perhaps at the node's
+/// former address.
 fn takes_part(answer: &HelloResponse) -> bool {
     !answer.standing.as_ref().is_some_and(|standing| standing.suspended)
 }
 
-/// Whether a peer that also answers at the address `found` is to be called there. `answer` is what it says where it is called
-/// now. While it answers there, if only to refuse us, the machine at the other address may be a copy with its identity; only
-/// where it says itself that it is to be called at `found`, both are the same one.
+/// Whether to switch to the address `found`, where the peer also responds. `answer` is the response from its current address.
+/// While the peer responds there, even with a refusal, the server at `found` may be a clone. The two are the same server only if
+/// the peer itself advertises `found`.
 fn may_follow(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, found: &str) -> bool {
     match answer {
         None => true,
         Some(Ok(here)) if !takes_part(here) => true,
         Some(Ok(here)) => here.links.iter().any(|report| report.node_id == peer && report.address == found),
-        // Nobody is there, or another node, which its certificate shows. Every other refusal is that of the peer.
+        // `Unavailable` means that nothing listens there, or that the certificate is another node's. Any other refusal comes from
+        // the peer.
         Some(Err(refusal)) => refusal.code() == Code::Unavailable,
     }
 }
@@ -227,9 +230,9 @@ mod tests {
         assert_eq!(about.around(3, joined.clone()), (joined, Vec::new()));
     }
 
-    // A copy of its directory runs at x, and says so; the one at a knows nothing of that.
+    // A clone runs at address x and advertises x. The original at address a does not advertise x.
     #[test]
-    fn a_node_that_answers_where_it_was_is_followed_only_if_it_says_so_itself() {
+    fn peer_that_responds_at_its_old_address_is_moved_only_if_it_advertises_the_new_one() {
         let says = |address: &str| {
             let report = |node_id, address: &str| plantao_proto::peer::v1::LinkReport {
                 node_id,

@@ -1,4 +1,4 @@
-//! Which peers this node reaches, at which address and by which way.
+//! Tracks which peers this node reaches, at which address and over which route.
 
 pub(crate) mod abridge;
 pub(super) mod addresses;

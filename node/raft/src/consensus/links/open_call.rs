@@ -17,21 +17,21 @@ use tonic::{Response, Status, Streaming};
 pub(in crate::consensus) trait Method: Send {
     type Request: Send + 'static;
     type Answer: Send + 'static;
-    /// What one call remembers of its messages.
+    /// The state that one call keeps between messages, to abridge requests and restore responses.
     type Memory: Default + Send;
 
-    /// The form in which a request goes into an open call.
+    /// Converts a request to the form that is sent over an open call.
     fn abridge(_: &mut Self::Memory, request: Self::Request) -> Self::Request {
         request
     }
 
-    /// The answer for what came out of an open call.
+    /// Rebuilds the full response from the form that was received over an open call.
     #[allow(clippy::result_large_err)]
     fn restore(_: &mut Self::Memory, answer: Self::Answer) -> Result<Self::Answer, Status> {
         Ok(answer)
     }
 
-    /// One answer for each request, in their order.
+    /// Opens the stream, which yields one response for each request, in order.
     fn in_turn(
         self,
         requests: ReceiverStream<Self::Request>,
@@ -48,13 +48,14 @@ struct Call<M: Method> {
 impl<M: Method> Call<M> {
     async fn begin(method: M, first: M::Request) -> Result<Self, Status> {
         let ((requests, queue), mut memory) = (mpsc::channel(1), M::Memory::default());
-        // Before the call, so that it goes out with its head.
+        // Queue the first request before opening the call, so that it is sent with the call's headers.
         requests.send(M::abridge(&mut memory, first)).await.map_err(|_| ended())?;
         let answers = method.in_turn(ReceiverStream::new(queue)).await?.into_inner();
         Ok(Self { requests, answers, memory })
     }
 
-    /// Nothing is to come now, so whatever comes is the end: the peer stopped, or the connection broke.
+    /// Returns the call if it is still open. No response is pending, so any event means that the peer stopped or the connection
+    /// broke.
     fn if_fit(mut self) -> Option<Self> {
         self.answers.message().now_or_never().is_none().then_some(self)
     }
@@ -75,8 +76,8 @@ impl<M: Method> Default for OpenCalls<M> {
 }
 
 impl<M: Method> OpenCalls<M> {
-    /// Sends a request over a call that nobody uses, or over a new one, and waits for its answer. Dropping the future ends that
-    /// call, so a late answer is never taken for the answer to a later request.
+    /// Sends a request over an idle call, or over a new one, and waits for the response. Dropping the future ends that call, so a
+    /// late response is never mistaken for the response to a later request.
     pub(in crate::consensus) async fn ask(&self, method: M, request: M::Request) -> Result<M::Answer, Status> {
         let free = self.0.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let mut call = match free.and_then(Call::if_fit) {
@@ -113,7 +114,7 @@ mod tests {
 
     type RaftClient = RaftServiceClient<Channel>;
 
-    /// A peer that answers each request with its own time, as often as it has permits.
+    /// A fake peer that echoes each request's `now_ms`. Each response consumes one permit.
     #[derive(Clone)]
     struct Peer {
         permits: Arc<Semaphore>,
@@ -212,9 +213,9 @@ mod tests {
         assert_eq!(peer.calls(), 2);
     }
 
-    // An answer that comes too late must not be taken for that of the next request: it would acknowledge what was not written.
+    // A late response must not be mistaken for the next request's: it would acknowledge entries that were not written.
     #[tokio::test]
-    async fn what_was_given_up_answers_nobody_else() {
+    async fn response_to_a_cancelled_request_is_not_given_to_the_next_request() {
         let (peer, client) = serve();
         let appends = OpenCalls::<RaftClient>::default();
         assert_eq!(ask(&appends, &client, 1).await, Ok(1));

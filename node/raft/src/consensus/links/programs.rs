@@ -10,23 +10,22 @@ use super::hello::{self, HelloPayload};
 use crate::consensus::adapter::convert::Affiliation;
 use crate::transport::PeerChannels;
 
-/// How long one question to all may take.
+/// Timeout for one round of requests to all nodes.
 const ASK_TIME_MAX: Duration = Duration::from_secs(3);
-/// Bytes of a version that are kept of what a node says.
+/// A version string that a node reports is truncated to this many bytes.
 const VERSION_BYTES_MAX: usize = 64;
 
 /// The version and the format levels of one node's program.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Program {
-    /// Its version, at most 64 bytes, as it says itself.
+    /// The version that the node reports, truncated to 64 bytes.
     pub version: String,
-    /// The oldest format level that it reads.
+    /// The oldest format level that the program reads.
     pub oldest: u32,
-    /// The newest format level that it reads and writes.
+    /// The newest format level that the program reads and writes.
     pub newest: u32,
-    /// How far it has applied the log.
     pub applied_index: u64,
-    /// Its node takes no part in elections and commits.
+    /// The node takes no part in elections and commits.
     pub suspended: bool,
 }
 
@@ -43,7 +42,7 @@ impl Program {
     }
 }
 
-/// Asks these nodes at these addresses. Who does not answer as itself within three seconds is not in the answer.
+/// Asks each node for its version and format levels. The result omits nodes that do not respond under their own id within 3 s.
 pub async fn ask_programs(
     nodes: Vec<(u64, String)>,
     us: Affiliation,
@@ -59,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_node_says_of_itself_is_bounded() {
+    fn reported_version_is_truncated() {
         let version = "é".repeat(100);
         let program = Program::of(HelloResponse { version, format_min: 1, format_max: 7, ..Default::default() });
         assert_eq!((program.version.len(), program.oldest, program.newest), (64, 1, 7));

@@ -8,9 +8,9 @@
 //!               for as long, and the reports at hand are those of a majority of the voters
 //! also cut:     a relay has carried both directions for 5 s, although it can call one of the two ends
 //! ```
-//! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that
-//! nobody can call never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses, and
-//! whether a node has provisional work to deliver, what it offers to the door, and its evidence about itself.
+//! So a node that is down does not count as a cut link, and a node that is itself cut off blames no other. Two units that accept
+//! no incoming connections never had a link to lose. The reports also carry the nodes' addresses, which `addresses` uses, and
+//! whether a node has provisional work to deliver, what it offers to the gateway, and its evidence about itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -23,23 +23,24 @@ use plantao_node_base::config::address;
 
 /// How long a link must have been down to be called cut.
 pub const CUT_AFTER: Duration = Duration::from_secs(5);
-/// Reports older than this say nothing any more: the node may be down meanwhile.
+/// Older reports are ignored, because their node may have gone down since.
 pub const REPORT_AGE_MAX: Duration = Duration::from_secs(15);
-/// Reports, and peers in each, that are kept or taken from a message, so that forged ones cannot fill the memory.
+/// Limit on the reports, and the peers per report, that are stored or read from a message, so that forged reports cannot fill
+/// memory.
 pub(super) const NODES_MAX: usize = plantao_domain::bounds::MEMBERS_MAX;
-/// How long one call may take. Also by how much an age may be too young, because the way here is not counted in it.
+/// Timeout of one call. A report's age omits the transit time, so the age may be too low by this much.
 pub(in crate::consensus) const CALL_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// Up to so many reports, each Hello carries all of them. With more, a report that has no news goes into one of so many Hellos
-/// to a peer. Two Hellos pass each way in a second, so it is renewed long before [`REPORT_AGE_MAX`].
+/// With up to this many reports, each Hello carries all of them. With more, an unchanged report is sent to a peer once in this
+/// many Hellos. Two Hellos pass each way per second, so the report is still renewed long before [`REPORT_AGE_MAX`].
 const TURNS: u64 = 8;
-/// For how long a change in a report is news.
+/// A report is included in every Hello for this long after one of its links changes.
 const NEWS_FOR: Duration = Duration::from_secs(3);
 
 /// Whether and how one node reaches another, and since when.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Reach {
-    /// `None`: its calls fail.
+    /// `None` while calls to the peer fail.
     way: Option<Way>,
     since: Instant,
 }
@@ -48,21 +49,21 @@ struct Reach {
 #[derive(Clone, Debug)]
 struct Report {
     made: Instant,
-    /// Where it says that it is to be called.
+    /// The address that the reporting node advertises.
     address: Option<String>,
     peers: BTreeMap<u64, Reach>,
-    /// Peers that it reaches at another address than the membership has.
+    /// Peers that the reporting node reaches at an address other than the one in the membership.
     elsewhere: BTreeMap<u64, String>,
     /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
     last_relays: BTreeMap<u64, u64>,
     has_undelivered: bool,
     offers: u32,
-    /// Only in this node's own report. Offers that nothing renews lapse, so a task that hangs vouches for nothing.
+    /// Only in this node's own report. Offers expire unless they are renewed, so a hung task cannot keep them alive.
     offered_at: Instant,
 }
 
 impl Report {
-    /// The age of its oldest link that works.
+    /// Returns the age of the reporting node's oldest working link.
     fn connected_for(&self, now: Instant) -> Duration {
         let working = self.peers.values().filter(|reach| reach.way.is_some());
         working.map(|reach| now.saturating_duration_since(reach.since)).max().unwrap_or_default()
@@ -85,49 +86,46 @@ impl Report {
 /// A link report as nodes exchange it. It holds durations instead of times, because clocks differ.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Told {
-    /// Whose calls.
+    /// The node that made the report.
     pub node: u64,
-    /// How long ago it said so.
     pub age: Duration,
-    /// Where it is to be called; programs that do not say so follow the membership.
+    /// The address that the node advertises. Versions that send none are called at their address in the membership.
     pub address: Option<String>,
-    /// To whom, whether they succeed, and for how long that had been so.
+    /// For each peer: its id, whether calls to it succeed, and how long that had been so when the report was made.
     pub peers: Vec<(u64, bool, Duration)>,
-    /// The way of those that succeed, where it is not the direct one.
+    /// The route to each peer that is reachable, but not directly.
     pub detours: BTreeMap<u64, Way>,
-    /// Whom it reaches at another address than the membership has, and where.
+    /// Peers that the node reaches at an address other than the one in the membership, each with that address.
     pub elsewhere: Vec<(u64, String)>,
-    /// Its outbox has work that the network lacks.
+    /// The node's outbox holds work that has not been delivered to the cluster.
     pub has_undelivered: bool,
-    /// Bits that the services above give a meaning.
+    /// Flags whose meaning the services above this crate define.
     pub offers: u32,
 }
 
 /// One direction of a link, as the calling node reports it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Link {
-    /// Who calls.
     pub from: u64,
-    /// Who is called.
     pub to: u64,
-    /// Whether it answers, by any way.
+    /// Whether `to` responds over any route.
     pub reachable: bool,
-    /// By which way it answers.
+    /// The route over which `to` responds.
     pub way: Way,
-    /// For how long this has been so.
+    /// How long the link has been in this state.
     pub lasting: Duration,
-    /// The two have lost their own link, though neither is down: see the module.
+    /// The two nodes have lost the link between them, although neither is down. The module comment has the exact rule.
     pub cut: bool,
 }
 
 impl Link {
-    /// Whether the second node answers calls to its address.
+    /// Whether `to` responds to calls to its own address.
     pub fn is_direct(&self) -> bool {
         self.reachable && self.way == Way::Direct
     }
 }
 
-/// All that one node knows about links. Cheap to clone.
+/// One node's view of all links in the cluster. Cheap to clone.
 #[derive(Clone)]
 pub struct Reachability {
     node: u64,
@@ -139,17 +137,17 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// Nothing known yet, on `node`.
+    /// Creates the empty view of `node`.
     pub fn new(node: u64) -> Self {
         Self { node, reports: Arc::default(), turns: Arc::default(), sources: Arc::default() }
     }
 
-    /// A direct call of this node to `peer` was answered, or was not.
+    /// Records whether `peer` responded to a direct call from this node.
     pub fn note(&self, peer: u64, reachable: bool, now: Instant) {
         self.note_way(peer, reachable.then_some(Way::Direct), now);
     }
 
-    /// A call of this node to `peer` was answered by this way, or by none.
+    /// Records the route over which `peer` responded to this node, or `None` if the call failed.
     pub(in crate::consensus) fn note_way(&self, peer: u64, way: Option<Way>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
@@ -164,7 +162,7 @@ impl Reachability {
         }
     }
 
-    /// Where this node is to be called, and whom it reaches at another address than the membership has.
+    /// Records this node's advertised address, and the peers that it reaches at an address other than the one in the membership.
     pub(in crate::consensus) fn note_addresses(&self, own: &str, elsewhere: BTreeMap<u64, String>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let report = reports.entry(self.node).or_insert_with(|| Report::new(now));
@@ -172,26 +170,26 @@ impl Reachability {
         report.elsewhere = elsewhere;
     }
 
-    /// Whether this node's outbox has work that the network lacks.
+    /// Records whether this node's outbox holds work that has not been delivered to the cluster.
     pub fn note_undelivered(&self, has_undelivered: bool, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.entry(self.node).or_insert_with(|| Report::new(now)).has_undelivered = has_undelivered;
     }
 
-    /// The nodes that last said that their outbox has such work.
+    /// Returns the nodes whose latest report says that their outbox holds undelivered work.
     pub fn with_undelivered(&self) -> Vec<u64> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
     }
 
-    /// What this node offers from now on.
+    /// Sets or renews the offer flags in this node's report.
     pub fn note_offers(&self, offers: u32, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let own = reports.entry(self.node).or_insert_with(|| Report::new(now));
         (own.offers, own.offered_at) = (offers, now);
     }
 
-    /// What a node last offered, and how long ago.
+    /// Returns a node's latest offer flags and their age.
     pub fn offers(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let age = |report: &Report| {
@@ -213,14 +211,14 @@ impl Reachability {
         sources
     }
 
-    /// Where a node says that it is to be called.
+    /// Returns the address that `node` advertises, unless its report has expired.
     pub(in crate::consensus) fn said_address(&self, node: u64, now: Instant) -> Option<String> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let is_fresh = |report: &&Report| node == self.node || now <= report.made + REPORT_AGE_MAX;
         reports.get(&node).filter(is_fresh)?.address.clone()
     }
 
-    /// Members that are to be called elsewhere than the membership says, which a leader may write down; see `addresses`.
+    /// Returns the members whose address has changed, each with the new address that a leader may commit. See `addresses`.
     pub fn moved<'a>(&self, members: impl Iterator<Item = (u64, &'a str)>, now: Instant) -> BTreeMap<u64, String> {
         let young = self.fresh_reports(now);
         let fresh = |report: &Report| now.saturating_duration_since(report.made) <= CUT_AFTER;
@@ -246,7 +244,7 @@ impl Reachability {
         moved.collect()
     }
 
-    /// What another node told. Of each report the youngest stands; nobody tells this node about itself.
+    /// Merges reports received from a peer. The newest report of each node wins, and this node's own report is never replaced.
     pub fn learn(&self, told: Vec<Told>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         for Told { node, age, address, peers, detours, elsewhere, has_undelivered, offers } in
@@ -273,18 +271,19 @@ impl Reachability {
         }
     }
 
-    /// What this node passes on: its own report and every young one.
+    /// Returns this node's own report and all unexpired reports of other nodes.
     pub fn tell(&self, now: Instant) -> Vec<Told> {
         Self::told(self.fresh_reports(now), now)
     }
 
-    /// What the next Hello to `peer` carries. All reports in each Hello would cost a voter's uplink the square of the members.
+    /// Returns the reports for the next Hello to `peer`. Sending all of them each time would make a voter's traffic quadratic in
+    /// the members.
     pub fn tell_peer(&self, peer: u64, now: Instant) -> Vec<Told> {
         let mut reports = self.fresh_reports(now);
         if reports.len() as u64 > TURNS {
             let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
             turns.retain(|peer, _| reports.contains_key(peer));
-            // A peer without a report has just come, and knows nothing yet.
+            // A peer without a report has just appeared and knows nothing yet, so it gets all reports.
             if reports.contains_key(&peer) {
                 let turn = *turns.entry(peer).and_modify(|turn| *turn += 1).or_insert(self.node);
                 reports.retain(|node, report| {
@@ -320,7 +319,7 @@ impl Reachability {
             .collect()
     }
 
-    /// Forgets all but these nodes.
+    /// Forgets every node that is not in `members`.
     pub fn retain(&self, members: &BTreeSet<u64>) {
         self.sources.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
@@ -332,21 +331,21 @@ impl Reachability {
         }
     }
 
-    /// Forgets this node's own calls to all but these peers, because it makes no others any more.
+    /// Removes the peers outside `greeted` from this node's own report, because this node no longer calls them.
     pub(in crate::consensus) fn retain_own(&self, greeted: &BTreeSet<u64>) {
         if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
             own.peers.retain(|peer, _| greeted.contains(peer));
         }
     }
 
-    /// For how long this node's own calls have not reached `peer`.
+    /// Returns how long this node's own calls to `peer` have been failing.
     #[must_use]
     pub fn silent_for(&self, peer: u64) -> Option<Duration> {
         let young = self.fresh_reports(Instant::now());
         young.get(&self.node)?.peers.get(&peer).filter(|reach| reach.way.is_none()).map(|reach| reach.since.elapsed())
     }
 
-    /// A silent node through which this one last reached a peer that is silent too.
+    /// Returns an unreachable relay through which this node last reached a peer that is also unreachable.
     #[must_use]
     pub fn lost_relay(&self) -> Option<u64> {
         let own = self.fresh_reports(Instant::now()).remove(&self.node)?;
@@ -354,7 +353,7 @@ impl Reachability {
         own.last_relays.iter().find(|(peer, relay)| is_silent(peer) && is_silent(relay)).map(|(_, relay)| *relay)
     }
 
-    /// Every link that is told about, with which are cut, by number; `voters` are all voters.
+    /// Returns every reported link, ordered by node id, and marks the cut ones. `voters` must list all voters.
     pub fn links(&self, voters: &[u64], now: Instant) -> Vec<Link> {
         let young = self.fresh_reports(now);
         let majority = voters.iter().filter(|voter| young.contains_key(voter)).count() * 2 > voters.len();
@@ -363,7 +362,8 @@ impl Reachability {
         for (from, report) in &young {
             for (to, reach) in &report.peers {
                 let lasting = now.saturating_duration_since(reach.since);
-                // An age may be too young by the time of a call: what it told must be later than that.
+                // A report's age may be too low by the duration of a call, so only a report that much newer than the failure
+                // proves life.
                 let lives = || young.get(to).is_some_and(|theirs| theirs.made >= reach.since + CALL_TIME_MAX);
                 let is_lost = match reach.way {
                     None => majority && lives(),
@@ -373,7 +373,7 @@ impl Reachability {
                             && [*from, *to].into_iter().any(|end| way(relay, end) == Some(Way::Direct))
                     }
                 };
-                // A node that has just come back was off, and no link to it was cut meanwhile.
+                // The time during which the peer itself was down does not count towards a cut.
                 let lost_for = lasting.min(young.get(to).map_or(Duration::ZERO, |theirs| theirs.connected_for(now)));
                 let (reachable, cut) = (reach.way.is_some(), is_lost && lost_for >= CUT_AFTER);
                 let lasting = if cut { lost_for } else { lasting };
@@ -383,7 +383,7 @@ impl Reachability {
         links
     }
 
-    /// The reports that still say something; this node's own is as of now.
+    /// Returns the unexpired reports. This node's own report is dated `now`.
     fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, Report> {
         let mut young = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(own) = young.get_mut(&self.node) {
@@ -403,7 +403,7 @@ mod tests {
 
     const VOTERS: [u64; 3] = [1, 2, 3];
 
-    /// A moment that has a past.
+    /// Returns an instant far enough ahead that tests can subtract durations from it.
     fn start() -> Instant {
         Instant::now() + Duration::from_secs(3600)
     }
@@ -425,7 +425,7 @@ mod tests {
         }
     }
 
-    /// Three nodes that call each other every second, from `from` to `to`, except over the links that are down.
+    /// Simulates three nodes that call each other every second from second `from` to `to`, except over links that are down.
     fn talk(nodes: &[Reachability], start: Instant, from: u64, to: u64, down: &dyn Fn(u64, u64) -> bool) {
         for second in from..to {
             let now = start + seconds(second);
@@ -436,7 +436,7 @@ mod tests {
                         callee.learn(caller.tell(now), now);
                         caller.learn(callee.tell(now), now);
                     }
-                    // A node that is down notes nothing either.
+                    // A node that is down records no failed calls either.
                     if !(1..=3).all(|other| other == caller.node || down(caller.node, other)) {
                         caller.note(callee.node, answers, now);
                     }
@@ -454,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn in_a_large_network_a_hello_carries_few_reports_and_still_every_node_knows_all() {
+    fn hello_in_a_large_cluster_carries_few_reports_yet_every_node_learns_all() {
         let (nodes, start) = (Vec::from_iter((1..=30).map(Reachability::new)), start());
         let cut_at = 40;
         for second in 0..cut_at + 7 {
@@ -479,7 +479,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_link_is_named_on_every_node_after_five_seconds_and_no_longer_once_it_works() {
+    fn every_node_reports_a_cut_link_after_five_seconds_until_it_recovers() {
         let (nodes, start) = (three(), start());
         let between = |a: u64, b: u64| (a, b) == (1, 2) || (a, b) == (2, 1);
         talk(&nodes, start, 0, 10, &|_, _| false);
@@ -502,9 +502,9 @@ mod tests {
         }
     }
 
-    // A forwarded port that is gone: nobody reaches the node, and it reaches everybody.
+    // Models a lost port forwarding: no peer reaches the node, but the node reaches every peer.
     #[test]
-    fn one_direction_is_a_cut_too() {
+    fn link_that_fails_in_one_direction_counts_as_cut() {
         let (nodes, start) = (three(), start());
         talk(&nodes, start, 0, 5, &|_, _| false);
         talk(&nodes, start, 5, 30, &|_, to| to == 2);
@@ -529,7 +529,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_down_is_no_cut_link_at_any_moment() {
+    fn node_that_is_down_never_counts_as_a_cut_link() {
         let (nodes, start) = (three(), start());
         talk(&nodes, start, 0, 10, &|_, _| false);
         for second in 10..60 {
@@ -553,9 +553,9 @@ mod tests {
         }
     }
 
-    // Cut off from both others: it knows that it reaches nobody, and not why.
+    // A node that is cut off from both peers knows that it reaches neither, but not why.
     #[test]
-    fn a_node_that_is_cut_off_blames_nobody() {
+    fn isolated_node_reports_no_cut_link() {
         let (nodes, start) = (three(), start());
         talk(&nodes, start, 0, 10, &|_, _| false);
         for second in 10..60 {
@@ -567,12 +567,12 @@ mod tests {
     }
 
     #[test]
-    fn a_sign_of_life_counts_from_two_seconds_after_the_failure_on_and_only_with_a_majority() {
+    fn cut_needs_a_peer_report_two_seconds_after_the_failure_and_a_majority() {
         let (links, failed) = (Reachability::new(1), start());
         let now = failed + seconds(6);
         links.note(2, false, failed);
         let told = |age| vec![said(2, seconds(age), vec![(3, true, seconds(60))])];
-        // Its age may be too low by the time of a call: it may have been said just before.
+        // The report's age may be too low by the duration of a call, so the report may predate the failure.
         links.learn(told(5), now);
         assert_eq!(cut(&links, now), []);
         links.learn(told(4), now);
@@ -581,7 +581,7 @@ mod tests {
     }
 
     #[test]
-    fn the_younger_report_stands_and_nobody_is_told_about_itself() {
+    fn newest_report_wins_and_own_report_is_never_replaced() {
         let (links, now) = (Reachability::new(1), start());
         let told = |age: u64, reachable| said(2, seconds(age), vec![(3, reachable, seconds(9))]);
         links.learn(vec![told(2, false)], now);
@@ -622,7 +622,7 @@ mod tests {
     }
 
     #[test]
-    fn forged_reports_fill_no_memory() {
+    fn forged_reports_cannot_exhaust_memory() {
         let (links, now) = (Reachability::new(1), start());
         let peers: Vec<_> = (0..200).map(|peer| (peer, true, seconds(1))).collect();
         links.learn(vec![said(7, seconds(0), vec![(8, true, Duration::MAX)])], now);

@@ -71,7 +71,7 @@ pub(super) struct Node {
     serving: JoinSet<()>,
 }
 
-/// What stays when a node is stopped.
+/// The parts of a node that outlast a stop.
 struct Site {
     data: DataDir,
     engine: EngineKind,
@@ -95,12 +95,12 @@ impl Cluster {
         Self::start_with_proxies(engines, []).await.0
     }
 
-    /// The same, with a proxy on each of these ways from one node to another.
+    /// Starts nodes as `start` does, with a proxy on each of the given directed links.
     pub(super) async fn start_with_proxies<const N: usize>(
         engines: &[EngineKind],
         ways: [(u64, u64); N],
     ) -> (Self, [Proxy; N]) {
-        // An address of its own: while a node is stopped, no connection or listener of another test takes its port.
+        // Each cluster has its own IP address, so that no other test takes a node's port while the node is stopped.
         static NEXT: AtomicU8 = AtomicU8::new(1);
         let address = Ipv4Addr::new(127, 0, 7, NEXT.fetch_add(1, Ordering::Relaxed));
         let directory = tempfile::tempdir().unwrap();
@@ -172,8 +172,8 @@ impl Cluster {
         let consensus = Consensus::start(Parts {
             node,
             cluster_name: "clinica".to_owned(),
-            // Longer than most of what a busy machine does to its processes: an election in between is handled where it
-            // matters, and costs time.
+            // WAN timers outlast most stalls of a busy machine. Tests handle an unplanned election where it matters, but it costs
+            // time.
             timers: Timers::Wan,
             snapshot_entries: 20_000,
             preference: if site.keyed { Preference::Preferred } else { Preference::LastResort },
@@ -207,7 +207,7 @@ impl Cluster {
                 .with(peer::raft(raft))
                 .with(peer::forward(forward))
                 .with(peer::succession(succession));
-            // Only a server with a signal ends its connections when it is dropped, as `stop` needs.
+            // Only a server with a shutdown signal closes its connections when it is dropped, which `stop` relies on.
             server(&ServerLimits::for_plane(Plane::Peer), layer)
                 .serve_with_incoming_shutdown(router, acceptor.incoming(), std::future::pending())
                 .await
@@ -216,7 +216,7 @@ impl Cluster {
         Node { consensus, forwarder, store, snapshots, wal, serving }
     }
 
-    /// Stops a node without a word to the others: no leadership is handed over.
+    /// Stops a node without notifying its peers or transferring leadership.
     pub(super) async fn stop(&mut self, node: u64) {
         let Node { consensus, forwarder, store, snapshots, wal, mut serving } = self.nodes.remove(&node).unwrap();
         serving.shutdown().await;
@@ -225,12 +225,12 @@ impl Cluster {
         wal.close().await.unwrap();
     }
 
-    /// Closes a node's port. What it calls itself goes on.
+    /// Closes a node's port. The node's outgoing calls continue.
     pub(super) async fn close_port(&mut self, node: u64) {
         self.nodes.get_mut(&node).unwrap().serving.shutdown().await;
     }
 
-    /// Starts a stopped node on what it left on disk.
+    /// Restarts a stopped node from its data on disk.
     pub(super) async fn restart(&mut self, node: u64) {
         let site = &self.sites[&node];
         let options = AcceptorOptions::for_plane(Plane::Peer, site.address);
@@ -253,7 +253,7 @@ impl Cluster {
         self.sites[&node].address.to_string()
     }
 
-    /// An envelope with a request id of its own.
+    /// Builds an envelope with a unique request id.
     pub(super) fn envelope(&self, role: Role, command: Command) -> Bytes {
         let mut id = [0; 16];
         id[8..].copy_from_slice(&(self.requests.fetch_add(1, Ordering::SeqCst) + 1).to_be_bytes());
@@ -280,7 +280,7 @@ impl Cluster {
         Ok((codec::decode_outcome(&applied.outcome).unwrap(), applied.index))
     }
 
-    /// Registers unit `number` through node `at`; gives the index.
+    /// Registers unit `number` through node `at`, and returns the log index.
     pub(super) async fn write(&self, at: u64, number: u32) -> u64 {
         let (outcome, index) = self.propose(at, register_unit(number)).await.unwrap();
         assert!(matches!(outcome, Outcome::Confirmed { .. }), "{outcome:?}");
@@ -294,11 +294,11 @@ impl Cluster {
         plantao_domain::rows::unit(&*node.store, unit(number)).unwrap().is_some()
     }
 
-    /// Waits until some node leads, as most of the running ones see it.
+    /// Waits until a running node reports that it leads, and returns its id.
     pub(super) async fn leader(&self) -> u64 {
         let end = deadline();
         loop {
-            // One look: a second one may come after the end of that lead.
+            // Check only once, because the node may lose leadership before a second check.
             if let Some((id, _)) = self.nodes.iter().find(|(_, node)| node.consensus.leads()) {
                 return *id;
             }
@@ -329,14 +329,14 @@ impl Cluster {
         }
     }
 
-    /// Makes `node` the leader that all know, until the test hands the lead over. No node stands for election, however slow the machine is.
+    /// Disables elections and makes `node` the leader known to all, so that it leads until the test transfers leadership.
     pub(super) async fn lead_without_elections(&self, node: u64) {
         self.leader().await;
         self.nodes.values().for_each(|node| node.consensus.set_elections(false));
         self.settle_on(node).await;
     }
 
-    /// Makes `node` the leader that all know, and that could hand over to each. An election that was under way may take the lead again.
+    /// Makes `node` the leader known to all, with every peer ready for a handover. An election in progress may still unseat it.
     pub(super) async fn settle_on(&self, node: u64) {
         let end = deadline();
         loop {
@@ -352,7 +352,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until every running node has applied what the furthest has, and compares their digests.
+    /// Waits until all running nodes have reached the highest applied index, and compares their digests.
     pub(super) async fn equal(&self) {
         let index = self.nodes.values().map(|node| node.consensus.progress().index).max().unwrap();
         for (id, node) in &self.nodes {

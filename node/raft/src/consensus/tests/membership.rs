@@ -1,5 +1,4 @@
-//! Votes come and go one step at a time on a real cluster: a node that loses its vote replicates on, and a vote that changes
-//! hands leaves as many voters as there were.
+//! Tests changes of voters on a real cluster: a demoted voter keeps replicating, and a swap keeps the number of voters.
 
 use super::cluster::{Cluster, deadline, eventually};
 use super::{ChangeError, Consensus, MIXED};
@@ -34,7 +33,7 @@ async fn a_voter_with_a_slow_disk_is_the_last_choice_for_a_handover() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_vote_is_taken_given_and_handed_on_and_the_node_stays() {
+async fn demoted_or_swapped_voter_stays_a_member() {
     let cluster = Cluster::start(&MIXED).await;
     let [leader, first, second] = [1, 2, 3];
     cluster.lead_without_elections(leader).await;
@@ -68,7 +67,7 @@ async fn a_vote_is_taken_given_and_handed_on_and_the_node_stays() {
     cluster.stop_all().await;
 }
 
-/// An election in the middle of a change can make such a leader, and openraft lets it stay.
+/// An election during a membership change can produce a leader that is not a voter, and openraft lets it stay.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_a_vote_can_hand_over() {
     let cluster = Cluster::start(&MIXED).await;
@@ -93,7 +92,7 @@ async fn a_leader_without_a_vote_can_hand_over() {
 
 const GOES: u64 = 4;
 
-/// Whether a joint membership is committed, and nobody has proposed its second entry.
+/// Whether a joint membership is committed while the second entry of the change has not been proposed.
 fn is_half(consensus: &Consensus) -> bool {
     let metrics = consensus.0.raft.metrics();
     let metrics = metrics.borrow_watched();
@@ -112,7 +111,8 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
         }
         let consensus = &cluster.nodes[&leader].consensus;
         let mut changing = Box::pin(consensus.0.raft.change_membership(change.clone(), true));
-        // The first poll asks for the first entry. Raft is held meanwhile, or its answer could carry that poll on to the second.
+        // The first poll proposes the first entry. Block Raft meanwhile, or its response could let the same poll propose the
+        // second.
         let (release, released) = std::sync::mpsc::channel::<()>();
         let hold = move |_: &RaftState<TypeConfig>| _ = tokio::task::block_in_place(|| released.recv());
         consensus.0.raft.external_request(hold).await.unwrap();
@@ -122,7 +122,8 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
         })
         .await;
         drop(release);
-        // Raft answers in order, so this sees whether it took the change. A new leader refuses it before its first commit.
+        // Raft responds in order, so this shows whether it accepted the change. A new leader refuses changes before its first
+        // commit.
         let is_joint = |state: &RaftState<TypeConfig>| state.membership_state.effective().get_joint_config().len() > 1;
         let is_taken = consensus.0.raft.with_raft_state(is_joint).await.unwrap();
         drop(changing);
@@ -137,7 +138,7 @@ async fn half(cluster: &Cluster, change: &ChangeMembers<u64, Member>) -> u64 {
     }
 }
 
-/// Has the current leader finish the change, as the task of every node does, until exactly these nodes vote.
+/// Asks the current leader to finish the change, as each node's background task does, until the voters are `wanted`.
 async fn finished(cluster: &Cluster, wanted: &[u64]) {
     let end = deadline();
     loop {
@@ -146,22 +147,22 @@ async fn finished(cluster: &Cluster, wanted: &[u64]) {
         if !consensus.status().changing && voters(consensus) == wanted {
             return;
         }
-        // A refusal is tried again: a node that just began to lead does not know yet who answers.
+        // Retry after a refusal, because a new leader does not know yet which peers respond.
         let _ = consensus.finish_change(Instant::now() + Duration::from_secs(5)).await;
         assert!(Instant::now() < end, "not within the deadline: {:?}", consensus.status());
         sleep(Duration::from_millis(10)).await;
     }
 }
 
-/// openraft leaves such a membership as it is for ever, and takes no other change meanwhile.
+/// openraft never leaves an abandoned joint membership by itself, and accepts no other change meanwhile.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_whose_leader_fell_between_its_two_entries_is_finished_by_another() {
+async fn joint_membership_abandoned_by_a_failed_leader_is_finished_by_the_next() {
     let mut cluster = Cluster::start(&[EngineKind::Fjall; 5]).await;
     // A change of one voter takes a single entry, so two change here.
     let going = BTreeSet::from([GOES, 5]);
     let fallen = half(&cluster, &ChangeMembers::RemoveVoters(going.clone())).await;
     cluster.stop(fallen).await;
-    // The worst of them leads next: the one that is to lose its vote hands over before it does.
+    // In the worst case the next leader is about to lose its vote, so it must transfer leadership first.
     cluster.lead(GOES).await;
     let consensus = cluster.nodes[&GOES].consensus.clone();
     eventually("the joint membership on the next leader", || is_half(&consensus)).await;
@@ -181,7 +182,7 @@ async fn a_change_whose_leader_fell_between_its_two_entries_is_finished_by_anoth
     cluster.write(fallen, 2).await;
     cluster.equal().await;
 
-    // Nor is it lost where all of them stop: what is half is found at the next start.
+    // An unfinished change also survives a stop of all nodes, and is finished after the restart.
     half(&cluster, &ChangeMembers::RemoveVoters(going)).await;
     for node in 1..=5 {
         cluster.stop(node).await;
@@ -195,7 +196,7 @@ async fn a_change_whose_leader_fell_between_its_two_entries_is_finished_by_anoth
     cluster.stop_all().await;
 }
 
-/// Nine nodes: six give their votes back and get them again, one after the other, while it is written to through them.
+/// Six of nine voters are demoted and then promoted, one at a time, while writes go through them.
 #[tokio::test(flavor = "multi_thread")]
 async fn nine_nodes_shrink_to_three_votes_and_grow_back() {
     let cluster = Cluster::start(&[EngineKind::Fjall; 9]).await;
@@ -207,7 +208,7 @@ async fn nine_nodes_shrink_to_three_votes_and_grow_back() {
             let consensus = &cluster.nodes[&leader].consensus;
             let status = consensus.status();
             let until = Instant::now() + Duration::from_secs(5);
-            // What is refused is tried again: a leader may fall, or a node look behind.
+            // Retry after a refusal, because the leader may change or a node may appear to lag.
             match status.member(node).unwrap().voter {
                 _ if status.changing => drop(consensus.finish_change(until).await),
                 is if is == votes => break,

@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-/// Passes bytes on until it is cut; then nothing comes through, neither old connections nor new ones.
+/// Forwards bytes until it is cut. After a cut, neither old nor new connections carry any.
 pub(super) struct Proxy {
     pub(super) address: SocketAddr,
     cut: watch::Sender<bool>,
@@ -33,7 +33,7 @@ impl Proxy {
         Self { address, cut, _task: task }
     }
 
-    /// No byte that is sent after this call arrives.
+    /// Cuts the link. No byte that is sent after this call arrives.
     pub(super) fn cut(&self) {
         self.cut.send_replace(true);
     }
@@ -57,7 +57,7 @@ async fn serve(mut near: TcpStream, target: SocketAddr, mut cut: watch::Receiver
     }
 }
 
-/// It checks for a cut after each read, because `select!` may poll it first when the cut and later bytes are both ready.
+/// Checks for a cut after each read, because `select!` may poll this future first when the cut and later bytes are both ready.
 async fn forward(mut from: ReadHalf<'_>, mut to: WriteHalf<'_>, cut: watch::Receiver<bool>) {
     let mut buffer = vec![0; 8 << 10];
     while let Ok(count @ 1..) = from.read(&mut buffer).await {

@@ -1,4 +1,4 @@
-//! Who leads after a leader that has gone, or has given its lead away: soon, and in any case.
+//! Tests that a new leader takes over, quickly and in every case, after a leader fails or starts a handover.
 
 use std::time::Duration;
 
@@ -13,12 +13,13 @@ use super::proxy::Proxy;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
     let mut attempts = Vec::new();
-    // A machine that stands still delays the node with keys; a lease is never over sooner.
+    // A stalled machine can delay node 2, so retry. The lease never ends early, so one fast takeover is proof.
     for _ in 0..10 {
-        // A new cluster each time: unlike a process, a stopped node keeps its own calls open while an earlier leader's call holds it.
+        // Use a new cluster each time. Unlike a dead process, a stopped node keeps its calls open while an earlier leader's call
+        // holds it.
         let mut cluster = Cluster::start(&MIXED).await;
         cluster.settle_on(1).await;
-        // A longer log counts before keys do.
+        // Wait for equal logs, because a longer log outranks having the root key.
         let last = |node: u64| cluster.nodes[&node].consensus.status().last_index;
         eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
         let died = Instant::now();
@@ -33,7 +34,7 @@ async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
     panic!("node 2, which has keys, never took over in time: {attempts:?}");
 }
 
-/// Waits until the voters know the delays of their links to node 1, and have its whole log.
+/// Waits until the voters have measured the latency of their links to node 1, and have its whole log.
 async fn settle_and_learn(cluster: &Cluster) {
     cluster.settle_on(1).await;
     sleep(Timers::Wan.silence_max()).await;
@@ -41,11 +42,11 @@ async fn settle_and_learn(cluster: &Cluster) {
     eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
 }
 
-/// A cut proxy still accepts connections, so no port refuses.
+/// A cut proxy still accepts connections, so the voters see only silence and no refused connection.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_leader_is_replaced_by_a_unit_before_its_lease_is_over() {
     let mut attempts = Vec::new();
-    // A busy machine makes the voters patient; a lease is never over sooner.
+    // A busy machine makes the voters wait longer, so retry. The lease never ends early, so one fast takeover is proof.
     for _ in 0..10 {
         let (cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (1, 3), (2, 1), (3, 1)]).await;
         settle_and_learn(&cluster).await;
@@ -63,7 +64,7 @@ async fn a_silent_leader_is_replaced_by_a_unit_before_its_lease_is_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_voter_that_hears_nothing_unseats_nobody() {
+async fn one_voter_cut_off_from_the_leader_does_not_unseat_it() {
     let (cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (2, 1)]).await;
     for attempt in 1.. {
         assert!(attempt <= 10, "each time somebody was elected");
@@ -80,7 +81,7 @@ async fn one_voter_that_hears_nothing_unseats_nobody() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_unit_keeps_its_vote_from_the_off_site_node_while_its_own_timer_runs() {
+async fn unit_withholds_its_vote_from_the_off_site_node_until_its_own_timer_fires() {
     let cluster = Cluster::start(&MIXED).await;
     cluster.settle_on(1).await;
     let (unit, off_site) = (cluster.nodes[&2].consensus.clone(), cluster.nodes[&3].consensus.clone());
@@ -94,7 +95,7 @@ async fn a_unit_keeps_its_vote_from_the_off_site_node_while_its_own_timer_runs()
     cluster.stop_all().await;
 }
 
-/// The leader sends nothing after its answer. Node 3 is stopped, so that node 2 has the entry by then.
+/// The leader sends nothing after its response. Node 3 is stopped, so the commit implies that node 2 has the entry.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_applies_its_own_write_without_another_message_of_the_leader() {
     let mut cluster = Cluster::start(&MIXED).await;
@@ -110,9 +111,9 @@ async fn a_follower_applies_its_own_write_without_another_message_of_the_leader(
     cluster.stop_all().await;
 }
 
-/// Its calls end and begin anew, or its port is closed for a while: it is there, and leads on.
+/// A live leader keeps leading when its connections break briefly, or when its port is closed for a while.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_that_is_there_is_not_replaced() {
+async fn live_leader_is_not_replaced_after_broken_connections_or_a_closed_port() {
     let (mut cluster, links) = Cluster::start_with_proxies(&MIXED, [(1, 2), (1, 3)]).await;
     let mut calm = [false; 2];
     for _ in 0..20 {
@@ -139,9 +140,9 @@ async fn a_leader_that_is_there_is_not_replaced() {
     cluster.stop_all().await;
 }
 
-/// As in a pause. The node that is to take over is cut off just then.
+/// Elections are disabled, as when an operator pauses them. The target of the handover is cut off just as the handover starts.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by_itself() {
+async fn failed_handover_ends_with_a_leader_even_when_elections_are_paused() {
     let (cluster, [link]) = Cluster::start_with_proxies(&MIXED, [(1, 2)]).await;
     for attempt in 1.. {
         assert!(attempt <= 20, "an election came in between each time");
@@ -155,7 +156,7 @@ async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by
             assert!(Instant::now() < deadline, "only the caller's deadline ended the handover");
             break;
         }
-        // The machine stood still, and they were elected in between.
+        // The test machine stalled, and an election intervened.
         assert!(cluster.term() > term || matches!(ended, Err(TransferError::Unreachable { .. })), "{ended:?}");
         link.mend();
         cluster.nodes.values().for_each(|node| node.consensus.set_elections(true));
@@ -166,14 +167,14 @@ async fn a_handover_that_nobody_takes_ends_with_a_leader_though_nobody_stands_by
     cluster.stop_all().await;
 }
 
-/// Were it elected again, it would stop as a leader whom nobody replaces in a pause.
+/// If the stopping node were re-elected, it would stop as the leader, and no node would replace it while elections are paused.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_that_stops_leaves_its_stalled_handover_to_the_others() {
+async fn stopping_leader_does_not_campaign_after_its_handover_stalls() {
     let (cluster, [link]) = Cluster::start_with_proxies(&MIXED, [(1, 2)]).await;
     cluster.lead_without_elections(1).await;
     let leader = cluster.nodes[&1].consensus.clone();
     leader.stand_no_more();
-    // As its leadership policy does, once the lead is open.
+    // The leadership policy does the same once the leadership is open.
     leader.set_elections(true);
     link.cut();
     let patience = leader.timers().election_max() * 4;

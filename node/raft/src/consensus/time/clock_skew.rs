@@ -9,17 +9,17 @@ pub const SKEW_MAX: Duration = Duration::from_secs(5);
 /// How this node's clock compares with those of the other voters.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::consensus) enum Verdict {
-    /// A majority agrees with it, or all clocks that are known.
+    /// This node's clock agrees with a majority, or with all known clocks.
     Agrees,
-    /// A majority agrees on another time, and these nodes with it.
+    /// A majority agrees on another time. `better` lists the nodes whose clocks show that time.
     Off { offset_ms: i64, better: Vec<u64> },
-    /// No majority is known to agree on any time, and clocks that are known differ.
+    /// The known clocks differ, and no majority is known to agree on any time.
     Disputed { offset_ms: i64 },
 }
 
 impl Verdict {
-    /// What must be added to this node's clock before it stamps an entry: the majority's time, and where there is none the
-    /// slower clock. An entry stamped too late would make every later request look expired until that time has come.
+    /// Returns the correction to add to this node's clock before stamping an entry. It leads to the majority's time or, without a
+    /// majority, to the slower clock: a stamp in the future would make every later request look expired until that time.
     pub(in crate::consensus) fn correction_ms(&self) -> i64 {
         match self {
             Self::Agrees => 0,
@@ -29,14 +29,14 @@ impl Verdict {
     }
 }
 
-/// Compares clocks: `offsets` are those of the other voters whose clock is known, minus this one.
+/// Compares this node's clock with the other voters'. `offsets` holds each known voter's clock minus this node's.
 pub(in crate::consensus) fn judge(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> Verdict {
     let majority = voters / 2 + 1;
     let allowed = millis(skew_max);
     let known: Vec<i64> = offsets.iter().map(|(_, offset)| *offset).chain([0]).collect();
     let agreeing =
         |with: i64| known.iter().filter(|offset| offset.saturating_sub(with).saturating_abs() <= allowed).count();
-    // Of fewer clocks than a majority none is right for being one of two: all must agree.
+    // If fewer clocks than a majority are known, all of them must agree.
     if agreeing(0) >= majority.min(known.len()) {
         return Verdict::Agrees;
     }
@@ -47,13 +47,13 @@ pub(in crate::consensus) fn judge(voters: usize, offsets: &[(u64, i64)], skew_ma
         offsets.iter().filter(|(id, _)| better.contains(id)).map(|(_, offset)| *offset).collect()
     };
     of.sort_unstable();
-    // The lower middle one: of two clocks that disagree, the slower.
+    // Take the lower median, which is the slower of two clocks that disagree.
     let offset_ms = of.get((of.len() - 1) / 2).copied().unwrap_or(0);
     if better.is_empty() { Verdict::Disputed { offset_ms } } else { Verdict::Off { offset_ms, better } }
 }
 
-/// How far the clock of voter `node`, which is `offset_ms` away from this one, lies outside what is tolerated; `None`: it may
-/// lead. Where nobody knows the time, nobody is told to be wrong.
+/// Returns how far the clock of voter `node` is from the accepted time, or `None` if the voter may lead. `offset_ms` is relative
+/// to this node's clock. While the time is disputed, no clock counts as wrong.
 pub(in crate::consensus) fn outside(
     verdict: &Verdict,
     node: u64,
@@ -85,11 +85,11 @@ mod tests {
         assert_eq!(judge(3, &[(2, 100), (3, 60_000)]), Verdict::Agrees, "the other one is off");
         assert_eq!(judge(3, &[]), Verdict::Agrees, "nobody can tell");
         assert_eq!(judge(3, &[(2, -60_000), (3, -61_000)]), Verdict::Off { offset_ms: -61_000, better: vec![2, 3] });
-        // Two against each other: neither is a majority; the slower counts.
+        // Two clocks disagree and neither is a majority, so the slower clock counts.
         assert_eq!(judge(3, &[(2, -60_000)]), Verdict::Disputed { offset_ms: -60_000 });
         assert_eq!(judge(3, &[(2, 60_000)]), Verdict::Disputed { offset_ms: 0 });
         assert_eq!(judge(3, &[(2, 60_000), (3, -60_000)]), Verdict::Disputed { offset_ms: 0 });
-        // One other clock of five is no majority, but it may be this one that jumped.
+        // One other clock of five is no majority, but a disagreement may mean that this node's clock jumped.
         assert_eq!(judge(5, &[(2, 100)]), Verdict::Agrees);
         assert_eq!(judge(5, &[(2, -60_000)]), Verdict::Disputed { offset_ms: -60_000 });
         assert_eq!(judge(5, &[(2, 60_000)]), Verdict::Disputed { offset_ms: 0 });
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_off_from_the_time_that_counts_may_not_lead() {
+    fn voter_whose_clock_is_outside_the_tolerated_skew_may_not_lead() {
         let outside = |verdict: &Verdict, offset| outside(verdict, 2, offset, SKEW_MAX);
         assert_eq!(outside(&Verdict::Agrees, None), None, "nobody knows");
         assert_eq!(outside(&Verdict::Agrees, Some(-5_000)), None);

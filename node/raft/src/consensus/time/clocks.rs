@@ -10,22 +10,21 @@ use plantao_domain::bounds::MEMBERS_MAX;
 use plantao_domain::planted::{Bug, planted};
 use plantao_node_base::clock::SharedClock;
 
-/// Measurements older than this say nothing any more.
+/// Older measurements are ignored.
 pub const AGE_MAX: Duration = Duration::from_secs(60);
 
-/// One measurement.
+/// One measurement of a peer's clock offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PeerClock {
-    /// Its clock minus ours, in milliseconds.
+    /// The peer's clock minus this node's, in milliseconds.
     pub offset_ms: i64,
-    /// What the offset may be wrong by: half the way there and back.
+    /// The possible error of the offset, usually half of the round trip.
     pub uncertainty: Duration,
-    /// When it was measured.
     pub measured_at: Instant,
 }
 
 impl PeerClock {
-    /// The part of the offset that is no doubt of the measurement.
+    /// Returns the part of the offset that the measurement's uncertainty cannot explain.
     pub fn certain_ms(&self) -> i64 {
         let doubt = i64::try_from(self.uncertainty.as_millis()).unwrap_or(i64::MAX);
         let sure = self.offset_ms.saturating_abs().saturating_sub(doubt).max(0);
@@ -37,7 +36,7 @@ impl PeerClock {
 #[derive(Clone, Copy)]
 struct ClockSample {
     theirs_ms: i64,
-    /// This node's then.
+    /// This node's clock when the reading arrived.
     ours_ms: i64,
     uncertainty: Duration,
     at: Instant,
@@ -55,7 +54,6 @@ pub struct PeerClocks {
 }
 
 impl PeerClocks {
-    /// Nothing known yet.
     pub fn new(clock: SharedClock) -> Self {
         Self { clock, table: Arc::default(), steady: SteadyClock::default() }
     }
@@ -65,19 +63,19 @@ impl PeerClocks {
         self.clock.now().millis()
     }
 
-    /// What no jump of a clock moves.
+    /// Returns the steady clock, which ignores jumps of the wall clocks.
     pub(in crate::consensus) fn steady(&self) -> &SteadyClock {
         &self.steady
     }
 
-    /// A peer answered with its time: it was read somewhere between our sending and now.
+    /// Records the time in a peer's response. The peer read its clock at some point between `sent` and now.
     pub fn note_answer(&self, peer: u64, theirs_ms: i64, sent: Instant) {
         let uncertainty = sent.elapsed() / 2;
         let halfway = i64::try_from(uncertainty.as_millis()).unwrap_or(i64::MAX);
         self.note(peer, theirs_ms.saturating_add(halfway), uncertainty);
     }
 
-    /// A peer sent its time; how long that took is not known, so it stands only where nothing better is.
+    /// Records the time in a peer's request. The transit time is unknown, so the reading is used only if there is no recent one.
     pub fn note_message(&self, peer: u64, theirs_ms: i64) {
         let table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         let fresh = table.get(&peer).is_some_and(|known| known.at.elapsed() < AGE_MAX / 6);
@@ -95,7 +93,7 @@ impl PeerClocks {
         }
     }
 
-    /// How one peer's clock compares with this node's now, by the last time that was heard, if that is not too old.
+    /// Returns the current offset of a peer's clock, computed from its last reading, unless that reading has expired.
     pub fn get(&self, peer: u64) -> Option<PeerClock> {
         let heard = *self.table.lock().unwrap_or_else(PoisonError::into_inner).get(&peer)?;
         let age = heard.at.elapsed();
@@ -115,15 +113,15 @@ mod tests {
     use super::*;
     use plantao_node_base::clock::ScriptedClock;
 
-    /// The scripted clock stands still while real time, and so theirs, goes on: each offset may have grown by what passed
-    /// since `begun`, and by half of that again where half the way counts.
+    /// Checks an offset with a tolerance. The scripted clock stands still while the peer's time advances, so an offset may grow
+    /// by the time since `begun`, and by half as much again where half of the round trip is added.
     fn grown(offset_ms: i64, from_ms: i64, begun: Instant) -> bool {
         let passed = i64::try_from(begun.elapsed().as_millis()).unwrap() + 1;
         (from_ms..=from_ms + 2 * passed).contains(&offset_ms)
     }
 
     #[test]
-    fn an_offset_is_theirs_minus_ours() {
+    fn offset_is_the_peers_clock_minus_the_local_clock() {
         let begun = Instant::now();
         let clock = Arc::new(ScriptedClock::new(1_000_000));
         let clocks = PeerClocks::new(clock.clone());
@@ -142,9 +140,10 @@ mod tests {
         assert!(grown(certain(4), 0, begun), "{}", certain(4));
     }
 
-    // Else a leader would stamp by its wrong clock until the next heartbeats are answered, and time never goes back.
+    // Otherwise a leader would stamp entries by its wrong clock until the next heartbeat responses, and cluster time never goes
+    // back.
     #[test]
-    fn a_jump_of_the_own_clock_shows_at_once() {
+    fn jump_of_the_local_clock_changes_the_offsets_at_once() {
         let begun = Instant::now();
         let clock = Arc::new(ScriptedClock::new(1_000_000));
         let clocks = PeerClocks::new(clock.clone());

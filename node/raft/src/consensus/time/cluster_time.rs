@@ -1,22 +1,22 @@
-//! Computes network time on this node. The leader stamps entries with it, and every node dates its own requests by it.
+//! Computes cluster time on this node. The leader stamps entries with it, and every node dates its own requests by it.
 //!
 //! ```text
 //! own clock ─► corrected by a majority's ─► at most steady + skew ─► never before the last entry ─► stamp
 //!                                                  ▲
 //!                a program's clock and one of ours agree on a later time: that one
 //! ```
-//! **A jump forwards.** While the network runs, the clocks of a majority may jump by hours. A stamp follows them by at
-//! most the allowed skew ([`SteadyClock`](super::steady::SteadyClock)). After all nodes have stopped, none remembers
-//! the steady time, so the majority's clocks count at once.
+//! **A jump forwards.** While the cluster runs, the clocks of a majority may jump by hours. A stamp follows them by at most the
+//! allowed skew ([`SteadyClock`](super::steady::SteadyClock)). After all nodes have stopped, none remembers the steady time, so
+//! the majority's clocks count at once.
 //!
-//! **Behind.** Network time falls behind if all machines were suspended together, or if the clocks were slow when the
-//! network started and are right now. The nodes alone cannot tell this from clocks that are wrong now. Clients can,
-//! because they date their requests by their own clocks. As long as the rules accept the date of a request, the steady
-//! time only catches up by 4 s an hour. If the rules would refuse a request as too far ahead, but one of this network's
-//! clocks explains its date, network time moves to that clock. This harms no other request: one that is still valid by
-//! the right time carries the same deadline in all its copies, and the state keeps its outcome until then.
+//! **Behind.** Cluster time falls behind if all servers were suspended together, or if the clocks were slow when the cluster
+//! started and have been corrected. The nodes alone cannot tell this from clocks that have gone wrong. Clients can, because they
+//! date their requests by their own clocks. As long as the rules accept the date of a request, the steady time only catches up by
+//! 4 s an hour. If the rules would refuse a request as too far ahead, but one of this cluster's clocks explains its date, cluster
+//! time moves to that clock. This harms no other request: a request that is still valid by the right time carries the same
+//! deadline in all its copies, and the state keeps its outcome until then.
 //!
-//! **Ahead.** Network time stands still until the clocks have caught up; `requests/pipeline/clock_ahead.rs` keeps writes going.
+//! **Ahead.** Cluster time stands still until the clocks have caught up; `requests/pipeline/clock_ahead.rs` keeps writes going.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
@@ -33,19 +33,19 @@ use super::steady::{Clocks, Deadline};
 use crate::consensus::handle::Consensus;
 use plantao_node_base::clock::SharedClock;
 
-/// How long a leader's first proposal of a term waits for the clocks of a majority, and how often it looks.
+/// How long a leader's first proposal of a term waits for the clocks of a majority, and how often it polls.
 const CLOCKS_TIME_MAX: Duration = Duration::from_millis(500);
 const CLOCKS_EVERY: Duration = Duration::from_millis(10);
 
-/// A clock that is this far before the last time that a majority agreed on is wrong, and not only inexact.
+/// A clock this far behind the last time that a majority agreed on is wrong, not merely inexact.
 const BEHIND_MIN: Duration = Duration::from_secs(3_600);
 
-/// The state from which one node computes network time.
+/// The state from which one node computes cluster time.
 pub(in crate::consensus) struct Timekeeper {
     clock: SharedClock,
-    /// The last stamp given here.
+    /// The last stamp that this node gave an entry.
     stamp_ms: AtomicI64,
-    /// The term in which this node, leading, has listened for the others' clocks.
+    /// The last term in which this node, as leader, waited for the other voters' clocks.
     listened_in: AtomicU64,
     floor: OnceLock<TimeFloor>,
 }
@@ -56,14 +56,14 @@ impl Timekeeper {
     }
 }
 
-/// From here on operators hear that network time is ahead.
+/// Operators are warned once cluster time is this far ahead of the clocks.
 const AHEAD_MIN: Duration = Duration::from_secs(60);
 
-/// Network time that is ahead of the clocks.
+/// Describes how far cluster time is ahead of the clocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ahead {
     pub by: Duration,
-    /// Until when: it stands still there, and goes on with the clocks when they have reached it.
+    /// Cluster time stands still at this value, and advances again once the clocks reach it.
     pub until: ClusterTime,
 }
 
@@ -73,7 +73,7 @@ impl Ahead {
         (by >= AHEAD_MIN).then_some(Self { by, until: network })
     }
 
-    /// By how much, to the minute, in units that all languages share.
+    /// Formats `by` to the minute, in units that all languages share.
     pub fn by_text(&self) -> String {
         let minutes = self.by.as_secs() / 60;
         match (minutes / 1_440, minutes / 60 % 24, minutes % 60) {
@@ -83,7 +83,7 @@ impl Ahead {
         }
     }
 
-    /// Until when, to the second, in UTC.
+    /// Formats `until` to the second, in UTC.
     pub fn until_text(&self) -> String {
         let whole = self.until.millis().div_euclid(1_000).saturating_mul(1_000);
         plantao_client_core::time::format_rfc3339(whole).unwrap_or_else(|| whole.to_string())
@@ -91,8 +91,8 @@ impl Ahead {
 }
 
 impl Consensus {
-    /// A leader that has just started may lead before it has heard any other clock, and its own may be wrong by years: before
-    /// its first stamp of a term it waits a moment for those of a majority.
+    /// Waits briefly for the clocks of a majority before a leader's first stamp of a term. A node that has just started may lead
+    /// before it has heard any other clock, and its own clock may be wrong by years.
     pub(in crate::consensus) async fn listen_for_clocks(&self) {
         let until = Instant::now() + CLOCKS_TIME_MAX;
         loop {
@@ -117,8 +117,8 @@ impl Consensus {
         2 * known > voters.len()
     }
 
-    /// The time that the next entry carries: never before one given here or applied here. Entries of an earlier leader
-    /// that are not applied yet may be later; applying takes the maximum again.
+    /// Returns the timestamp for the next entry, which is never before one that this node has issued or applied. Unapplied
+    /// entries of an earlier leader may be later, so applying takes the maximum again.
     pub(in crate::consensus) fn stamp(&self, deadline: Deadline) -> ClusterTime {
         let clock_ms = self.clock_time().millis();
         let last_ms = self.progress().time.millis().max(self.0.time.stamp_ms.load(Ordering::Relaxed));
@@ -128,17 +128,16 @@ impl Consensus {
         ClusterTime::saturating_from_millis(before.max(wanted))
     }
 
-    /// The network's time as this node can tell it: as a leader would stamp now, and never before what was applied.
-    /// Requests of this node are dated by it.
-    /// Looked at each time: a node that was just elected must not stamp one entry by a clock that is an hour ahead.
+    /// Returns cluster time as a leader would stamp it now, and never before the last applied entry. This node dates its requests
+    /// by it. Nothing is cached: a newly elected node must not stamp even one entry by a clock that is an hour ahead.
     pub fn time(&self) -> ClusterTime {
         let clock_ms = self.clock_time().millis();
         let now = self.0.clocks.steady().hold(Instant::now(), clock_ms, self.0.skew_max);
         ClusterTime::saturating_from_millis(now.max(self.progress().time.millis()))
     }
 
-    /// The time of day: this node's clock, corrected where the other voters' clocks say that it is off. It may jump.
-    /// While no majority agrees on a time, a clock that was reset counts on from the last time that one did.
+    /// Returns the time of day: this node's clock, corrected if the other voters' clocks show that it is off. The result may
+    /// jump. While no majority agrees on a time, a clock that was reset continues from the last agreed time.
     pub fn clock_time(&self) -> ClusterTime {
         let verdict = self.clock_verdict();
         let now_ms = self.0.time.clock.now().millis().saturating_add(verdict.correction_ms());
@@ -146,7 +145,7 @@ impl Consensus {
         ClusterTime::saturating_from_millis(floor_ms.unwrap_or(now_ms))
     }
 
-    /// The time of day, if the clocks of a majority agree on it. It follows no jump forwards.
+    /// Returns the time of day if the clocks of a majority agree on it. The result does not follow a forward jump.
     pub fn agreed_time(&self) -> Option<ClusterTime> {
         self.is_agreed(&self.clock_verdict()).then(|| self.clock_time().min(self.time()))
     }
@@ -155,7 +154,7 @@ impl Consensus {
         !matches!(verdict, Verdict::Disputed { .. }) && self.knows_the_time()
     }
 
-    /// Gives this node the last time that a majority agreed on, once.
+    /// Sets the time floor, which holds the last time that a majority agreed on. Only the first call has an effect.
     pub fn follow_floor(&self, floor: TimeFloor) {
         let _ = self.0.time.floor.set(floor);
     }
@@ -165,7 +164,7 @@ impl Consensus {
         self.0.time.floor.get()?.get().map(unix_ms)
     }
 
-    /// By how much this computer's clock is behind at least, if it is plainly wrong.
+    /// Returns a lower bound on how far this server's clock is behind, if the clock is clearly wrong.
     pub fn clock_behind(&self) -> Option<Duration> {
         let now_ms = self.0.time.clock.now().millis();
         self.floor_after(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
@@ -176,12 +175,12 @@ impl Consensus {
         self.floor_ms().filter(|floor_ms| *floor_ms > now_ms).filter(is_far)
     }
 
-    /// By how much network time is ahead, if that is worth a word.
+    /// Returns how far cluster time is ahead of the clocks, if that is enough to warn operators.
     pub fn ahead(&self) -> Option<Ahead> {
         Ahead::of(self.progress().time, self.clock_time())
     }
 
-    /// What this node's clock is worth now.
+    /// Compares this node's clock with those of the other voters.
     pub(in crate::consensus) fn clock_verdict(&self) -> Verdict {
         let metrics = self.0.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -198,7 +197,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_hear_of_a_lead_of_a_minute_and_until_when_it_lasts() {
+    fn cluster_time_a_minute_ahead_is_reported_with_its_amount_and_end() {
         let time = ClusterTime::saturating_from_millis;
         let ahead = |ms: i64| Ahead::of(time(1_795_435_200_500), time(1_795_435_200_500 - ms));
         assert_eq!([ahead(-5), ahead(0), ahead(59_999)], [None; 3]);

@@ -1,4 +1,4 @@
-//! Network time: the clock with which the leader stamps entries, and how far the nodes' clocks differ.
+//! Cluster time: the clock with which the leader stamps entries, and how far the nodes' clocks differ.
 
 pub mod clock_skew;
 pub mod clocks;

@@ -6,7 +6,7 @@
 //!                    └────────────────┘                        do not add up skews, and neither do leaders
 //! steady   ──────────────────────────────────
 //! ```
-//! What else a stamp depends on is in [`cluster_time`](super::cluster_time).
+//! [`cluster_time`](super::cluster_time) describes the other inputs of a stamp.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -15,8 +15,8 @@ use plantao_domain::planted::{Bug, planted};
 use plantao_domain::{Envelope, Role};
 use tokio::time::Instant;
 
-/// It comes nearer to the wall clocks by one millisecond in this many: twice what time services correct at most (500 ppm), and
-/// wrong clocks move it by 4 s an hour.
+/// The steady time moves towards the wall clocks by 1 ms in this many. That is twice the fastest correction of time services (500
+/// ppm), and lets wrong clocks move the steady time by only 4 s an hour.
 const FOLLOWS_ONE_IN: i64 = 1_000;
 /// How old a mark must be before a new one replaces it, so that parts of a millisecond do not get lost.
 const MARK_MS_MIN: i64 = 10_000;
@@ -52,11 +52,11 @@ pub struct Clocks {
     pub skew_max: Duration,
 }
 
-/// Until when a request may be applied, and by whose clock.
+/// The deadline of a request, and whether a client's clock set it.
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline {
     not_after_ms: i64,
-    /// Nodes date their own requests, and those of operators, by network time: they are no witnesses of another one.
+    /// Nodes date their own and operators' requests by cluster time, so only clients' deadlines are evidence of another time.
     by_program: bool,
 }
 
@@ -70,26 +70,26 @@ impl Deadline {
         self.not_after_ms.saturating_sub(now_ms)
     }
 
-    /// Whether a program whose clock shows `now_ms` would send this now.
+    /// Whether a client whose clock shows `now_ms` could have set this deadline.
     fn is_of(self, now_ms: i64) -> bool {
         self.by_program && (0..=Envelope::AHEAD_MS_MAX).contains(&self.left_ms(now_ms))
     }
 
-    /// The earliest of `clocks` after `usual` by which this is a request of now, where by `usual` it would be refused as too
-    /// far ahead.
+    /// If the deadline is too far ahead of `usual` to be accepted, returns the earliest of `clocks` after `usual` by which a
+    /// client could have set it.
     fn explained_by(self, usual: i64, clocks: [i64; 2]) -> Option<i64> {
         let is_too_far = self.left_ms(usual) > Envelope::AHEAD_MS_MAX;
         clocks.into_iter().filter(|now| is_too_far && *now > usual && self.is_of(*now)).min()
     }
 }
 
-/// The steady time of one node. Cheap to clone; all clones are the same.
+/// The steady time of one node. Cheap to clone; all clones share their state.
 #[derive(Clone, Default)]
 pub struct SteadyClock(Arc<Mutex<Option<Mark>>>);
 
 impl SteadyClock {
-    /// What it is now, where `clock_ms` is what the wall clocks say; `None` on a node that has neither led nor heard a leader
-    /// tell it since it started.
+    /// Returns the steady time, given the wall clocks' `clock_ms`. Returns `None` if, since its start, this node has neither led
+    /// nor received a steady time.
     pub(crate) fn read(&self, now: Instant, clock_ms: i64) -> Option<i64> {
         let mut mark = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let known = (*mark)?;
@@ -113,7 +113,7 @@ impl SteadyClock {
         }
     }
 
-    /// A follower answered with `ms`, which it has from an earlier leader: for a node that leads at once after its own start.
+    /// Adopts the steady time in a follower's response if this node has none, as when it leads right after its own start.
     pub(in crate::consensus) fn recall(&self, now: Instant, ms: i64) {
         let mut mark = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if ms != 0 {
@@ -121,14 +121,13 @@ impl SteadyClock {
         }
     }
 
-    /// It is `ms` now.
     pub(crate) fn set(&self, now: Instant, ms: i64) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Mark { ms, at: now });
     }
 
-    /// What the wall clocks say, as far as the steady time lets them run ahead.
+    /// Returns `clock_ms`, capped at the steady time plus `skew_max`.
     pub(crate) fn hold(&self, now: Instant, clock_ms: i64, skew_max: Duration) -> i64 {
-        // This rule keeps what the comparison of clocks gives up, so the bug is planted in both.
+        // This cap would mask the bug that is planted in the comparison of clocks, so the bug is planted here too.
         if planted(Bug::OwnJumpIgnored) {
             return clock_ms;
         }
@@ -136,7 +135,7 @@ impl SteadyClock {
         self.read(now, clock_ms).map_or(clock_ms, |steady_ms| clock_ms.min(steady_ms.saturating_add(skew_ms)))
     }
 
-    /// The time that the next entry carries, for a leader.
+    /// Returns the timestamp that the leader gives the next entry.
     pub fn stamp(&self, now: Instant, clocks: Clocks, deadline: Deadline) -> i64 {
         let Clocks { clock_ms, last_ms, skew_max } = clocks;
         let steady_ms = self.read(now, clock_ms).unwrap_or_else(|| {
@@ -144,7 +143,7 @@ impl SteadyClock {
             self.set(now, begun);
             begun
         });
-        // The network was ahead, and the clocks have caught up: a program agrees with them.
+        // Cluster time was ahead, the clocks have caught up, and a client's deadline agrees with them.
         if clock_ms >= last_ms && deadline.left_ms(steady_ms) < 0 && deadline.is_of(clock_ms) {
             self.set(now, clock_ms);
         }
@@ -177,12 +176,12 @@ mod tests {
     }
 
     #[test]
-    fn a_jump_of_the_clocks_moves_it_by_a_thousandth_of_the_time_that_the_jump_lasts() {
+    fn clock_jump_moves_steady_time_by_a_thousandth_of_the_elapsed_time() {
         for jump_ms in [3 * HOUR_MS, -24 * HOUR_MS] {
             let (steady, begun) = (SteadyClock::default(), Instant::now());
             assert_eq!(steady.read(begun, 7), None);
             steady.set(begun, 0);
-            // Asked so often that a thousandth of the time between is less than a millisecond.
+            // Read so often that a thousandth of each interval is less than a millisecond.
             for step in 1..=1_000 {
                 steady.read(begun + Duration::from_millis(10 * step), jump_ms);
             }
@@ -191,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reaches_clocks_that_stay_apart_and_then_stays_with_them() {
+    fn steady_time_converges_on_the_wall_clocks_and_stays_with_them() {
         let (steady, begun) = (SteadyClock::default(), Instant::now());
         steady.set(begun, -1_000);
         let read = |count: u64| {
@@ -201,9 +200,9 @@ mod tests {
         assert_eq!([read(500), read(1_000), read(5_000)], [Some(-500), Some(0), Some(0)]);
     }
 
-    /// Ten thousand entries of three leaders, and the clocks of a majority three hours ahead all the while.
+    /// Three leader changes occur during 10,000 entries, while the clocks of a majority stay three hours ahead.
     #[test]
-    fn many_entries_and_many_leaders_add_up_no_skews() {
+    fn skew_does_not_accumulate_over_entries_or_leaders() {
         let begun = Instant::now();
         let (mut steady, mut last_ms) = (SteadyClock::default(), 0);
         steady.set(begun, 0);
@@ -212,7 +211,7 @@ mod tests {
             let gone = i64::try_from(entry).unwrap_or(0);
             if entry.is_multiple_of(3_000) {
                 let next = SteadyClock::default();
-                // Another node, which has just started, from the answer of a follower.
+                // A newly started leader takes the steady time from a follower's response.
                 next.recall(now, steady.to_wire(now));
                 steady = next;
             }
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_goes_by_the_leader_and_a_leader_by_followers_only_where_it_knows_nothing() {
+    fn follower_adopts_the_leaders_steady_time_and_a_leader_a_followers_only_if_unset() {
         let (steady, begun) = (SteadyClock::default(), Instant::now());
         steady.follow(begun, 0);
         steady.recall(begun, 0);
@@ -238,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_stop_of_all_nodes_the_clocks_count_at_once_and_time_stands_still_while_it_is_ahead() {
+    fn stamp_after_a_full_restart_follows_the_clocks_but_never_goes_back() {
         let begun = Instant::now();
         let stamp = |clock_ms| {
             let clocks = Clocks { clock_ms, last_ms: HOUR_MS, skew_max: SKEW };
@@ -248,9 +247,9 @@ mod tests {
         assert_eq!(stamp(0), HOUR_MS);
     }
 
-    /// Machines that were suspended together for two hours: only who sends requests can tell that from two wrong clocks.
+    /// All servers were suspended for two hours. Only a client's clock can distinguish that from two wrong clocks.
     #[test]
-    fn a_program_and_the_clocks_together_bring_time_forward_and_neither_alone() {
+    fn time_jumps_forward_only_if_a_client_and_the_clocks_agree() {
         let stamp = |clock_ms: i64, deadline: Deadline| {
             let (steady, now) = (SteadyClock::default(), Instant::now());
             steady.set(now, 0);
@@ -264,9 +263,9 @@ mod tests {
         assert_eq!(stamp(2 * HOUR_MS, node), 5_000, "nodes have no clocks of their own to offer");
     }
 
-    /// After a start with the network eight hours ahead, the next jump of the clocks must find a bound again.
+    /// After a start with cluster time eight hours ahead, the next jump of the clocks must still be capped.
     #[test]
-    fn the_steady_time_is_that_of_the_clocks_again_once_they_have_caught_up() {
+    fn steady_time_resets_to_the_clocks_once_they_have_caught_up() {
         let (steady, begun) = (SteadyClock::default(), Instant::now());
         let stamp = |after: i64, jump_ms: i64| {
             let now = begun + Duration::from_millis(after.unsigned_abs());
@@ -279,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn only_programs_are_witnesses() {
+    fn deadlines_of_nodes_and_operators_are_no_evidence_of_the_time() {
         let role = |role| {
             let actor = plantao_domain::Actor { id: ActorId::from_bytes([1; 16]), role, unit: None, through: None };
             let envelope = Envelope {

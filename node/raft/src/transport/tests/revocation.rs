@@ -1,4 +1,4 @@
-//! Certificates that are taken back: who is refused, which connections end, and which lists are not believed.
+//! Tests revocation: which callers are refused, which connections are closed, and which lists are rejected.
 
 use super::*;
 use plantao_client_core::pki;
@@ -27,7 +27,7 @@ fn tls_of(paths: &CredentialsPaths) -> ClientTls {
     ClientTls::new(Arc::new(credentials), TlsVersions::Only13)
 }
 
-/// A connection that only listens: it notices its end and nothing else.
+/// Opens an idle connection, which a test uses only to notice when the server closes it.
 async fn listen(address: SocketAddr, network: &Network, paths: &CredentialsPaths) -> TlsStream<TcpStream> {
     let mut roots = RootCertStore::empty();
     network.roots().into_iter().for_each(|root| roots.add(root).unwrap());
@@ -42,7 +42,7 @@ async fn listen(address: SocketAddr, network: &Network, paths: &CredentialsPaths
     let tcp = TcpStream::connect(address).await.unwrap();
     let name = ServerName::try_from("localhost").unwrap();
     let mut stream = tokio_rustls::TlsConnector::from(Arc::new(configuration)).connect(name, tcp).await.unwrap();
-    // The server speaks once it has let us in and serves.
+    // The server sends its first bytes once it has admitted the connection.
     assert_ne!(stream.read(&mut [0; 64]).await.unwrap(), 0);
     stream
 }
@@ -52,7 +52,7 @@ async fn ended(mut stream: TlsStream<TcpStream>) {
     tokio::time::timeout(DEADLINE, reading).await.expect("the connection ends within the deadline");
 }
 
-/// The promise: a key that was lost is worth nothing within a minute, in new connections and in old ones.
+/// A lost key must be useless within a minute, on both new and open connections.
 #[tokio::test]
 async fn a_revoked_caller_loses_its_connections_and_gets_no_new_one() {
     let network = Network::new();
@@ -69,12 +69,12 @@ async fn a_revoked_caller_loses_its_connections_and_gets_no_new_one() {
     ended(listening).await;
     let status = check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
     assert!(format!("{status:?}").contains("CertificateRevoked"), "{status:?}");
-    // The other's one connection lives on, and new ones are made.
+    // The caller that was not revoked keeps its connection, and can open new ones.
     let before = served.meter.counts().accepted;
     check(kept).await.unwrap();
     assert_eq!(served.meter.counts().accepted, before);
     check(dial(&tls_of(&good), served.address, ExpectedServer::AnyNode)).await.unwrap();
-    // A new certificate of the same identity is another certificate.
+    // The revocation does not affect a new certificate for the same identity.
     let again = network.authority.renew(
         bad.certificate.parent().unwrap(),
         &"leaf".parse().unwrap(),
@@ -86,7 +86,7 @@ async fn a_revoked_caller_loses_its_connections_and_gets_no_new_one() {
 }
 
 #[tokio::test]
-async fn a_revoked_node_is_neither_called_nor_heard() {
+async fn calls_to_a_revoked_node_fail_and_it_reports_its_own_revocation() {
     let network = Network::new();
     let (first, second) = (network.reloader("node/1"), network.reloader("node/2"));
     let served = serve(second.server(), Plane::Peer).await;
@@ -95,8 +95,8 @@ async fn a_revoked_node_is_neither_called_nor_heard() {
     call().await.unwrap();
     let lists = network.revoke("node/2");
     first.install_revocations(lists.as_bytes()).unwrap();
-    // The channel is the old one, and its connection ends with the list: a call may meet that end, a later one meets the
-    // refusal of a new connection, none gets through.
+    // The new list closes the old channel's connection. A call fails either on that closed connection or when a new one is
+    // refused; no call succeeds.
     let end = Instant::now() + DEADLINE;
     loop {
         let status = format!("{:?}", call().await.unwrap_err());
@@ -111,7 +111,7 @@ async fn a_revoked_node_is_neither_called_nor_heard() {
 }
 
 #[tokio::test]
-async fn a_list_in_the_file_is_taken_by_itself_and_at_the_start() {
+async fn revocation_file_is_loaded_automatically_and_at_startup() {
     let network = Network::new();
     let paths = network.issue("node/1");
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
@@ -131,7 +131,7 @@ async fn a_list_in_the_file_is_taken_by_itself_and_at_the_start() {
 
 /// An attacker who can write the file, or who hides newer ones, must not bring a revoked certificate back.
 #[test]
-fn a_bad_list_keeps_what_is_in_force_and_is_reported() {
+fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
     let mut network = Network::new();
     let foreign = Network::new();
     foreign.issue("node/9");
@@ -172,7 +172,7 @@ fn a_bad_list_keeps_what_is_in_force_and_is_reported() {
     fs::write(&file, &current).unwrap();
     reloader.reload().unwrap();
 
-    // Past its end it holds on, needs no attention, and stops no start.
+    // A list past its next update stays in force, is not reported, and does not prevent a start.
     clock.set((reloader.revocations().current().next_update() + 1) * 1000);
     assert_eq!(reloader.reload().unwrap(), Reloaded::Unchanged);
     assert_eq!(reloader.revocations().current().len(), 1);
@@ -180,7 +180,7 @@ fn a_bad_list_keeps_what_is_in_force_and_is_reported() {
     assert_eq!(anew.revocations().current().len(), 1);
     clock.set(SystemClock.now().millis());
 
-    // While two roots are trusted, the list of neither may vanish; in one file they come together.
+    // While two roots are trusted, the file must hold the lists of both.
     network.authority.rotate_root(SystemTime::now()).unwrap();
     fs::write(&paths.roots, network.authority.roots_pem()).unwrap();
     let both = network.lists();
@@ -195,9 +195,9 @@ fn a_bad_list_keeps_what_is_in_force_and_is_reported() {
     reloader.install_revocations(next.as_bytes()).unwrap();
 }
 
-/// Any bytes give a list or an error, and a changed list is no list.
+/// Parsing never panics, and rejects every change to the list's content.
 #[test]
-fn a_cut_or_changed_list_is_refused() {
+fn truncated_or_modified_revocation_list_is_refused() {
     let network = Network::new();
     network.issue("node/2");
     let (pem, roots) = (network.revoke("node/2"), network.roots());
@@ -212,7 +212,7 @@ fn a_cut_or_changed_list_is_refused() {
         match RevocationList::from_pem(&changed, &roots) {
             Err(RevocationError::Signature) => signatures += 1,
             Err(_) => {}
-            // Bits of base64 that stand for nothing, at the end of the last line.
+            // The change affected only unused base64 bits at the end of the last line.
             Ok(list) => assert_eq!(list, RevocationList::from_pem(pem.as_bytes(), &roots).unwrap()),
         }
     }
@@ -241,7 +241,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     let old = network.authority.list().unwrap()[0].clone();
     let request = reloader.request().unwrap();
     assert!(!request.request_pem().contains("PRIVATE"));
-    // A second later, so that it lives longer than the one in use.
+    // Issue a second later, so that the new certificate outlasts the current one.
     let later = SystemTime::now() + Duration::from_secs(1);
     let wanted = |identity: &Identity| pki::Request { identity: identity.clone(), ..pki::Request::like(&old).unwrap() };
     let sign = |request: &str, identity: &Identity| network.authority.answer(request, &wanted(identity), later);
@@ -249,7 +249,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     assert_eq!((&answered.record.names, &answered.record.identity), (&old.names, &old.identity));
     let before = files(&paths);
 
-    // For another key, another node, a program, no longer than before, another authority's, nothing at all.
+    // Each must be refused: another key, another node, a client's identity, no later expiry, another CA, and no certificate.
     let other = reloader.request().unwrap();
     let foreign = Network::new();
     foreign.issue("node/1");
@@ -274,7 +274,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     ));
     assert!(sign(request.request_pem(), &"spiffe://clinica/node/2".parse().unwrap()).is_err());
     assert!(sign(&request.request_pem().replace('A', "B"), &identity).is_err());
-    // A disk that does not take it.
+    // Make the write to disk fail.
     fs::create_dir_all(next(&paths.certificate).join("x")).unwrap();
     let refused = reloader.install_certificate(&request, answered.certificate_pem.as_bytes()).unwrap_err();
     assert!(matches!(refused, InstallError::Write { .. }), "{refused:?}");
@@ -294,7 +294,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
     fs::write(&paths.certificate, &before[0]).unwrap();
     assert_eq!(start().client().credentials().leaf().fingerprint, leaf.fingerprint);
     assert_eq!(files(&paths), after);
-    // A crash before the first: the old pair stays.
+    // After a crash before the first rename, the old pair stays.
     fs::write(next(&paths.certificate), &before[0]).unwrap();
     fs::write(next(&paths.key), &before[1]).unwrap();
     assert_eq!(start().client().credentials().leaf().fingerprint, leaf.fingerprint);
@@ -302,7 +302,7 @@ async fn a_node_gets_a_new_certificate_for_a_key_that_never_left_it() {
 }
 
 #[tokio::test]
-async fn roots_that_would_cut_somebody_off_are_refused() {
+async fn roots_that_would_invalidate_this_node_or_a_connected_peer_are_refused() {
     let mut network = Network::new();
     let (first_paths, second_paths) = (network.issue("node/1"), network.issue("node/2"));
     let start = |paths: &CredentialsPaths| {
@@ -337,7 +337,7 @@ async fn roots_that_would_cut_somebody_off_are_refused() {
     renew(&second_paths);
     second.reload().unwrap();
     call().await.unwrap();
-    // The connection of before ends when its last call has.
+    // The connection with the old certificate closes only after its last call has ended.
     let end = Instant::now() + DEADLINE;
     while let Err(refused) = first.install_roots(new.as_bytes()) {
         assert!(Instant::now() < end, "{refused:?}");

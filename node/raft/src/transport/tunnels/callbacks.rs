@@ -1,4 +1,4 @@
-//! Asks a node that keeps a control connection here to call, and hands its call to the task that asked.
+//! Asks a node to call back over its control connection, and hands the resulting connection to the task that asked.
 //!
 //! ```text
 //! ask(node, port) ─► ticket ─► CallBack on the node's control connection ─► the node calls: Answer(ticket) ─► the stream
@@ -13,16 +13,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{mpsc, oneshot};
 
-/// Control connections of one node: the working one, one that died unnoticed, and the same two of a clone.
+/// Limit on one node's control connections: a working one, one that died unnoticed, and the same two for a clone of the node.
 const CONNECTIONS_PER_NODE_MAX: usize = 4;
 /// Requests that wait for one control connection. A new leader of fifty nodes asks a relay for this many at once.
 const QUEUED_MAX: usize = 256;
 
-/// The control connections that end here, and the calls that they were asked for.
+/// The control connections that other nodes keep to this node, and the pending callbacks.
 pub(super) struct Callbacks(Mutex<State>);
 
 struct State {
-    /// By node, the oldest first.
+    /// The control connections of each node, oldest first.
     listeners: BTreeMap<u64, Vec<Listener>>,
     awaited: BTreeMap<u64, (u64, oneshot::Sender<Stream>)>,
     next_ticket: u64,
@@ -34,14 +34,14 @@ struct Listener {
     requests: mpsc::Sender<CallBack>,
 }
 
-/// What the task of one control connection holds. Dropping it ends the registration.
+/// The handle that the task of one control connection holds. Dropping it ends the registration.
 pub(super) struct Registration {
     pub(super) is_suspended: Arc<AtomicBool>,
     pub(super) requests: mpsc::Receiver<CallBack>,
 }
 
 impl Callbacks {
-    /// Tickets begin at a random number, so that an answer to this node's previous process fits none.
+    /// Tickets begin at a random number, so that a callback meant for this node's previous process matches no ticket.
     pub(super) fn new(first_ticket: u64) -> Self {
         Self(Mutex::new(State { listeners: BTreeMap::new(), awaited: BTreeMap::new(), next_ticket: first_ticket }))
     }
@@ -65,7 +65,7 @@ impl Callbacks {
         self.state().listeners.keys().copied().collect()
     }
 
-    /// A connection from `node` that leads to its `port`. The caller limits the time.
+    /// Asks `node` to call back, and returns a connection to its `port`. The caller must set a timeout.
     ///
     /// # Errors
     /// The node has no control connection here, or loses it before it calls.
@@ -88,7 +88,7 @@ impl Callbacks {
         }
     }
 
-    /// `node` has called. A call that nobody awaits from that node is closed.
+    /// Hands a callback from `node` to the task that waits for `ticket`. An unexpected callback is closed.
     pub(super) fn answer(&self, node: u64, ticket: u64, stream: Stream) {
         let mut state = self.state();
         if state.awaited.get(&ticket).is_some_and(|(asked, _)| *asked == node)
@@ -98,7 +98,7 @@ impl Callbacks {
         }
     }
 
-    /// Also forgets the connections and the waits that have ended, which bounds both.
+    /// Locks the state, and prunes closed connections and cancelled waits, which keeps both bounded.
     fn state(&self) -> MutexGuard<'_, State> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.awaited.retain(|_, (_, waiter)| !waiter.is_closed());
@@ -110,8 +110,8 @@ impl Callbacks {
     }
 }
 
-/// A clone must not take the calls of the machine that was here first, unless that one is suspended. Of one process the newest
-/// connection counts, because it made that one after it lost the others.
+/// Chooses a node's control connection. A clone must not take callbacks from the server that connected first, unless that server
+/// is suspended. A process's newest connection wins, because the process opened it after losing the others.
 fn choose(listeners: &[Listener]) -> Option<&Listener> {
     let first = listeners.iter().min_by_key(|listener| listener.is_suspended.load(Ordering::Relaxed))?;
     listeners.iter().rfind(|listener| listener.process_id == first.process_id)
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
     use futures_util::FutureExt as _;
 
-    /// Which of these control connections gets a request for node 2.
+    /// Returns the position of the control connection that receives a callback request for node 2.
     fn asked(callbacks: &Callbacks, registrations: &mut [Registration]) -> Option<usize> {
         drop(callbacks.ask(2, Port::Peer).now_or_never());
         registrations.iter_mut().position(|registration| registration.requests.try_recv().is_ok())

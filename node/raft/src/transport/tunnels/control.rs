@@ -1,4 +1,4 @@
-//! Control connections. A node that cannot be called keeps one to each node that can, and calls when that node asks for it.
+//! Control connections. A node that accepts no incoming connections keeps one to each node that does, and calls back on request.
 
 use super::Tunnels;
 use super::callbacks::Registration;
@@ -17,14 +17,14 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 use tracing::debug;
 
-/// Far below the 30 s after which the most impatient routers forget a silent connection.
+/// The ping interval is far below 30 s, after which the strictest routers drop an idle connection.
 const PING_EVERY: Duration = Duration::from_secs(2);
 /// A connection that is silent for this long is dead.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// The pause before the next attempt doubles between these two.
+/// The delay between attempts to connect doubles from the minimum to the maximum.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 const PAUSE_MAX: Duration = Duration::from_secs(3);
-/// Calls that one control connection has under way. Further requests are dropped, and their callers time out.
+/// Limit on callbacks in progress for one control connection. Further requests are dropped, and their callers time out.
 const CALLS_MAX: usize = 256;
 
 impl Tunnels {
@@ -68,7 +68,7 @@ impl Tunnels {
         }
     }
 
-    /// Any node will do. The one that this node knows at the address may have been replaced while this node was off.
+    /// Accepts any node at `address`, because the node known there may have been replaced while this node was down.
     async fn connect(&self, address: &str) -> Result<ClientConnection, ConnectError> {
         let stream = self.0.tls.network().connect(address, None).await.map_err(ConnectError::Tcp)?;
         tunnel::secure(&self.0.tls, stream, ExpectedServer::AnyNode).await
@@ -110,7 +110,7 @@ impl Tunnels {
     }
 }
 
-/// The other end of a control connection: passes requests to the node, for as long as the node is heard.
+/// Serves the accepting end of a control connection: sends callback requests to the node for as long as its pings arrive.
 pub(super) async fn serve(connection: Box<dyn Socket>, registration: Registration) -> io::Result<Infallible> {
     let Registration { is_suspended, mut requests } = registration;
     let (mut incoming, mut outgoing) = tokio::io::split(connection);

@@ -5,11 +5,11 @@
 //! reverse   A ◄─── control ──────────── B    B keeps a control connection to A, and calls when A asks for it
 //! relayed   A ──► R ◄─── control ────── B    R reaches B in one of the two ways above, and copies bytes
 //! ```
-//! On each way the two ends run their own mutual TLS, so a relay reads nothing. Each tunnel is a TCP connection of its
-//! own, so an image never stands in front of a heartbeat.
+//! On every route the two ends run their own mutual TLS, so a relay reads nothing. Each tunnel is a separate TCP connection, so
+//! an image never delays a heartbeat.
 //!
-//! This file chooses the way. `server` answers requests for tunnels, `callbacks` asks nodes to call, and `control` keeps
-//! this node's control connections. The [`Map`] comes from the link reports of `consensus`.
+//! This file chooses the route. `server` answers requests for tunnels, `callbacks` asks nodes to call, and `control` keeps this
+//! node's control connections. The [`Map`] comes from the link reports of `consensus`.
 
 mod callbacks;
 mod control;
@@ -32,18 +32,19 @@ use std::{fmt, io};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-/// How long a detour may take on short lines.
+/// Timeout for connecting over a detour when all links have low latency.
 const DETOUR_TIME_MIN: Duration = Duration::from_secs(3);
-/// A relayed connection takes this many round trips.
+/// Setting up a relayed connection takes this many round trips.
 const DETOUR_ROUND_TRIPS: u32 = 8;
-/// The lead of a direct call that failed last time. It needs a third of the round trips, so it wins whenever it works.
+/// Head start of a direct attempt that failed last time. It needs a third of a detour's round trips, so it wins whenever it
+/// works.
 const DIRECT_HEAD_START: Duration = Duration::from_millis(50);
-/// Between the starts of two detours.
+/// Delay between the starts of two attempts over different detours.
 const DETOUR_HEAD_START: Duration = Duration::from_millis(700);
-/// Relays that one connection tries.
+/// Limit on the relays that one attempt to connect tries.
 const RELAYS_MAX: usize = 3;
 
-/// How a connection reaches a node, from the best way to the worst.
+/// The route over which a connection reaches a node, ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub enum Way {
     /// The caller dials the node's address.
@@ -51,7 +52,7 @@ pub enum Way {
     Direct,
     /// The node dials the caller's address when the caller asks for it.
     Reverse,
-    /// Through the node with this number.
+    /// The connection passes through the node with this id.
     Relayed(u64),
 }
 
@@ -65,7 +66,7 @@ impl Way {
     }
 }
 
-/// What this node knows about the others. Tunnels lead to members only.
+/// The members, and the relays that can reach them. Tunnels lead only to members.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Map {
     /// The members, and the address at which each is called.
@@ -74,23 +75,23 @@ pub struct Map {
     pub relays: BTreeMap<u64, Vec<u64>>,
     /// The members to which this node keeps a control connection.
     pub listens_at: BTreeSet<u64>,
-    /// Further addresses for control connections. A hub that has joined while this node was off may be there.
+    /// Further addresses for control connections, where a relay that joined while this node was down may listen.
     pub hints: Vec<String>,
-    /// This node takes no part in the network.
+    /// This node takes no part in the cluster.
     pub is_suspended: bool,
 }
 
-/// The ways from this node to the others. Cheap to clone.
+/// Connects this node to its peers over the best working route. Cheap to clone.
 #[derive(Clone)]
 pub struct Tunnels(Arc<Inner>);
 
 struct Inner {
     tls: ClientTls,
-    /// Tells this process from another one with the same certificate.
+    /// Distinguishes this process from another one with the same certificate.
     process_id: u64,
     map: watch::Sender<Map>,
     callbacks: Callbacks,
-    /// The way of the latest connection to each member.
+    /// The route of the latest connection to each member.
     latest: Mutex<BTreeMap<u64, Way>>,
     round_trips: RoundTrips,
 }
@@ -102,7 +103,7 @@ impl fmt::Debug for Tunnels {
 }
 
 impl Tunnels {
-    /// Knows only the direct way until it gets a [`Map`]. `process_id` must be random.
+    /// Creates tunnels that connect only directly until they get a [`Map`]. `process_id` must be random.
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
         let (map, callbacks) = (watch::Sender::default(), Callbacks::new(process_id));
         Self(Arc::new(Inner {
@@ -115,7 +116,7 @@ impl Tunnels {
         }))
     }
 
-    /// Takes what the node knows now.
+    /// Replaces the map, and forgets the routes to nodes that are no longer members.
     pub fn follow(&self, map: Map) {
         self.latest().retain(|node, _| map.members.contains_key(node));
         self.0.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
@@ -126,7 +127,6 @@ impl Tunnels {
         self.0.callbacks.nodes()
     }
 
-    /// How long the lines are.
     pub fn round_trips(&self) -> &RoundTrips {
         &self.0.round_trips
     }
@@ -139,7 +139,7 @@ impl Tunnels {
         &self.0.tls
     }
 
-    /// The way of the latest connection to `node`.
+    /// Returns the route of the latest connection to `node`.
     pub(super) fn way(&self, node: u64) -> Way {
         self.latest().get(&node).copied().unwrap_or_default()
     }
@@ -151,7 +151,7 @@ impl Tunnels {
     /// Connects to the peer port of `node`, whose address is `address`.
     ///
     /// # Errors
-    /// No way works. The error is that of the direct one.
+    /// No route works. The error is that of the direct attempt.
     pub(super) async fn dial(
         &self,
         node: u64,
@@ -162,7 +162,7 @@ impl Tunnels {
         let connect_timeout = options.connect_timeout + self.0.round_trips.to(node);
         let options = &ChannelOptions { connect_timeout, ..options.clone() };
         let direct = async { Ok((self.0.tls.dial(&target, options).await?, Way::Direct)) };
-        // A slow direct line must not lose against a detour, so it has all of its time while it works.
+        // A slow direct link must not lose to a detour, so it gets its whole timeout as a head start if it worked last time.
         let head_start = if self.way(node) == Way::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
         let (connection, way) =
             first_of(vec![Box::pin(direct), Box::pin(self.detour(node, options))], head_start).await?;
@@ -218,12 +218,12 @@ impl Tunnels {
         }
     }
 
-    /// Whether `node` is better asked to call than called.
+    /// Whether to reach `node` through a callback instead of dialling it.
     fn calls_back(&self, node: u64) -> bool {
         self.0.callbacks.has(node) && self.latest().get(&node) != Some(&Way::Direct)
     }
 
-    /// A bare connection to the address of a member.
+    /// Opens a connection without TLS to a member's address.
     async fn call(&self, node: u64, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
         let address = self.0.map.borrow().members.get(&node).cloned().ok_or(io::ErrorKind::NotFound)?;
         self.0.tls.network().connect(&address, send_buffer_bytes).await

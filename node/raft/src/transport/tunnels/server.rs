@@ -1,8 +1,8 @@
-//! Answers requests for tunnels on the peer port, and decides who may have which.
+//! Answers requests for tunnels on the peer port, and decides which caller may reach which port.
 //!
 //! | caller | may reach |
 //! |---|---|
-//! | a member | the peer port of a member; each port of this node, because it relays for operators and for the door |
+//! | a member | the peer port of a member; each port of this node, because it relays for operators and the gateway |
 //! | an operator | the public and the admin port of a member |
 //!
 //! A request names a member by its number and never an address. The port at the far end checks the caller once more.
@@ -23,9 +23,9 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tracing::debug;
 
-/// Relayed and control connections together. Each holds two sockets and about 200 KiB while it is busy.
+/// Limit on relayed and control connections together. Each holds two sockets and about 200 KiB while it is busy.
 const TUNNELS_MAX: usize = 2_048;
-/// Of one caller. A leader behind NAT has six lanes to each of fifty nodes.
+/// Limit on one caller's tunnels. A leader behind NAT has six lanes to each of fifty nodes.
 const TUNNELS_PER_CALLER_MAX: usize = 384;
 /// How often an open tunnel is checked against the caller's certificate and the membership.
 const RECHECK_EVERY: Duration = Duration::from_secs(2);
@@ -33,13 +33,12 @@ const RECHECK_EVERY: Duration = Duration::from_secs(2);
 /// The ports of this node that tunnels may reach.
 #[derive(Clone, Debug)]
 pub struct Inlets {
-    /// `None`: it is closed to other computers.
+    /// `None` if the public port is closed to other computers.
     pub public: Option<Inlet>,
-    /// `None`: it is closed to other computers.
+    /// `None` if the admin port is closed to other computers.
     pub admin: Option<Inlet>,
-    /// The port for nodes.
     pub peer: Inlet,
-    /// For the door's visitors. `None` on a node that only relays.
+    /// The web app, for the gateway's visitors. `None` on a node that only relays.
     pub page: Option<Inlet>,
 }
 
@@ -56,8 +55,8 @@ impl Inlets {
 }
 
 impl Tunnels {
-    /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping it
-    /// closes all that it relays.
+    /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping the
+    /// future closes all relayed connections.
     pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, inlets: Inlets) {
         let accepting = async {
             let (callers, mut open) = (Shares::new(TUNNELS_PER_CALLER_MAX), JoinSet::new());
@@ -84,7 +83,7 @@ impl Tunnels {
     }
 }
 
-/// One caller's connection.
+/// The state for serving one caller's tunnel connection.
 struct Visit {
     tunnels: Tunnels,
     layer: PlaneLayer,
@@ -154,7 +153,7 @@ impl Visit {
     }
 }
 
-/// The table of the module's comment, on the node `own`.
+/// Applies the table in the module comment. `own` is this node's id.
 fn permit(
     caller: &Identity,
     purpose: &Purpose,
@@ -178,7 +177,7 @@ fn permit(
     if is_permitted { Ok(()) } else { Err("this certificate may not use the relay: it serves members and operators") }
 }
 
-/// An empty `refusal` grants the request.
+/// Sends the response to a tunnel request. An empty `refusal` grants the request.
 async fn respond(connection: &mut Box<dyn Socket>, refusal: &str) -> io::Result<()> {
     timeout(DETOUR_TIME_MIN, tunnel::send(connection, &TunnelResponse { refusal: refusal.to_owned() })).await?
 }

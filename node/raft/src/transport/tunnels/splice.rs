@@ -6,12 +6,12 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, ReadHalf, WriteHalf};
 use tokio::time::timeout;
 
-/// One record of TLS. The relay holds no more of a direction, so a slow receiver slows the sender down.
+/// The size of one TLS record. The relay buffers no more per direction, so a slow receiver slows the sender down.
 const BUFFER_BYTES: usize = 16 << 10;
-/// The two ends ping each other at least every 20 s, so a direction that stands still for this long has lost its ends.
+/// The two ends ping each other at least every 20 s, so a direction that is idle for this long is dead.
 const STANDSTILL_MAX: Duration = Duration::from_secs(60);
 
-/// Ends when either side closes, fails or stands still. Calls `on_use` whenever `one` has sent something.
+/// Copies bytes both ways until either side closes, fails or times out. Calls `on_use` whenever `one` has sent something.
 pub async fn splice(one: Stream, other: Stream, on_use: impl Fn()) -> io::Result<()> {
     let ((from_one, to_one), (from_other, to_other)) = (tokio::io::split(one), tokio::io::split(other));
     tokio::select! {

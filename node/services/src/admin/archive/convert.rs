@@ -16,7 +16,7 @@ use plantao_node_data::images::keeping::{ImagesReport, MissingChunks, MissingFro
 use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1;
 
-/// Longer than any election.
+/// A leader that is silent for this long counts as lost. No election takes longer.
 const LEADER_SILENCE_MAX: std::time::Duration = std::time::Duration::from_secs(10);
 const PAGE_IMAGES_MAX: usize = 256;
 /// A page ends with the first image that takes it past this number of chunks.
@@ -153,7 +153,7 @@ pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
         .map_err(|_| Error::Invalid { field: "id", why: Phrase("service-must-32-bytes") })
 }
 
-/// `None` if a node gives each of them.
+/// Builds the command that gives up the requested chunks that no node can supply. Returns `None` if all can be supplied.
 pub(super) async fn give_up(
     giver: &ArchiveSender,
     request: &v1::GiveUpChunksRequest,
@@ -171,7 +171,7 @@ pub(super) async fn give_up(
     Ok((!lost.is_empty()).then_some(Command::GiveUpChunks(GiveUpChunks(lost))))
 }
 
-/// A token is empty, or a letter and perhaps the id of an upload.
+/// Parses a page token, which is empty, or one letter with an optional upload id.
 pub(super) fn missing_from(token: &[u8]) -> Result<MissingFrom, Error> {
     let after = |rest: &[u8]| (!rest.is_empty()).then(|| id("page_token", rest).map(UploadId::from_bytes)).transpose();
     match token {
@@ -246,7 +246,7 @@ pub(super) fn note_copy_event(
         v1::CopyEvent::Failed => vec![CopyEvent::Failed(request.failure_code)],
         v1::CopyEvent::PluggedIn if is_unattended => vec![CopyEvent::PluggedIn],
         v1::CopyEvent::Unplugged if is_unattended => vec![CopyEvent::Unplugged],
-        // The rules let a disk leave only the node that has it, so this node stands in for the operator's computer.
+        // The rules accept an unplug only from the node that has the disk, so this node first reports the disk as plugged in.
         v1::CopyEvent::Unplugged => vec![CopyEvent::PluggedIn, CopyEvent::Unplugged],
         _ if !records_checks(requests.view())? => Vec::new(),
         v1::CopyEvent::PluggedIn => vec![CopyEvent::Returned],

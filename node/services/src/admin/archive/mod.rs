@@ -1,4 +1,4 @@
-//! Archive, copies and drills for operators, and the calls that copy the archive for the backup service of this computer.
+//! The admin service for the archive, its copies and drills. This server's backup service also uses it to copy the archive.
 
 mod convert;
 mod warnings;
@@ -34,7 +34,7 @@ fn answer<T>(result: Result<T, Error>) -> Answer<T> {
     result.map(Response::new).map_err(|error| status_of(&error))
 }
 
-/// Serves the admin plane. Managers and auditors may look; operators act.
+/// The archive service on the admin port. Managers and auditors may read; only operators may make changes.
 #[derive(Clone)]
 pub struct ArchiveServices {
     requests: Requests,
@@ -42,7 +42,7 @@ pub struct ArchiveServices {
     giver: ArchiveSender,
     drills: Drills,
     keeper: Keeper,
-    /// Set only behind the socket, whose caller has no certificate.
+    /// Set only when serving the local socket, where the caller is the backup service and has no certificate.
     service: Option<(convert::Actor, PluggedDisk)>,
 }
 
@@ -51,19 +51,19 @@ impl ArchiveServices {
         Self { requests, about, giver, drills, keeper, service: None }
     }
 
-    /// The same for the socket. Its caller may copy, and the trail names it as the node `own`.
+    /// Adapts the service to the local socket. The caller may copy the archive, and the audit trail names it as the node `own`.
     #[must_use]
     pub fn for_backup_service(self, own: &Identity, disk: PluggedDisk) -> Self {
         Self { service: Some((node_actor(own), disk)), ..self }
     }
 
-    /// The same caller's way to the outbox.
+    /// Returns an outbox service for the same kind of caller: on the admin port, or on the local socket.
     pub fn outbox(&self) -> super::OutboxServices {
         let services = super::OutboxServices::new(self.requests.clone(), self.about.clone());
         super::OutboxServices { is_behind_socket: self.service.is_some(), ..services }
     }
 
-    /// An operator or the backup service.
+    /// Authorizes a caller that copies the archive, which must be an operator or the backup service.
     fn copier<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
         self.service.as_ref().map_or_else(|| self.operator(request), |(actor, _)| Ok(*actor))
     }

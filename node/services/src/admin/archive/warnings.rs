@@ -26,7 +26,7 @@ pub(in crate::admin) fn warnings(requests: &Requests, archive: &Status, raised: 
     if !requests.consensus().leads() {
         return;
     }
-    // Rows that cannot be read stop the node.
+    // A read error can be ignored here, because unreadable rows stop the node.
     if rows::awaits_images(&**requests.state()).unwrap_or_default() {
         raised.add(table::IMAGES_AWAITED.with([]));
     }

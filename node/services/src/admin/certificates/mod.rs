@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tonic::{Code, Request, Response, Status};
 
-/// How long a request waits for its answer; then a new key is made.
+/// A certificate request stays valid for this long. After that, the node generates a new key.
 const REQUEST_LIFE: Duration = Duration::from_secs(3600);
 
 /// A pending certificate request and the time of its creation.
@@ -33,13 +33,12 @@ type OpenRequest = (Instant, Arc<KeyRequest>);
 pub struct CertificateServices {
     requests: Requests,
     tls: Arc<TlsReloader>,
-    /// The request that is open. Its key is on no disk until it has a certificate.
+    /// The pending certificate request. Its private key is not written to disk until the certificate arrives.
     open: Arc<Mutex<Option<OpenRequest>>>,
     pages: pages::Mailboxes,
 }
 
 impl CertificateServices {
-    /// With the credentials of this node.
     pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
         Self { requests, tls, open: Arc::default(), pages: pages::Mailboxes::default() }
     }
@@ -91,7 +90,7 @@ fn refused(error: InstallError) -> Status {
         }
         _ => Code::FailedPrecondition,
     };
-    // After a failed write the old files may be half replaced on disk; what is in use is not.
+    // After a failed write, the files on disk may be half replaced, but the credentials in use are unchanged.
     coded_status(grpc, error_chain(&error), error.code(), true)
 }
 
@@ -189,7 +188,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         request: Request<v1::AdmitCertificateRequest>,
     ) -> Result<Response<v1::AdmitCertificateResponse>, Status> {
         order(&self.requests, &request, convert::admit).await?;
-        // The caller uses the certificate next.
+        // Wait until the TLS ports have the new lease, because the caller uses the certificate next.
         tokio::time::sleep(2 * FOLLOW_EVERY).await;
         Ok(Response::new(v1::AdmitCertificateResponse {}))
     }
@@ -220,7 +219,7 @@ impl rpc::admin::CertificateService for CertificateServices {
     }
 }
 
-/// What `status` says of a node's certificate.
+/// Adds the warnings about this node's certificate to `status`.
 pub(super) fn warnings(certificate: &ReloadStatus, clock: &SharedClock, raised: &mut Raised) {
     let now = clock.now().millis() / 1000;
     if certificate.is_due(now) {
@@ -247,7 +246,7 @@ mod tests {
 
     /// The warning must leave the operator time to renew, and must not come while there is plenty of time left.
     #[test]
-    fn the_warning_comes_at_a_third_of_the_life() {
+    fn expiry_warning_starts_with_a_third_of_the_lifetime_left() {
         const DAY: i64 = 86_400;
         for (life, quiet_at, warned_at) in [(90, 31, 30), (30, 11, 10), (6, 3, 2)] {
             let certificate = ReloadStatus {

@@ -1,10 +1,10 @@
-//! A mailbox between the pages that call this node and the operator's tool, for a change of the root.
+//! Relays certificate requests between the CLI and the web apps that call this node, while the root certificate is replaced.
 //!
 //! ```text
-//! page: FollowRoot ─► the node's roots            page: FollowRoot(request) ─►│◄─ tool: ListPages
-//!                                                 page: FollowRoot ◄─ certificate ─│◄─ tool: InstallPageCertificate
+//! app:  FollowRoot ─► the node's roots            app:  FollowRoot(request) ─►│◄─ CLI: ListPages
+//!                                                 app:  FollowRoot ◄─ certificate ─│◄─ CLI: InstallPageCertificate
 //! ```
-//! Nothing is stored. The tool decides which requests it signs, and the page checks what it receives.
+//! Nothing is stored. The CLI decides which requests it signs, and the web app checks what it receives.
 
 use super::CertificateServices;
 use crate::api::convert::status;
@@ -22,14 +22,14 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
-/// A page calls every two seconds.
+/// A mailbox expires this long after its web app's last call. A web app calls every two seconds.
 const KEPT_FOR: Duration = Duration::from_secs(10);
-/// A node usually has one.
+/// A node usually has one web app.
 const PAGES_MAX: usize = 64;
 /// A request and a certificate are each below one KiB.
 const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
-/// By public key, which a page keeps when it gets another certificate.
+/// The mailboxes, keyed by the web app's public key, which stays the same when the web app gets a new certificate.
 #[derive(Clone, Default)]
 pub(super) struct Mailboxes(Arc<Mutex<BTreeMap<Fingerprint, Mailbox>>>);
 
@@ -53,7 +53,7 @@ impl Mailboxes {
         Ok(())
     }
 
-    /// Notes the call, and returns the certificate that waits for this page.
+    /// Records a web app's call, and returns the certificate that is waiting for that web app.
     fn call(&self, leaf: &Leaf, request: FollowRootRequest) -> Result<String, Status> {
         check_size(request.encoded_len())?;
         let page = CallingPage {

@@ -1,4 +1,4 @@
-//! Converts an operator's order for the door, and the door as `status` shows it.
+//! Converts an operator's request to open the gateway, and the gateway's state for `status`.
 
 use crate::door::{Door, Lack, Readiness, Source, Wish};
 use crate::monitoring::todo::{DOOR_CLOSED, accepted_ids};
@@ -42,7 +42,7 @@ pub(super) fn wish(request: v1::OpenDoorRequest) -> Result<Wish, Error> {
     Ok(Wish { name, ports, source })
 }
 
-/// The name goes into a header and a script of the page, so nothing else may pass. An address has no CAA record.
+/// The name goes into an HTTP header and a script of the web app, so only DNS characters pass. An IP address has no CAA record.
 fn is_dns_name(name: &str) -> bool {
     let is_label = |label: &str| {
         (1..=LABEL_BYTES_MAX).contains(&label.len())
@@ -87,7 +87,7 @@ mod tests {
     use super::is_dns_name;
 
     #[test]
-    fn a_name_carries_nothing_into_a_header_or_a_script() {
+    fn gateway_name_cannot_inject_into_a_header_or_script() {
         assert!(is_dns_name("porta.clinica-sul.example") && is_dns_name("localhost"));
         for bad in [
             "",

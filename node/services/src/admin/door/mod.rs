@@ -1,4 +1,4 @@
-//! The operator's calls that open and close the door.
+//! The admin service that opens and closes the gateway.
 
 pub(super) mod convert;
 
@@ -17,7 +17,7 @@ impl rpc::admin::DoorService for Door {
     async fn open_door(&self, request: Request<v1::OpenDoorRequest>) -> Result<Response<v1::OpenDoorResponse>, Status> {
         let operator = self.requests().operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
         let (this, wish) = (self.clone(), convert::wish(request.into_inner()).map_err(|error| status(&error))?);
-        // An order that stopped halfway would leave a door without a certificate.
+        // Opening runs in its own task, because cancelling it halfway would leave the gateway without a certificate.
         let opening = work::spawn(async move { Box::pin(this.open_for(operator, wish)).await });
         let opened =
             opening.await.map_err(|_| worded_status(tonic::Code::Internal, Phrase("service-command-interrupted")))?;

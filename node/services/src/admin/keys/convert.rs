@@ -1,4 +1,4 @@
-//! Converts the request for a rotation.
+//! Converts the request for a key rotation.
 
 use plantao_domain::NodeId;
 use plantao_domain::rotation::Cause;

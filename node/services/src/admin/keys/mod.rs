@@ -1,4 +1,4 @@
-//! The admin service for the calls that carry a paper passphrase.
+//! The admin service for the calls that carry a recovery key.
 
 mod convert;
 mod warnings;
@@ -17,13 +17,12 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tonic::{Code, Request, Response, Status};
 
-/// The key service of one node.
 #[derive(Clone)]
 pub struct KeyServices {
     requests: Requests,
-    /// `None` on the off-site node.
+    /// The root key slots, or `None` on the off-site node.
     slots: Option<Arc<RootSlots>>,
-    /// Stretching a passphrase takes 64 MiB or more, so one call does it at a time.
+    /// Limits passphrase stretching to one call at a time, because each takes 64 MiB or more.
     turn: Arc<Semaphore>,
 }
 
@@ -83,7 +82,7 @@ impl rpc::admin::KeyService for KeyServices {
     }
 }
 
-/// A refusal by the rules has the same form as in the other admin services.
+/// Converts an error to a status. A rejection by the rules gets the same form as in the other admin services.
 fn refuse(error: Error) -> Status {
     match error {
         Error::Rejected(no, _) => coded_status(Code::FailedPrecondition, &no, no.code(), true),

@@ -10,14 +10,14 @@ use plantao_text::warnings as table;
 const PURGE_OVERDUE_MS: i64 = 6 * 3_600_000;
 
 pub(in crate::admin) fn warnings(requests: &Requests, raised: &mut Raised) {
-    // Rows that cannot be read stop the node.
+    // A read error can be ignored here, because unreadable rows stop the node.
     drop(try_warnings(requests, raised));
 }
 
 fn try_warnings(requests: &Requests, raised: &mut Raised) -> Result<(), ViewFault> {
     let (view, now) = (&**requests.state(), requests.consensus().time());
     let wanted = purge::wanted(view)?;
-    // A new computer has had no time yet.
+    // A node that joined after the keys changed counts its time to purge from when it joined.
     let joined_at = rows::node(view, requests.node())?.map_or(now, |row| row.joined_at);
     let is_overdue = now.millis().saturating_sub(wanted.keys_changed_at.max(joined_at).millis()) > PURGE_OVERDUE_MS;
     if is_overdue && purge::purged(view, requests.node())?.number < wanted.wanted {

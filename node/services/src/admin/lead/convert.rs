@@ -14,7 +14,7 @@ use plantao_node_data::requests::Error;
 use plantao_node_store::storage::state::StateStore;
 use plantao_proto::admin::v1;
 
-/// What an operator asks for.
+/// Parses an operator's request for a switchover.
 pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
     if request.failback && request.to_node_id != 0 {
         return Err(Error::Invalid { field: "to_node_id", why: Phrase("service-failback-always-goes-to-preferred") });
@@ -28,7 +28,7 @@ pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handov
     })
 }
 
-/// Changes since a time, the latest first.
+/// Lists the changes of leader since `since_ms`, newest first.
 pub(super) fn history(
     state: &dyn StateStore,
     nodes: &[(NodeId, NodeRow)],
@@ -41,7 +41,7 @@ pub(super) fn history(
     Ok(recent.map(|row| change(row, nodes)).collect())
 }
 
-/// Majorities that were given up since a time, the latest first.
+/// Lists the quorum recoveries since `since_ms`, newest first.
 pub(super) fn recoveries(
     state: &dyn StateStore,
     nodes: &[(NodeId, NodeRow)],
@@ -127,7 +127,7 @@ pub(super) fn check_reason(reason: &str) -> Result<(), Error> {
     Ok(())
 }
 
-/// What an operator wants to change.
+/// Parses an operator's change of the leadership policy.
 pub(super) fn change_of(
     change: Option<v1::set_lead_policy_request::Change>,
     now: ClusterTime,

@@ -16,12 +16,11 @@ use tonic::{Code, Request, Response, Status};
 
 pub(crate) use convert::{handover, policy};
 
-/// Changes that one answer has unless more are asked for.
+/// The number of leader changes in a response, unless the request gives a limit.
 const HISTORY_DEFAULT: u32 = 100;
-/// Longest elections that a node which was told to stand goes through.
+/// A forced election times out after this number of maximum election timeouts.
 const ELECTIONS_MAX: u32 = 5;
 
-/// The leadership service of one node.
 #[derive(Clone)]
 pub struct LeadServices {
     requests: Requests,
@@ -35,12 +34,12 @@ impl LeadServices {
     }
 }
 
-/// A refusal with its number and what to do.
+/// Converts an error to a status with its error code and remedy.
 pub(crate) fn refused(error: &lead::Error) -> Status {
     match error {
         lead::Error::Request(error) => status_of(error),
         error => {
-            // A transfer that ran out of time may happen yet.
+            // A transfer that timed out may still happen.
             let is_not_done = !matches!(error, lead::Error::Transfer(TransferError::TimedOut { .. }));
             coded_status(Code::FailedPrecondition, error, error.code(), is_not_done)
         }
@@ -55,7 +54,7 @@ impl rpc::admin::LeadService for LeadServices {
         let request = request.into_inner();
         let limit = if request.limit == 0 { HISTORY_DEFAULT } else { request.limit };
         let state = self.requests.state();
-        // Before the rows: what they show is at least as new.
+        // Read the applied index before the rows, so that the rows are at least as new as the index.
         let applied_index = state.meta().applied.map_or(0, |id| id.index);
         let nodes = self.requests.nodes().map_err(|error| status_of(&error))?;
         let changes = convert::history(&**state, &nodes, limit, request.since_ms).map_err(|error| status_of(&error))?;
@@ -95,7 +94,7 @@ impl rpc::admin::LeadService for LeadServices {
         }
         convert::check_reason(&request.reason).map_err(|error| status_of(&error))?;
         let deadline = Instant::now() + self.requests.consensus().timers().election_max() * ELECTIONS_MAX;
-        // In a task of its own: an operator who hangs up must not leave it half told.
+        // The election runs in its own task, so that a disconnecting operator cannot leave it half recorded.
         let (requests, forced) = (self.requests.clone(), self.forced.clone());
         let standing =
             work::spawn(async move { lead::stand(&requests, &forced, actor, &request.reason, deadline).await });

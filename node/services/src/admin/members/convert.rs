@@ -15,7 +15,6 @@ use plantao_proto::refusal::coded_status;
 use std::time::Duration;
 use tonic::{Code, Status};
 
-/// Whole milliseconds.
 pub(super) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
@@ -24,7 +23,7 @@ pub(super) fn layout_version(view: &dyn View) -> Result<u32, Error> {
     Ok(rows::layout(view)?.version)
 }
 
-/// Counts the files that rely on `node`, unless that is 0.
+/// Counts the files that rely on `node`. Returns `None` if `node` is 0, which names no node.
 pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::Reliance>, Error> {
     if node == 0 {
         return Ok(None);
@@ -33,7 +32,7 @@ pub(super) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::
     Ok(Some(v1::Reliance { single_files: counted.single_files, lost_files: counted.lost_files }))
 }
 
-/// Whether a node holds the root key, and its successor so too.
+/// Whether `node` holds the root key, in which case its replacement will too.
 pub(super) fn keyed(view: &dyn View, node: u64) -> Result<bool, Error> {
     Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(What::Node))?.description.keyed)
 }
@@ -48,7 +47,7 @@ fn standing(of: Standing) -> i32 {
     .into()
 }
 
-/// An operator's change.
+/// Parses an operator's request to change the membership.
 pub(super) fn order(of: v1::ChangeMembersRequest) -> Result<Order, Error> {
     let change = |change: &v1::MemberChange| {
         let to = match change.to() {
@@ -79,7 +78,7 @@ pub(super) fn order(of: v1::ChangeMembersRequest) -> Result<Order, Error> {
     })
 }
 
-/// A token and the command that makes it good for one place.
+/// Generates a join token, and the command that reserves it for the replacement of one node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn replacement(
     of: &v1::PlanReplacementRequest,
@@ -95,7 +94,7 @@ pub(super) fn replacement(
     Ok(NewToken { command, ..new })
 }
 
-/// The layout's version, and whether anything changed.
+/// Returns the layout's version after a membership command, and whether the command changed anything.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
     match &written.outcome {
@@ -105,7 +104,7 @@ pub(super) fn decided(written: &Written) -> Result<(u32, bool), Status> {
     }
 }
 
-/// A refusal with its number and what to do.
+/// Converts a refusal to a status with its error code and remedy.
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
@@ -113,7 +112,7 @@ pub(super) fn refused(refusal: &Refusal) -> Status {
     }
 }
 
-/// What a change comes to, or came to.
+/// Converts the effect of a membership change, whether only planned or already made.
 pub(super) fn forecast(of: &Forecast, (layout_version, changed): (u32, bool)) -> v1::ChangeMembersResponse {
     let count = |of: usize| u32::try_from(of).unwrap_or(u32::MAX);
     v1::ChangeMembersResponse {
@@ -126,7 +125,7 @@ pub(super) fn forecast(of: &Forecast, (layout_version, changed): (u32, bool)) ->
     }
 }
 
-/// What is still to be done.
+/// Converts a membership step that is still pending.
 pub(super) fn step(of: &Pending) -> v1::MemberStep {
     let (state, lag_entries, files) = match of.wait {
         Wait::Next => (v1::StepState::Next, 0, 0),
@@ -138,12 +137,12 @@ pub(super) fn step(of: &Pending) -> v1::MemberStep {
         Wait::Copying { files } => (v1::StepState::Copying, 0, files),
         Wait::OnlyCopy { files } => (v1::StepState::OnlyCopy, 0, files),
     };
-    // Programs that asked for a removal see a step towards that.
+    // A client that asked for a removal sees `Removed` as the goal, not the intermediate `Leaving`.
     let to = if of.to == Standing::Leaving { Standing::Removed } else { of.to };
     v1::MemberStep { node_id: of.node, to: standing(to), state: state.into(), lag_entries, files }
 }
 
-/// Every node that ever joined.
+/// Lists every node that ever joined.
 pub(super) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<Vec<v1::NodeStanding>, Error> {
     let standings = layout::standings(view)?;
     let mut nodes = Vec::new();

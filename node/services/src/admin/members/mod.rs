@@ -12,7 +12,6 @@ use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
-/// The membership service of one node.
 #[derive(Clone)]
 pub struct MembersServices {
     requests: Requests,

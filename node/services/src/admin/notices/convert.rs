@@ -8,7 +8,7 @@ use plantao_node_data::requests::Error;
 use plantao_node_store::chunks::zone::Zone;
 use plantao_proto::admin::v1::{self, MailSecurity};
 
-/// The settings that a request leads to.
+/// Returns the e-mail settings that result from applying `request` to the stored settings.
 pub(super) fn changed(view: &dyn View, request: &v1::SetMailRequest) -> Result<Mail, Error> {
     let (old, new) = (rows::mail(view)?, mail(request.mail.clone().unwrap_or_default()));
     let pick = |keep| if keep { &old } else { &new };
@@ -20,7 +20,7 @@ pub(super) fn changed(view: &dyn View, request: &v1::SetMailRequest) -> Result<M
             .monitor
             .clone()
             .map_or_else(|| old.monitor.clone(), |url| (!url.is_empty()).then_some(Password(url))),
-        // A stored password never goes to another server.
+        // A stored password is never sent to a different mail server.
         ..pick(request.keep_server).clone()
     };
     if request.new_login {

@@ -1,4 +1,4 @@
-//! The operator's calls about e-mail and about the pages that a node watches.
+//! The admin service for e-mail settings, and for the web apps that a node monitors.
 
 mod convert;
 
@@ -19,7 +19,7 @@ impl rpc::admin::NoticeService for Notices {
         if wanted.monitor.as_ref().is_some_and(|url| !url.is_empty() && monitor_origin(url).is_none()) {
             return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-monitor-needs-url-begins")));
         }
-        // The request keeps some of the settings.
+        // The request keeps some of the stored settings, so this node must have the latest ones.
         self.requests.up_to_date().await.map_err(|error| status(&error))?;
         let mail = convert::changed(&**self.requests.state(), wanted).map_err(|error| status(&error))?;
         if !mail.server.is_empty() {
@@ -31,7 +31,7 @@ impl rpc::admin::NoticeService for Notices {
             return Err(worded_status(tonic::Code::InvalidArgument, Phrase("service-mail-server-no-login")));
         }
         order(&self.requests, &request, |_| Ok(convert::set(mail))).await?;
-        // The caller sends a test message next.
+        // Wait until this node has applied the change, because the caller sends a test message next.
         let _ = self.requests.up_to_date().await;
         Ok(Response::new(v1::SetMailResponse {}))
     }

@@ -1,4 +1,4 @@
-//! An outbox and the open pending items, as messages of the admin plane.
+//! Converts an outbox and the open pending items to admin API messages.
 
 use crate::about::About;
 use crate::monitoring::units;
@@ -8,7 +8,7 @@ use plantao_node_data::requests::outbox::{Imported, Listed, Mirror, State};
 use plantao_node_data::requests::{Error, Requests};
 use plantao_proto::admin::v1;
 
-/// Of entries, and of pending items.
+/// A response lists at most this number of outbox entries, and the same number of pending items.
 pub(super) const LISTED_MAX: usize = 1_000;
 
 pub(super) fn outbox(requests: &Requests, about: &About) -> Result<v1::GetOutboxResponse, Error> {
@@ -26,7 +26,7 @@ pub(super) fn outbox(requests: &Requests, about: &About) -> Result<v1::GetOutbox
         node_id: about.node.node.0,
         node_name: about.node.name.clone(),
         unit: report.unit.map(|unit| units::slug(view, unit)).transpose()?.unwrap_or_default(),
-        // The off-site node has no unit either, but that is nothing to remedy.
+        // The off-site node has no unit, which is no fault there, so it reports `Sealed` instead.
         state: state(if about.node.keyed { report.state } else { State::Sealed }).into(),
         cut_off_since_ms: report.cut_off_since.map_or(0, ClusterTime::millis),
         waiting_elsewhere: elsewhere.map(|one| one.member.name).collect(),

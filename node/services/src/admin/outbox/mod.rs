@@ -1,4 +1,4 @@
-//! The operator's calls about the outbox of this node. Every caller that the admin plane admits may look; only operators import.
+//! The admin service for this node's outbox. Every caller of the admin port may read; only operators may import.
 
 mod convert;
 mod warnings;
@@ -14,12 +14,11 @@ use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
-/// The outbox service of one node.
 #[derive(Clone)]
 pub struct OutboxServices {
     pub(super) requests: Requests,
     pub(super) about: About,
-    /// Its caller is the backup service, which has no certificate, and may export.
+    /// Set when serving the local socket. The caller is then the backup service, which has no certificate and may export.
     pub(super) is_behind_socket: bool,
 }
 

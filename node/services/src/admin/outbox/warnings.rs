@@ -7,7 +7,7 @@ use plantao_node_data::requests::Requests;
 use plantao_node_data::requests::outbox::{Mirror, Report, State};
 use plantao_text::warnings as table;
 
-/// Rows that cannot be read give no warning, because they stop the node.
+/// Adds no warning on a read error, because unreadable rows stop the node.
 pub(in crate::admin) fn warnings(requests: &Requests, raised: &mut Raised) {
     if let Ok(report) = requests.outbox_report() {
         warn_of_outbox(&report, raised);

@@ -15,7 +15,7 @@ use tonic::Status;
 const PAGE: usize = 50;
 const PAGE_MAX: usize = 200;
 
-/// What is asked of copies.
+/// A parsed `ListCopies` request.
 pub(super) struct Question {
     pub(super) of: CopiesOf,
 }
@@ -148,7 +148,7 @@ fn holder(holder: &HolderReport) -> wire::ProofHolder {
 }
 
 fn objects(of: &ObjectsReport) -> wire::ProofObjects {
-    // Of nothing there is no fewest.
+    // Without any objects there is no minimum, so report 0.
     let least = |count| if of.objects == 0 { 0 } else { count };
     wire::ProofObjects {
         kind: of.kind.to_owned(),

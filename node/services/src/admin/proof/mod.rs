@@ -21,33 +21,31 @@ use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tonic::{Request, Response, Status};
 
-/// Chunks that each holder proves unless more or fewer are asked for.
+/// The number of chunks that each holder must prove, unless the request gives another number.
 const CHALLENGE_CHUNKS: usize = plantao_node_store::chunks::challenge::SAMPLE_CHUNKS;
-/// More than that is what a scrub is for.
+/// The largest sample of a proof. Checking more chunks is the job of a scrub.
 const CHALLENGE_CHUNKS_MAX: usize = 4_096;
-/// One and a half of the time in which a scrub comes round by default.
+/// The default age limit for a copy's last check: one and a half times the default scrub period.
 const CHECK_AGE: Duration = Duration::from_secs(45 * 86_400);
-/// Lists of copies that are made at once.
+/// The limit on concurrent `ListCopies` calls.
 const LISTS_MAX: usize = 4;
 /// The interval between two progress messages.
 const TELL_EVERY: Duration = Duration::from_millis(100);
-/// Progress messages that wait for a slow client. Further ones are dropped.
+/// The number of progress messages queued for a slow client. Further messages are dropped.
 const TOLD_MAX: usize = 16;
 
-/// The proof service of one node.
 #[derive(Clone)]
 pub struct ProofServices {
     requests: Requests,
     about: About,
     entropy: SharedEntropy,
     prover: Prover,
-    /// One proof at a time: each reads hundreds of chunks on every node.
+    /// Allows one proof at a time, because each proof reads hundreds of chunks on every node.
     proofs: Arc<Semaphore>,
     lists: Arc<Semaphore>,
 }
 
 impl ProofServices {
-    /// With the prover of this node.
     pub fn new(requests: Requests, about: About, entropy: SharedEntropy, prover: Prover) -> Self {
         let (proofs, lists) = (Arc::new(Semaphore::new(1)), Arc::new(Semaphore::new(LISTS_MAX)));
         Self { requests, about, entropy, prover, proofs, lists }
@@ -60,7 +58,7 @@ impl ProofServices {
         _permit: OwnedSemaphorePermit,
     ) {
         let started = Instant::now();
-        // A network without a quorum can be looked at too; the proof says so.
+        // A proof also works without a quorum; it then states that it is not linearizable.
         let linearizable = self.requests.settle(Consistency::Linearizable).await.is_ok();
         let made = self.requests.clock().now();
         let progress = answers.clone();

@@ -6,7 +6,7 @@ use plantao_proto::admin::v1;
 use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
-/// A refusal with its number and what to do.
+/// Converts a refusal to a status with its error code and remedy.
 pub(super) fn refused(refusal: &Refusal) -> Status {
     match refusal {
         Refusal::Request(error) => status(error),
@@ -14,9 +14,9 @@ pub(super) fn refused(refusal: &Refusal) -> Status {
     }
 }
 
-/// Level and programs; who answers is left to the caller.
+/// Converts the format level and the nodes' program versions. The caller fills in which node is responding.
 pub(super) fn picture(of: UpgradeStatus) -> v1::GetUpgradeResponse {
-    // A network that began at its level was never raised, and nobody gave a reason.
+    // An empty reason means that the cluster was created at this level and never upgraded.
     let raised = of.raised.filter(|row| !row.reason.is_empty());
     v1::GetUpgradeResponse {
         level: of.level,

@@ -1,5 +1,5 @@
-//! The admin service that shows and raises the network's format level. `upgrade` and the domain rules decide when it
-//! may rise.
+//! The admin service that shows and raises the cluster's format level. `upgrade` and the domain rules decide when the level may
+//! rise.
 
 mod convert;
 
@@ -13,7 +13,6 @@ use plantao_proto::admin::v1;
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
-/// The upgrade service of one node.
 #[derive(Clone)]
 pub struct UpgradeServices {
     requests: Requests,
@@ -46,7 +45,7 @@ impl rpc::admin::UpgradeService for UpgradeServices {
     ) -> Result<Response<v1::FinalizeUpgradeResponse>, Status> {
         let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let v1::FinalizeUpgradeRequest { seen_level, to_level, reason, dry_run } = request.into_inner();
-        // In a task of its own: an operator who hangs up must not leave it undecided whether it was proposed.
+        // This runs in its own task, so that a disconnecting operator cannot leave it unclear whether the upgrade was proposed.
         let upgrades = self.upgrades.clone();
         let raising = work::spawn(async move { upgrades.finalize(actor, seen_level, to_level, reason, dry_run).await });
         let raised =

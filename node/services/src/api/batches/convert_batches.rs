@@ -1,4 +1,4 @@
-//! The writes of a batch, checked as their own calls check them.
+//! Converts the writes of a batch, with the same validation as when each write is sent alone.
 
 use crate::api::convert;
 use crate::api::imports::put_draft;
@@ -12,7 +12,7 @@ use plantao_proto::public::v1::{self, BatchMode};
 const _: () = assert!(limits::BATCH_WRITES_MAX == Batch::PARTS_MAX);
 const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_domain::codec::ENTRY_BYTES_MAX);
 
-/// Also checks the size of the batch, as far as it shows before sealing.
+/// Parses the batch's mode. Also checks the batch's size, as far as that is known before encryption.
 pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<Grouping, Error> {
     if !(1..=Batch::PARTS_MAX).contains(&request.writes.len()) {
         return Err(Error::Invalid { field: "writes", why: Phrase("service-must-1-to-256") });
@@ -48,7 +48,7 @@ pub(super) fn draft(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
     without_header(header.as_ref(), BatchDraft::Write(draft))
 }
 
-/// A program that gives a write an id of its own would rely on it for a retry.
+/// Rejects a write with its own header, because the client would wrongly rely on that request id for a retry.
 fn without_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
     header.map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: Phrase("service-belongs-to-batch") }))
 }

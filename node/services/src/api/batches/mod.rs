@@ -1,4 +1,4 @@
-//! Many writes in one call.
+//! The public service that takes many writes in one call.
 
 mod convert_batches;
 
@@ -34,7 +34,7 @@ impl rpc::public::BatchService for PublicServices {
     }
 }
 
-/// Says which write is meant, counted from 0.
+/// Adds to `status` the position of the failed write in its batch, counted from 0.
 fn of_write(number: usize, status: &Status) -> Status {
     let message = format!("{} (in writes[{number}])", status.message());
     Status::with_metadata(status.code(), message, status.metadata().clone())

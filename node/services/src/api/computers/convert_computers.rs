@@ -1,4 +1,4 @@
-//! Computers on the wire.
+//! Converts the messages about the computers that the cluster backs up.
 
 use crate::api::convert::{self, Checked, wire};
 use crate::monitoring::{computers, units};
@@ -14,7 +14,7 @@ use plantao_node_data::requests::clinic::computers::NewComputer;
 use plantao_node_data::requests::{Asked, Draft, Error, Requests, Written};
 use plantao_proto::public::v1;
 
-/// A person reads them.
+/// The limit on incomplete snapshots in a response. It is small because a person reads the list.
 const INCOMPLETE_MAX: usize = 20;
 
 fn name(text: &str) -> Checked<String> {
@@ -73,7 +73,7 @@ pub(super) fn collect(message: &v1::CollectSecretsRequest, is_trial: bool) -> Ch
     Ok(Draft::Plain(Command::CollectSecrets(CollectSecrets { computer: name(&message.name)?, is_trial })))
 }
 
-/// `None` if the log refused the handover.
+/// Returns `None` if the rules rejected the handover of the passwords.
 pub(super) async fn secrets(
     requests: &Requests,
     name: &str,

@@ -1,4 +1,4 @@
-//! The clinic's other computers: their accounts, and the handover of their passwords.
+//! The public service for the computers that the cluster backs up: their accounts, and the handover of their passwords.
 
 mod convert_computers;
 
@@ -40,7 +40,7 @@ impl ComputerServices {
     }
 }
 
-/// Writes whose answer is only the outcome. Each draft may use the names that the first line gives.
+/// Implements the writes that respond with only an outcome. Each draft expression may use the two names in `|own, message|`.
 macro_rules! service {
     (|$own:ident, $message:ident| $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
         impl rpc::public::ComputerService for ComputerServices {

@@ -146,9 +146,9 @@ pub(crate) fn agenda_of(of: Option<&v1::list_appointments_request::Of>) -> Check
     }
 }
 
-/// Whose time a block takes, when, and why.
+/// Parses a search for free times.
 pub(crate) fn wish(request: &v1::FindFreeTimesRequest) -> Checked<Wish> {
-    // The room does not count, so any id stands in for it.
+    // The search ignores the room, so the unit's id serves as a placeholder.
     let wanted = request.slot.clone().map(|slot| v1::Slot { room_id: slot.unit_id.clone(), ..slot });
     Ok(Wish {
         slot: slot(wanted.as_ref())?,

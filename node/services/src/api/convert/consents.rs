@@ -1,4 +1,4 @@
-//! Consents.
+//! Converts the messages about consents.
 
 use super::*;
 use plantao_domain::rows::Purpose;

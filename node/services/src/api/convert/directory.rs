@@ -1,4 +1,4 @@
-//! Units, professionals and rooms.
+//! Converts the messages about units, professionals and rooms.
 
 use super::*;
 use plantao_domain::directory::EntryId;
@@ -110,7 +110,7 @@ pub(crate) fn room(
 
 pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> Checked<Draft> {
     let v1::UnitZone { unit_id: unit, name } = request.zone.clone().unwrap_or_default();
-    // The name is replicated, so it must be in the bundled data: another computer may lack what this system has.
+    // The zone's name is replicated, so it must be in the bundled time zone data. Other servers may lack this system's zones.
     if jiff::tz::TimeZone::get(&name).is_err() {
         return invalid("zone.name", Phrase("service-not-valid-time-zone-such"));
     }

@@ -1,11 +1,11 @@
-//! Why an answer may be incomplete, and the items that imports hold back.
+//! Converts the reasons why a response may be incomplete, and the items that imports hold back.
 
 use super::*;
 use plantao_domain::rows::HeldReason;
 use plantao_node_data::requests::Gap;
 use plantao_node_data::requests::imports::OpenHeld;
 
-/// Each reason with its value on the wire.
+/// Maps each reason for holding an item to its protobuf value.
 pub(crate) const HELD_REASONS: [(HeldReason, v1::HeldReason); 6] = [
     (HeldReason::Identity, v1::HeldReason::Identity),
     (HeldReason::Number, v1::HeldReason::Number),

@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// For `plantao_node::fuzzing`: what a person typed in an accepted request, line by line, and the documents that came with it.
+/// Parses a request for `plantao_node::fuzzing`. If it is valid, returns the lines that a person typed and the attached
+/// documents.
 pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
     use prost::Message;
     let draft = match kind {
@@ -52,12 +53,12 @@ pub fn typed(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<Vec<u8>>)> {
     })
 }
 
-/// For `plantao_node::fuzzing`: a CPF, a telephone number and a day as they are kept.
+/// For `plantao_node::fuzzing`: normalizes `text` as a CPF, as a telephone number and as a date.
 pub fn normal(text: &str) -> [Option<String>; 3] {
     [cpf("cpf", text).ok(), phone("phone", text).ok(), date("day", text).ok()]
 }
 
-/// For `plantao_node::fuzzing`: the token of a page, or of where a watch goes on.
+/// For `plantao_node::fuzzing`: parses a page token and encodes it again.
 pub fn token(bytes: &[u8]) -> Option<Option<Bytes>> {
     Some(place(bytes).ok()?.map(|(time, id)| place_token(time, &id)))
 }

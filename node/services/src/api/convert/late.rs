@@ -1,11 +1,11 @@
-//! Words the rejection of a request whose time limit is wrong because the client's clock is.
+//! Words the rejection of a request whose deadline is wrong because the client's clock is wrong.
 
 use plantao_client_core::time::format_rfc3339;
 use plantao_domain::Rejection;
 use plantao_node_data::requests::Late;
 use plantao_proto::public::v1;
 
-/// Names both times, and gives the network's clock: nothing was done, so the request may be sent again with another limit.
+/// Adds both times and the cluster's clock to the rejection. Nothing was done, so the client may retry with a new deadline.
 pub(super) fn explain_clock(rejection: &Rejection, late: Late, wired: &mut v1::Rejection) {
     let [limit, now] = [late.not_after, late.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
@@ -22,7 +22,7 @@ mod tests {
     use plantao_node_data::requests::Written;
 
     #[test]
-    fn a_refusal_that_a_clock_explains_names_both_times() {
+    fn rejection_caused_by_a_wrong_clock_names_both_times() {
         let told = |late| {
             let written =
                 Written { outcome: Outcome::Rejected(Rejection::Expired), index: 7, late, is_provisional: false };

@@ -1,4 +1,4 @@
-//! Patients, and how they are looked for.
+//! Converts the messages about patients and patient searches.
 
 use super::*;
 use plantao_message::Phrase;
@@ -70,9 +70,9 @@ pub(crate) fn patient_summary(requests: &Requests, id: PatientId, row: &rows::Pa
     }
 }
 
-/// Labels of one request.
+/// The limit on labels in one request.
 const LABELS_MAX: usize = 500;
-/// An id of FHIR has at most 64 characters; the rest is for the name of its source.
+/// A FHIR id has at most 64 characters; the rest is for the name of its source.
 const LABEL_BYTES_MAX: usize = 160;
 
 pub(crate) fn labels(labels: &[String]) -> Checked<&[String]> {
@@ -97,7 +97,7 @@ pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<Sear
     }
 }
 
-/// Tells by its form what a person typed into one search field.
+/// Infers the kind of search from the form of the text that a person typed into the single search field.
 fn typed_search(text: &str) -> Checked<Search> {
     if text.contains('@') {
         return line("by.text", text.trim(), 3, NAME_CHARS_MAX).map(Search::Email);
@@ -122,11 +122,11 @@ fn typed_search(text: &str) -> Checked<Search> {
     })
 }
 
-/// `12/4/1990`, `12.04.1990` or `1990-04-12`, as it is stored. `12/4/90` stays without its century.
+/// Converts `12/4/1990`, `12.04.1990` or `1990-04-12` to the stored form. `12/4/90` stays without its century.
 fn typed_date(word: &str) -> Option<String> {
     let [first, month, last] = word.splitn(4, ['/', '-', '.']).collect::<Vec<_>>()[..] else { return None };
     let (year, day) = if first.len() == 4 { (first, last) } else { (last, first) };
-    // With other separators, it may be the end of a telephone number.
+    // A two-digit year needs slashes. With other separators, the word may be the end of a telephone number.
     if year.len() == 2 && word.contains('/') {
         let whole = date("by.text", &format!("20{year}-{month:0>2}-{day:0>2}")).ok()?;
         return whole.strip_prefix("20").map(str::to_owned);
@@ -141,7 +141,7 @@ fn name_words(text: &str) -> Checked<String> {
     line("by.name", text, 3, NAME_CHARS_MAX)
 }
 
-/// A number has at most 15 digits. Before it may come `00` and the code of a carrier.
+/// A telephone number has at most 15 digits, and may be preceded by `00` and a carrier's code.
 const DIALLED_DIGITS_MAX: usize = 19;
 
 pub(crate) fn last_digits(text: &str) -> Checked<String> {
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_field_takes_names_dates_numbers_and_addresses() {
+    fn search_field_accepts_names_dates_numbers_and_addresses() {
         let understood = |text| match typed_search(text) {
             Ok(Search::Typed { words, birth_date }) => format!("name {} born {birth_date}", words.trim()),
             Ok(Search::BirthDateOrPhone { birth_date, .. }) => format!("phone or born {birth_date}"),

@@ -1,4 +1,4 @@
-//! Records.
+//! Converts the messages about patient records.
 
 use super::*;
 use plantao_message::Phrase;

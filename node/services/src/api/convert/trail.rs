@@ -25,7 +25,7 @@ pub(crate) fn module(module: audit::Module) -> i32 {
     MODULES.iter().find(|(ours, _)| *ours == module).map_or(0, |(_, wire)| (*wire).into())
 }
 
-/// `None` for UNSPECIFIED.
+/// Parses a filter by module. Returns `None` for `UNSPECIFIED`.
 pub(crate) fn module_filter(value: i32) -> Checked<Option<audit::Module>> {
     match v1::Module::try_from(value) {
         Ok(v1::Module::Unspecified) => Ok(None),
@@ -34,7 +34,7 @@ pub(crate) fn module_filter(value: i32) -> Checked<Option<audit::Module>> {
     }
 }
 
-/// Of a watch; without those that are UNSPECIFIED.
+/// Parses a watch's module filters, and skips those that are `UNSPECIFIED`.
 pub(crate) fn module_filters(values: &[i32]) -> Checked<Vec<audit::Module>> {
     if values.len() > 16 {
         return invalid("modules", Phrase("service-more-than-16"));

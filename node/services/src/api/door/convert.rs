@@ -1,4 +1,4 @@
-//! Converts the door and its browsers to the messages of the public plane.
+//! Converts the gateway's state and its browsers to public API messages.
 
 use crate::door::{Admission, Door, Lack, Readiness};
 use plantao_domain::command::Tag;
@@ -17,12 +17,12 @@ pub(super) fn id(bytes: &[u8]) -> Result<Tag, Error> {
 pub(super) fn for_page(door: &Door, known_revision: u64) -> Result<v1::ReportPageResponse, Error> {
     let now_ms = door.requests().consensus().clock_time().millis();
     let Some(open) = door.open() else {
-        // Just after a start, the row has not been read yet. A page that heard "closed" would remove its workers.
+        // Just after a start, the row is not cached yet. Reporting "closed" would make the web app remove its service workers.
         let is_open = door.row()?.is_some_and(|row| row.is_open);
         return if is_open { Err(Error::Busy) } else { Ok(v1::ReportPageResponse { now_ms, ..Default::default() }) };
     };
     let (row, (secrets, _)) = (&open.row, open.secrets.as_ref().ok_or(Error::Busy)?);
-    // Each change of the row seals its secrets anew.
+    // Each change of the row encrypts the secrets again, so a hash of the ciphertext serves as a revision.
     let revision = digest::of_bytes(&row.secrets.0).first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1));
     let door_mark = door.mark();
     let door = (revision != known_revision).then(|| v1::OpenDoor {
@@ -41,7 +41,7 @@ pub(super) fn check(door: &Door, browser: &[u8]) -> Result<v1::CheckBrowserRespo
     let own = door.requests().node();
     let known = door.browser(&id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
     let lack = door.readiness()?.into_iter().find(|unit| unit.node == own.0).and_then(|unit| unit.lack);
-    // What other browsers lack does not hold this one back.
+    // Problems of the unit's other browsers do not count against this browser.
     Ok(v1::CheckBrowserResponse {
         known,
         lack: case(lack.filter(|lack| !matches!(lack, Lack::Device | Lack::Evidence))),

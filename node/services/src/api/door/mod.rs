@@ -1,4 +1,4 @@
-//! What a page asks about the door, and a manager's list of browsers.
+//! The public services for the gateway: the web app's calls, and a manager's list of browsers.
 
 mod convert;
 
@@ -13,12 +13,12 @@ use prost::Message as _;
 use std::net::UdpSocket;
 use tonic::{Request, Response, Status};
 
-/// A page on another computer would not stop when this node does, and its loopback port is out of reach.
+/// Refuses a web app on another server, which would not stop when this node does, and whose loopback port is unreachable.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn check_is_own_page<T>(request: &Request<T>) -> Result<(), Status> {
     caller(request)?.check_is_page().map_err(refuse)?;
     let from = peer_identity(request)?.remote_addr.ip().to_canonical();
-    // Only an address of this computer can be bound.
+    // Binding succeeds only for an address of this server.
     if from.is_loopback() || UdpSocket::bind((from, 0)).is_ok() { Ok(()) } else { Err(refuse(Error::Denied)) }
 }
 
@@ -80,7 +80,7 @@ impl rpc::public::DoorPageService for Door {
     ) -> Result<Response<v1::AdmitBrowserResponse>, Status> {
         check_is_own_page(&request)?;
         let message = request.get_ref();
-        // The page has taken the token from a sealed pass. A session that has ended since still tells whose desk came.
+        // The web app took the token from an encrypted gateway pass. Even an ended session's token still identifies the person.
         let person = token(&message.token).ok().map(|token| token.person);
         let admission = self.admit(convert::id(&message.browser).map_err(refuse)?, person).await.map_err(refuse)?;
         convert::admission(self, admission).map(Response::new).map_err(refuse)

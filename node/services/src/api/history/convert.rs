@@ -15,13 +15,13 @@ use tonic::Status;
 /// Longer than the longest identity of a certificate.
 const AUTHOR_CHARS_MAX: usize = 300;
 
-/// The names in a plan.
+/// The names of the patients and authors that appear in a restore plan.
 pub(super) struct Named {
     pub(super) patients: Names,
     pub(super) authors: Authors,
 }
 
-/// What to restore, and to which time.
+/// Parses the scope of a restore and the time to restore to.
 pub(super) fn asked(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(Scope, ClusterTime)> {
     let Some(asked) = scope else { return invalid("scope", Phrase("request-missing")) };
     let scope = self::scope(asked)?;
@@ -31,7 +31,7 @@ pub(super) fn asked(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(Sc
     Ok((scope, common::modern_time("at_ms", at_ms)?))
 }
 
-/// The scope, and the name of its author.
+/// Parses the scope to describe, and the name of the author whose changes it covers.
 pub(super) fn to_describe(request: &v1::DescribeRestoreScopeRequest) -> Checked<(Scope, String)> {
     let scope = request.scope.as_ref().map(scope).transpose()?.unwrap_or_default();
     Ok((scope, line("changed_by", &request.changed_by, 0, AUTHOR_CHARS_MAX)?))
@@ -119,7 +119,7 @@ pub(super) fn unit_changes(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::L
     v1::ListUnitChangesResponse { as_of, changes: changes.collect(), hidden: found.hidden }
 }
 
-/// Items, then the summary.
+/// Converts a restore plan to a stream of responses: each item, then the summary.
 pub(super) fn plan(
     plan: &Plan,
     names: &Named,
@@ -131,7 +131,7 @@ pub(super) fn plan(
     parts.map(|part| Ok(v1::PlanRestoreResponse { part: Some(part) })).collect()
 }
 
-/// As [`plan`], after a restore.
+/// Like [`plan`], for the items that are left after a restore was applied.
 pub(super) fn left(
     plan: &Plan,
     names: &Named,

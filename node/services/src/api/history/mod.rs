@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-/// Results that wait for a slow caller.
+/// The number of results queued for a slow caller.
 const RESULTS_AHEAD: usize = 64;
 
 type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
@@ -62,7 +62,8 @@ impl rpc::public::HistoryService for PublicServices {
     ) -> Result<Response<Self::PlanRestoreStream>, Status> {
         let (scope, at) = convert::asked(request.get_ref().scope.as_ref(), request.get_ref().at_ms).map_err(refuse)?;
         let (actor, reading) = self.begin(&request, None).await?;
-        // What needs no search is the answer to the call; a search may take longer than a caller waits for one.
+        // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
+        // timeout.
         self.0.check_restore(&actor, &scope, at).await.map_err(refuse)?;
         let requests = self.0.clone();
         let planned = async move {
@@ -89,7 +90,7 @@ impl rpc::public::HistoryService for PublicServices {
         self.0.check_restore(&actor, &restore.scope, restore.at).await.map_err(refuse)?;
         let (told, done) = mpsc::channel(RESULTS_AHEAD);
         let requests = self.0.clone();
-        // In a task of its own: an entry that is under way ends, even if the caller has gone.
+        // The restore runs in its own task, so that a log entry in flight completes even if the caller disconnects.
         let applied = work::spawn(async move {
             let left = requests.apply_restore(&who, &restore, &told).await?;
             drop(told);

@@ -20,12 +20,12 @@ use plantao_proto::public::v1;
 use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
-/// Longest remarks; what does not fit into one frame is refused by its bytes.
+/// The limit on remarks in characters. Shorter remarks are still refused if their bytes do not fit into one frame.
 const REMARKS_CHARS_MAX: usize = 2_000;
-/// Name, remarks and digest together, so that the padded frame stays within the bound of the rules.
+/// The limit on name, remarks and digest together, so that the padded frame stays within the size that the rules allow.
 const CONTENT_BYTES_MAX: usize = 3_700;
 
-/// A status with its number, what to do, and whether anything was done.
+/// Converts an error to a status with its error code, its remedy, and whether the request is known to have had no effect.
 pub(crate) fn status(error: &Error) -> Status {
     let grpc = match (error, error.class()) {
         (Error::Request(error), _) => return crate::api::convert::status(error),
@@ -99,9 +99,9 @@ pub(in crate::api) fn begin(request: &v1::BeginUploadRequest, import: Option<Imp
     if content.name.len() + content.remarks.len() > CONTENT_BYTES_MAX {
         return invalid("remarks", Phrase("service-too-long-together-with-name"));
     }
-    // An image needs both ids, and is refused by the name of the field if one is empty.
+    // Only a document may omit an id. For an image, an empty id is parsed anyway, so that the error names the field.
     let is_given = |id: &Bytes| !id.is_empty() || request.media_type() != v1::MediaType::Document;
-    // Only an import brings images without a consent.
+    // Only an import may add images without a consent.
     let has_consent = is_given(&request.consent_id) && !(request.consent_id.is_empty() && import.is_some());
     let image = NewImage {
         image: image_id("image_id", &request.image_id)?,
@@ -166,7 +166,7 @@ pub(super) fn wire_upload(view: UploadView) -> v1::Upload {
     }
 }
 
-/// What a finish that waits tells a person.
+/// Builds the response to a `FinishUpload` that is still waiting for a copy at another site.
 fn waiting(view: UploadView) -> v1::ImageWaiting {
     let message = if view.waits_for_off_site { "waiting for off-site" } else { "waiting for a second site" };
     v1::ImageWaiting { upload: Some(wire_upload(view)), retry_after_ms: 500, message: message.to_owned() }
@@ -186,7 +186,7 @@ pub(super) fn finished(finished: Finished, view: &dyn View, node: NodeId) -> Che
     Ok(v1::FinishUploadResponse { result: Some(result) })
 }
 
-/// A call that ended before the end of the image.
+/// Builds the response to a call that ended before the whole image had arrived.
 pub(super) fn unfinished(view: UploadView) -> v1::FinishUploadResponse {
     v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting(view))) }
 }
@@ -268,7 +268,7 @@ pub(super) fn copy(report: CopyReport) -> v1::ImageCopy {
     }
 }
 
-/// As [`wire_image`], with its sender's document and the file that replaces it.
+/// Like [`wire_image`], but adds the sender's document and the file that replaces this image.
 pub(in crate::api) fn whole_image(
     id: ImageId,
     row: &ImageRow,

@@ -1,4 +1,4 @@
-//! Images.
+//! The public service that uploads, reads and verifies images.
 
 pub(super) mod convert;
 
@@ -17,7 +17,6 @@ use std::pin::Pin;
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status, Streaming};
 
-/// The image service of one node.
 #[derive(Clone)]
 pub struct ImageServices {
     common: PublicServices,
@@ -25,7 +24,6 @@ pub struct ImageServices {
 }
 
 impl ImageServices {
-    /// On the images of this node.
     pub fn new(images: Images) -> Self {
         Self { common: PublicServices::new(images.requests().clone()), images }
     }
@@ -52,7 +50,7 @@ fn refuse_request(error: requests::Error) -> Status {
     super::refuse(error)
 }
 
-/// The next message of a call that brings chunks; `None` at its end, or when its time is over.
+/// Returns the next message of an upload stream, or `None` when the stream ends or its time is up.
 async fn next<M>(stream: &mut Streaming<M>, taking: &mut Taking) -> Result<Option<M>, Status> {
     let deadline = taking.deadline();
     tokio::select! {
@@ -256,15 +254,15 @@ impl rpc::public::ImageService for ImageServices {
     }
 }
 
-/// How the chunks of one call ended.
+/// How the stream of chunks in one call ended.
 enum End {
-    /// With the sender's last word.
+    /// The sender ended the stream with a `Finish` message.
     Finish(v1::FinishUploadRequest),
-    /// Without it, or before all had come.
+    /// The stream ended without a `Finish` message, or before all chunks had arrived.
     Unfinished(UploadView),
 }
 
-/// Takes the chunks that come, up to the last word.
+/// Stores the incoming chunks, up to the `Finish` message.
 async fn take_all(
     stream: &mut Streaming<v1::PutImageRequest>,
     upload: convert::UploadId,
@@ -287,7 +285,7 @@ async fn take_all(
     Ok(End::Unfinished(taking.settle().await.map_err(refuse)?))
 }
 
-/// The same for an upload whose chunks are all here from an earlier call.
+/// Discards the incoming chunks up to the `Finish` message, because an earlier call has already delivered them all.
 async fn pass_over(stream: &mut Streaming<v1::PutImageRequest>, view: UploadView) -> Result<End, Status> {
     while let Some(part) = stream.message().await?.and_then(|message| message.part) {
         match part {
@@ -312,7 +310,7 @@ impl ImageServices {
         common::header(message.header.as_ref(), self.images.requests().clock().now()).map_err(refuse_request)?;
         let upload = convert::upload(&message.upload_id).map_err(refuse_request)?;
         let sha256 = convert::sha256("sha256", &message.sha256).map_err(refuse_request)?;
-        // Goes on when the client hangs up: a commit half-way would leave it in doubt.
+        // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
         let (images, bytes) = (self.images.clone(), message.bytes);
         let finishing = work::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
         let finished = finishing.await.map_err(|_| refuse_request(requests::Error::Unknown))?.map_err(refuse)?;

@@ -1,4 +1,4 @@
-//! Converts the messages about held items and about what is remembered of a source.
+//! Converts the messages about held items, and about the state that the cluster stores for an import source.
 
 use super::convert_imports::source;
 use crate::api::check::{DOCUMENT_BYTES_MAX, document, line};
@@ -66,7 +66,7 @@ pub(super) fn wire_source(open: OpenSource, as_of: Option<v1::AsOf>) -> v1::GetS
     v1::GetSourceResponse { as_of, name, notes: notes.into(), shortfall, open_titles }
 }
 
-/// With the notes that are still to be sealed.
+/// Returns the command, and the notes that must still be encrypted.
 pub(super) fn source_note(request: &v1::NoteSourceRequest) -> Checked<(NoteSource, Option<Vec<u8>>)> {
     let titles = |field, titles: &[String]| {
         if titles.len() > OPEN_TITLES_MAX || titles.iter().any(|title| title.len() > TITLE_BYTES_MAX) {

@@ -17,7 +17,7 @@ use plantao_node_data::requests::imports::{
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
 
-// The agenda recognises the reason that importers send.
+// The agenda must recognise the overbooking (encaixe) reason that importers send.
 const _: () = assert!(ENCAIXE_REASON.eq_ignore_ascii_case(plantao_proto::imports::ENCAIXE_REASON));
 
 pub(super) fn source(field: &'static str, name: &str) -> Checked<String> {
@@ -37,7 +37,7 @@ pub(super) fn note_draft(request: &v1::NoteImportRequest) -> Checked<Draft> {
         import: convert::import_id("import.id", &import.id)?,
         source: source("import.source", &import.source)?,
         is_update: import.is_update,
-        // A file can carry any time, and that must not stop its import.
+        // A source file can carry any export time, and an invalid time must not stop the import.
         exported_at: ClusterTime::from_millis(import.exported_ms).filter(|at| at.millis() > 0),
         every_ms: import.every_ms,
         is_finished: import.is_finished,
@@ -96,7 +96,7 @@ pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> Checked<Impo
     })
 }
 
-/// With the name of their source.
+/// Returns the name of the source, and the queries about its items.
 pub(super) fn queries(request: &v1::CompareItemsRequest) -> Checked<(String, Vec<Query>)> {
     if request.items.len() > COMPARED_MAX {
         return invalid("items", Phrase("service-more-than-500-2"));

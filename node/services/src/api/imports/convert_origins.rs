@@ -1,4 +1,4 @@
-//! Origins on the wire.
+//! Converts the messages that record the origin of imported items.
 
 use crate::api::convert::{Checked, invalid};
 use plantao_domain::command::Tag;
@@ -10,7 +10,7 @@ use plantao_node_data::requests::imports::{ErasedElsewhere, OriginDraft};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1::{self, ItemKind};
 
-/// A source's name, a colon and an id of 64 bytes fit.
+/// A label must fit a source's name, a colon and an id of 64 bytes.
 const LABEL_BYTES_MAX: usize = 256;
 
 pub(super) fn erased(request: &v1::NoteOriginsRequest) -> Checked<ErasedElsewhere<'_>> {

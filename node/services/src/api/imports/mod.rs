@@ -1,4 +1,4 @@
-//! Imports: what the network has for the items of a source, the writes that only an import makes, their list and their undo.
+//! The public service for imports: comparing a source's items with stored data, import-only writes, listing and undoing.
 
 mod convert_held;
 mod convert_imports;

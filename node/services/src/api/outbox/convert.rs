@@ -50,7 +50,7 @@ pub(in crate::api) fn condition(requests: &Requests) -> Checked<Option<v1::Outbo
     Ok((report.state.is_able() || report.oldest.is_some()).then_some(condition))
 }
 
-/// The booking is made either way, so a failure here only costs the warning.
+/// Marks a booking's outcome if its unit is silent. The booking stands either way, so a failure here only loses the warning.
 pub(in crate::api) fn warn_of_silence(requests: &Requests, slot: &Slot, outcome: &mut Option<v1::WriteOutcome>) {
     if let Some(v1::WriteOutcome { outcome: Some(v1::write_outcome::Outcome::Confirmed(confirmed)), .. }) = outcome {
         confirmed.unit_is_silent = requests.silent_units(slot).is_ok_and(|units| !units.is_empty());
@@ -110,12 +110,12 @@ pub(super) fn file_chunk(request: v1::KeepFileRequest) -> Checked<FileChunk> {
     let Some(mut file) = file else { return invalid("file", Phrase("request-missing")) };
     let Some(header) = &file.header else { return invalid("file.header", Phrase("request-missing")) };
     let request = request_id("file.header.request_id", &header.request_id)?;
-    // The delivery makes an upload of its own.
+    // Delivery from the outbox starts its own upload, so the upload id here is only a placeholder.
     file.upload_id = file.image_id.clone();
     Ok(FileChunk { request, file: begin(&file, None)?, sequence, data })
 }
 
-/// Of what describes it, only the digest that the caller has just sent: this is no read.
+/// Converts a file that the outbox accepted. It shows only the digest that the caller sent, so this counts as no read.
 pub(super) fn kept_image(
     requests: &Requests,
     written: &Written,

@@ -1,4 +1,4 @@
-//! Provisional work: results, waiting files, silent units and pending items.
+//! The public service for provisional work: its results, waiting files, silent units and pending items.
 
 mod convert;
 
@@ -12,7 +12,6 @@ use plantao_proto::rpc;
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
-/// The outbox service of the public plane.
 #[derive(Clone)]
 pub struct OutboxServices {
     common: PublicServices,

@@ -23,7 +23,7 @@ pub(super) async fn actors(desk: &Desk, actor: &Actor, _: &v1::ListActorsRequest
     Ok(v1::ListActorsResponse { as_of: None, actors: seen_by(desk, actor, everybody(desk)?)?.0 })
 }
 
-/// A manager of some units sees those who have access to them. Also gives whether that leaves anybody out.
+/// Filters the list for a manager of some units, who sees only actors with access to those. Also returns whether any were hidden.
 pub(super) fn seen_by(
     desk: &Desk,
     actor: &Actor,
@@ -42,7 +42,7 @@ pub(super) fn seen_by(
     Ok((all, is_partial))
 }
 
-/// With those who have no access any more.
+/// Lists all actors, including those who no longer have access.
 pub(super) fn everybody(desk: &Desk) -> Checked<Vec<v1::KnownActor>> {
     named(desk, rules::grantees(desk.requests().view(), desk.requests().consensus().time())?)
 }
@@ -123,7 +123,7 @@ pub(super) async fn review(
 }
 
 pub(super) async fn sign_draft(desk: &Desk, actor: &Actor, request: &v1::SignAccessReviewRequest) -> Checked<Draft> {
-    // The record lists everybody, and nobody signs what they have not seen.
+    // A signed review lists everybody, so only a person who may see the whole list can sign it.
     if seen_by(desk, actor, with_access(desk)?)?.1 {
         return Err(Error::Denied);
     }

@@ -27,7 +27,7 @@ pub(super) async fn open_draft(desk: &Desk, actor: &Actor, request: &v1::OpenCop
         clinician: actor_id("clinician_id", &request.clinician_id)?,
         received_at: time_or_now(desk, "received_ms", request.received_ms)?,
     };
-    // The rules cannot tell the id of a certificate from its row.
+    // The clinician is checked here, because the rules cannot derive a certificate's actor id from its row.
     desk.requests().up_to_date().await?;
     let is_named = |one: &v1::KnownActor| {
         one.id == request.clinician_id && one.roles.iter().any(|own| own == role(Role::Clinician))

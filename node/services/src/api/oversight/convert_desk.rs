@@ -1,4 +1,4 @@
-//! Converts duties, settings, alerts and countries, and has what the other subjects share.
+//! Converts duties, settings, alerts and countries. Also holds the helpers that the other `convert` files share.
 
 use super::OversightServices as Desk;
 use crate::api::check::{REASON_CHARS_MAX, line};
@@ -19,7 +19,7 @@ pub(super) fn network_name(requests: &Requests) -> Checked<String> {
     Ok(rows::cluster(requests.view())?.map(|row| row.name).unwrap_or_default())
 }
 
-/// Empty if the network has no name for the actor.
+/// Returns the actor's name, or an empty string if the cluster has none.
 pub(super) fn name(desk: &Desk, id: ActorId) -> Checked<String> {
     Ok(desk.requests().author_names([id].into_iter())?.remove(&id).unwrap_or_default())
 }
@@ -28,9 +28,10 @@ pub(super) fn text(desk: &Desk, object: &[u8; 16], sealed: &Sealed) -> Checked<S
     Ok(String::from_utf8_lossy(&desk.requests().open_for_desk(object, sealed)?).into_owned())
 }
 
-/// The rules turn a time that is still to come into their own. One that is far ahead is a typing error, which would put off a deadline.
+/// Parses a time, where 0 means now. The rules clamp a future time to the present. A time far ahead is refused as a typing error
+/// that would postpone a deadline.
 pub(super) fn time_or_now(desk: &Desk, field: &'static str, ms: i64) -> Checked<ClusterTime> {
-    /// A caller may name today by its noon.
+    /// A caller may give today's date as today at noon, which can be in the future.
     const AHEAD_MS_MAX: i64 = 13 * 3_600_000;
     match ms {
         0 => Ok(ClusterTime::MAX),
@@ -41,14 +42,14 @@ pub(super) fn time_or_now(desk: &Desk, field: &'static str, ms: i64) -> Checked<
     }
 }
 
-/// A year such as 1926 is a typing error.
+/// Parses a time from 2018 on. An earlier year, such as 1926, is a typing error.
 pub(super) fn recent_time(field: &'static str, ms: i64) -> Checked<ClusterTime> {
     const YEAR_2018_MS: i64 = 1_514_764_800_000;
     let time = convert::modern_time(field, ms)?;
     if ms < YEAR_2018_MS { invalid(field, Phrase("service-before-lgpd")) } else { Ok(time) }
 }
 
-/// The rules refuse all but two capital letters, and know no list.
+/// Refuses an unknown country code. The rules only check for two capital letters, and have no list of countries.
 pub(in crate::api) fn known_country(code: &str) -> Checked<String> {
     if code.len() == 2 && code.bytes().all(|letter| letter.is_ascii_uppercase()) && !places::is_country(code) {
         return invalid("country", Phrase("service-not-valid-country-code"));
@@ -56,7 +57,7 @@ pub(in crate::api) fn known_country(code: &str) -> Checked<String> {
     line("country", code, 0, 2)
 }
 
-/// The rows of one page that `keeps` accepts, the newest first, and the token of the next page.
+/// Returns one page of the rows that `keeps` accepts, newest first, and the token of the next page.
 pub(super) fn page_of<T: Matter>(
     view: &dyn View,
     asked: Option<&v1::Page>,
@@ -143,7 +144,7 @@ pub(super) async fn settings_draft(_: &Desk, _: &Actor, request: &v1::SetDeskSet
     }))))
 }
 
-/// What the explanation of an alert is sealed for.
+/// Returns the object id to which an alert's encrypted explanation is bound.
 fn alert_object(number: u32) -> [u8; 16] {
     u128::from(number).to_be_bytes()
 }
@@ -225,7 +226,7 @@ pub(super) async fn basis_draft(_: &Desk, _: &Actor, request: &v1::SetTransferBa
         return invalid("basis", Phrase("request-missing"));
     };
     let basis = line("basis", basis, 0, plantao_domain::bounds::REASON_BYTES_MAX)?;
-    // The basis of any code can be removed.
+    // Removing a basis works for any code, even one that is not a known country.
     let country = if basis.is_empty() { line("country", country, 0, 2) } else { known_country(country) }?;
     Ok(Draft::Plain(Command::SetTransferBasis(rules::SetBasis { country, basis })))
 }

@@ -23,9 +23,9 @@ const COUNT_IN_DOUBT: &str =
 
 const TITLE_CHARS_MAX: usize = 200;
 const TEXT_CHARS_MAX: usize = 4_000;
-/// Nodes collect their reads for a moment before they enter them in the trail.
+/// A read takes up to this long to reach the audit trail, because nodes collect their reads before logging them.
 const READS_REACH_TRAIL: Duration = Duration::from_millis(500);
-/// Lei 8.069/1990 and Lei 10.741/2003.
+/// The legal ages of an adult and of an elderly person come from Lei 8.069/1990 and Lei 10.741/2003.
 const ADULT_AGE: i16 = 18;
 const ELDERLY_AGE: i16 = 60;
 
@@ -94,7 +94,7 @@ pub(super) async fn entry_draft(desk: &Desk, actor: &Actor, request: &v1::AddInc
         incident_entry::Step::Decision(decision) => Step::Decide(from_wire(&DECISIONS, *decision)?),
         incident_entry::Step::KnownMs(ms) => Step::Known(time_or_now(desk, "known_ms", *ms)?),
         incident_entry::Step::Scope(asked) => {
-            // It ends now at the latest, so that the list of its patients stays as long as their count.
+            // The scope must not extend into the future, or the list of affected patients would outgrow the recorded count.
             let to_ms = asked.to_ms.min(desk.requests().consensus().time().millis() + 1);
             let scope = scope(&v1::IncidentScope { to_ms, ..asked.clone() })?;
             tokio::time::sleep(READS_REACH_TRAIL).await;
@@ -122,7 +122,7 @@ fn scope(asked: &v1::IncidentScope) -> Checked<Scope> {
     Ok(scope)
 }
 
-/// Blocks.
+/// Counts the patients that `scope` affects. Blocks the thread.
 fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
     let (requests, mut counted) = (desk.requests(), Affected::default());
     let day = desk.zone.local(scope.end().min(requests.consensus().time())).date();
@@ -138,10 +138,10 @@ fn count(desk: &Desk, scope: &Scope) -> Checked<Affected> {
     Ok(counted)
 }
 
-/// For each open incident: its scope, the last entry of the trail that was looked at, and the count then.
+/// Caches for each open incident its scope, the last audit entry that was examined, and the count at that entry.
 pub(super) type Counts = Arc<Mutex<BTreeMap<u32, (Scope, u64, Affected)>>>;
 
-/// A unit that was cut off brings its reads later, so an open incident is counted again whenever the trail has news for it. Blocks.
+/// Recounts an open incident if the audit trail has news for it, since cut-off units report reads late. Blocks the thread.
 fn count_again(desk: &Desk, number: u32, scope: Scope) -> Checked<Affected> {
     let (view, counts) = (desk.requests().view(), || desk.counts.lock().unwrap_or_else(PoisonError::into_inner));
     let (head, known) = (rows::trail_head(view)?.sequence, counts().get(&number).cloned());

@@ -23,9 +23,9 @@ use plantao_text::say;
 use prost::Message as _;
 use serde_json::{Value, json};
 
-/// What the statement is sealed for.
+/// The object id to which the encrypted statement is bound.
 const STATEMENT: &[u8; 16] = b"desk's statement";
-/// Each with the area whose right to read counts.
+/// Pairs each data class with the module whose read permission gives access to it.
 const CLASSES: [(DataClass, Module); 8] = [
     (DataClass::Patients, Module::Patients),
     (DataClass::Bookings, Module::Agenda),
@@ -37,7 +37,7 @@ const CLASSES: [(DataClass, Module); 8] = [
     (DataClass::Backups, Module::Backups),
 ];
 
-/// With one entry for each class.
+/// Completes the statement, so that it has exactly one entry for each data class.
 fn whole(statement: v1::Statement) -> v1::Statement {
     let class = |(class, _): (DataClass, _)| {
         let given = statement.classes.iter().find(|one| one.class() == class).cloned();
@@ -59,7 +59,7 @@ pub(super) fn statement(desk: &Desk) -> Checked<v1::Statement> {
     read_statement(desk.requests())
 }
 
-/// The controller, or else the network's name. A statement that does not open must keep nobody from working.
+/// Returns the data controller's name, or else the cluster's. A statement that cannot be decrypted must not block anybody's work.
 pub(in crate::api) fn clinic_name(requests: &Requests) -> Checked<String> {
     match read_statement(requests) {
         Ok(stated) if !stated.controller.trim().is_empty() => Ok(stated.controller),
@@ -147,11 +147,11 @@ fn classes(desk: &Desk, actors: &[v1::KnownActor], counts: Counts) -> Checked<Ve
             DataClass::Trail => (rows::trail_head(view)?.sequence, say::TRAIL_RETENTION),
             DataClass::Backups => (computers::rows::computers(view)?.len() as u64, say::BACKUPS_RETENTION),
             DataClass::Patients | DataClass::Unspecified => {
-                // An erased patient leaves a stub, which is no personal data any more.
+                // An erased patient leaves a stub, which is no longer personal data.
                 (counts.patients.saturating_sub(rows::privacy_head(view)?.listed), of_patients.as_str())
             }
         };
-        // Others see that a computer's backups exist. Only who gets their passwords can read them.
+        // Others can see that a computer's backups exist, but only a person who may get their passwords can read them.
         let action = if module == Module::Backups { Action::HandKey } else { Action::Read };
         let readers =
             Kind::ALL.into_iter().filter_map(role_of).filter(|one| scope(*one, module, action) != Scope::Nowhere);

@@ -1,4 +1,4 @@
-//! What leaves the clinic of an incident's file: the facts for the drafts of its notices, and its signed report.
+//! Builds the parts of an incident's file that leave the clinic: the facts for its draft notices, and its signed report.
 
 use super::convert_desk::name;
 use super::convert_inventory::statement;
@@ -41,7 +41,7 @@ pub(super) fn facts(desk: &Desk, incident: &v1::Incident, entries: &[v1::Inciden
     })
 }
 
-/// Empty until the patients are told.
+/// Returns the declaration, which is empty until the patients have been notified.
 pub(super) fn declaration(
     desk: &Desk,
     facts: &IncidentFacts,
@@ -54,7 +54,8 @@ pub(super) fn declaration(
     facts.declaration_draft(&day.strftime("%d/%m/%Y").to_string(), &told.text)
 }
 
-/// The notes that the record lacks (Resolution CD/ANPD 15/2024, art. 10, § 1). The reason for sending no notice is an assessment.
+/// Lists the phases that still need a note (Resolution CD/ANPD 15/2024, art. 10, § 1). A reason for sending no notice counts as
+/// the assessment.
 pub(super) fn missing(incident: &v1::Incident, entries: &[v1::IncidentEntry]) -> Vec<IncidentPhase> {
     use IncidentPhase::{Assessment, Communication, Containment, Eradication, Identification, Recovery};
     let has = |phase: IncidentPhase| entries.iter().any(|one| one.step == Some(Step::Phase(phase.into())));

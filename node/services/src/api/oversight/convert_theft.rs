@@ -1,5 +1,5 @@
-//! What the rows say about a theft: which computers are locked, and who came through the door. Only the keepers know whether a
-//! computer was opened, so clients ask `LockService` for that.
+//! Reports what the rows say about a theft: which servers are locked, and who used the gateway. Only the unlock servers know
+//! whether a server was unlocked, so clients ask `LockService` for that.
 
 use super::convert_desk::name;
 use super::{OversightServices as Desk, moment};
@@ -11,11 +11,11 @@ use plantao_proto::public::v1::{self, LockState};
 use serde_json::{Value, json};
 
 const DAY_MS: i64 = 86_400_000;
-/// A burglary on Friday night is noticed on Monday.
+/// Gateway use is listed from this long before the incident was known, because a burglary on Friday night is noticed on Monday.
 const LOOK_BACK_MS: i64 = 3 * DAY_MS;
 const VISITS_SHOWN_MAX: usize = 200;
 
-/// The units' computers that are in use.
+/// Lists the units' servers that are in use.
 pub(super) fn computers(view: &dyn View) -> Checked<Vec<v1::ComputerLock>> {
     let computer = |node: NodeId| {
         let state = match lock::rows::lock(view, node)? {
@@ -33,11 +33,11 @@ pub(super) fn computers(view: &dyn View) -> Checked<Vec<v1::ComputerLock>> {
     layout::units(view)?.into_iter().map(computer).collect()
 }
 
-/// `None` unless the scope is a lost place.
+/// Returns `None` unless the incident's scope names a lost place.
 pub(super) fn theft(desk: &Desk, incident: &v1::Incident) -> Checked<Option<v1::Theft>> {
     let Some(scope) = incident.scope.as_ref().filter(|scope| !scope.lost_place.is_empty()) else { return Ok(None) };
     let (view, since_ms) = (desk.requests().view(), incident.known_ms.min(scope.to_ms - 1));
-    // A computer that joined later is the replacement, which has the same name.
+    // A server that joined later is the replacement, which has the same name.
     let lost = rows::every_node(view)?.into_iter().filter(|(_, row)| {
         row.description.keyed && row.joined_at.millis() < scope.to_ms && names(&scope.lost_place, &row.description.name)
     });
@@ -55,7 +55,7 @@ pub(super) fn theft(desk: &Desk, incident: &v1::Incident) -> Checked<Option<v1::
     }))
 }
 
-/// For the signed file.
+/// Returns the gateway's use as JSON, for the incident's signed report.
 pub(super) fn door_json(theft: &v1::Theft) -> Value {
     let visit = |one: &v1::DoorVisit| {
         json!({
@@ -84,7 +84,7 @@ fn node_name(view: &dyn View, node: NodeId) -> Checked<String> {
     Ok(rows::node(view, node)?.map(|row| row.description.name).unwrap_or_default())
 }
 
-/// The officer may write "Computador do Centro" for the node `centro`.
+/// Whether the free text `place` names `node`. The officer may write "Computador do Centro" for the node `centro`.
 fn names(place: &str, node: &str) -> bool {
     place.split(|letter: char| !letter.is_alphanumeric() && letter != '-').any(|word| word.eq_ignore_ascii_case(node))
 }

@@ -1,4 +1,4 @@
-//! The data protection officer's desk. Each `convert` file has one subject: the drafts of its writes, and its answers.
+//! The public service for the data protection officer. Each `convert` file builds the write drafts and responses of one subject.
 
 mod convert_access;
 mod convert_copies;
@@ -27,9 +27,9 @@ use tonic::{Request, Response, Status};
 #[derive(Clone)]
 pub struct OversightServices {
     common: PublicServices,
-    /// Deadlines are days of this zone.
+    /// Deadlines are counted in calendar days of this time zone.
     zone: Zone,
-    /// One call at a time reads all patients, so that reports leave a core for the clinic.
+    /// Allows one scan of all patients at a time, so that reports leave a CPU core for the clinic's work.
     scans: Arc<Semaphore>,
     counts: convert_incidents::Counts,
 }
@@ -43,13 +43,13 @@ impl OversightServices {
         &self.common.0
     }
 
-    /// The permit goes with the work, which continues if the caller hangs up.
+    /// Runs `work` under the scan permit. `work` keeps the permit, because it continues if the caller disconnects.
     async fn scan<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> Checked<T> + Send + 'static) -> Checked<T> {
         let (permit, desk) = (Arc::clone(&self.scans).acquire_owned().await, self.clone());
         blocking(move || (work(&desk), permit).0).await.map_err(|_| Error::Busy)?
     }
 
-    /// Adds what every report has, and signs it with the network's key.
+    /// Adds the fields that every report has, and signs the report with the cluster's key.
     fn sign(&self, kind: &str, mut report: Value) -> Checked<Option<v1::SignedReport>> {
         let keys = self.requests().signing_keys()?;
         let signer = keys.signer();
@@ -64,17 +64,17 @@ impl OversightServices {
     }
 }
 
-/// In a report, 0 is `null`.
+/// Converts a time for a report, where 0 becomes `null`.
 fn moment(ms: i64) -> Value {
     json!(plantao_client_core::time::format_rfc3339(ms).filter(|_| ms != 0))
 }
 
-/// `DATA_CLASS_FILES` is `files` in a report.
+/// Converts a protobuf enum name for a report: `DATA_CLASS_FILES` becomes `files`.
 fn word(name: &str, prefix: &str) -> String {
     name.trim_start_matches(prefix).to_lowercase()
 }
 
-/// A draft may seal or count, so unlike [`super::writes`] this hands it the services and the actor.
+/// Unlike [`super::writes`], this macro passes the services and the actor to each draft, which may encrypt or count.
 macro_rules! methods {
     (
         writes { $($write:ident: $draft_request:ident -> $outcome:ident, $draft:path;)* }

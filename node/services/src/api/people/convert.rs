@@ -28,7 +28,8 @@ use tonic::metadata::MetadataMap;
 
 const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 
-/// Refuses a call that names a person incompletely: it must not fall back to the program's own rights.
+/// Identifies the caller. Refuses a call that names a person incompletely, so that it cannot fall back to the program's own
+/// rights.
 pub(in crate::api) fn caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
     let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
     if let Some(held) = text(PROGRAM_KEY) {
@@ -84,7 +85,7 @@ pub(in crate::api) fn token(text: &str) -> Result<Token, Error> {
         .ok_or(Error::NoSession)
 }
 
-/// As people type codes: with spaces, hyphens and any case.
+/// Normalizes a code, which people may type with spaces and hyphens and in any case.
 fn code(typed: &str) -> String {
     typed.chars().filter(char::is_ascii_alphanumeric).take(64).collect::<String>().to_uppercase()
 }
@@ -278,7 +279,7 @@ pub(super) fn person(row: &PersonRow, profile: Profile, requests: &Requests) -> 
     })
 }
 
-/// The fields of a node's condition that say who can sign in.
+/// Returns the fields of a node's condition that say who can sign in.
 pub(in crate::api) fn condition(view: &dyn View) -> Result<v1::GetConditionResponse, Error> {
     Ok(v1::GetConditionResponse {
         router_is_outside: !trusts_router(view)?,
@@ -296,7 +297,7 @@ fn wait_minutes(view: &dyn View, row: &PersonRow) -> Result<u64, Error> {
     Ok(due.saturating_sub(waits::minute(view)?))
 }
 
-/// Notes a sign-in that will need a code after the upgrade, for `plantao todo`. A failure must not fail the sign-in.
+/// Records for `plantao todo` a sign-in that will need a code after the upgrade. A failure here must not fail the sign-in.
 pub(super) async fn note_router_user(requests: &Requests, caller: &Caller, person: ActorId, address: &str) {
     if let Ok(address) = address.parse::<std::net::IpAddr>()
         && requests.require_majority(caller).is_ok()

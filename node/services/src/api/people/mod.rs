@@ -1,4 +1,4 @@
-//! People, and their sessions.
+//! The public services for people and their sessions.
 
 pub(super) mod convert;
 

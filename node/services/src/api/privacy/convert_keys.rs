@@ -1,4 +1,4 @@
-//! Converts the state of the network's keys, and the steps of a rotation that the public port takes.
+//! Converts the state of the cluster's keys, and the steps of a key rotation that the public port accepts.
 
 use crate::api::convert::{Checked, key_id, wire};
 use crate::keys::WantedRoots;
@@ -84,7 +84,7 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
             shown.has_new_copy = true;
             continue;
         }
-        // After the first rotation there is only one former paper.
+        // If the copy does not name its recovery key: after the first rotation, there is only one former key that it can be.
         let paper = copy.medium.as_ref().and_then(|medium| medium.paper).unwrap_or(u32::from(row.epoch == 2));
         shown.outdated.push(v1::OutdatedCopy {
             label: copy.label(id),

@@ -1,4 +1,4 @@
-//! Converts terms, holds and erasures.
+//! Converts retention periods, legal holds and erasures.
 
 use super::convert_keys::{keys, node_name};
 use crate::api::check::line;
@@ -14,9 +14,9 @@ use plantao_node_data::requests::privacy::OpenHold;
 use plantao_node_data::requests::{Asked, Draft, Error, Requests};
 use plantao_proto::public::v1;
 
-/// The number of a lawsuit and a few sentences.
+/// A reason must fit the number of a lawsuit and a few sentences.
 const REASON_CHARS_MAX: usize = 500;
-/// An erasure may name 800 registrations.
+/// Pages are small, because one erasure may name 800 patient registrations.
 const ERASURES_PER_PAGE_MAX: usize = 100;
 
 pub(super) fn retention_draft(request: &v1::SetRetentionRequest) -> Checked<Draft> {

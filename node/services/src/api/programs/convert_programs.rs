@@ -1,4 +1,4 @@
-//! Converts programs and the steps of their management.
+//! Converts registered programs, and the requests that manage them.
 
 pub(super) use plantao_domain::people::programs::{ProgramRow, TOKEN_MS};
 

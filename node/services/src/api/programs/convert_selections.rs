@@ -1,4 +1,4 @@
-//! Converts what a program asks for, and the pages that it gets.
+//! Converts a program's `Select` requests, and the pages of results.
 
 use crate::api::check::{NAME_CHARS_MAX, line};
 use crate::api::convert::{self, Checked, bytes16, invalid, optional, patient_id, wire};

@@ -1,4 +1,4 @@
-//! Programs that sign in with a secret.
+//! The public service for programs that sign in with a secret.
 
 mod convert_programs;
 mod convert_selections;

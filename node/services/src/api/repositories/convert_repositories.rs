@@ -1,4 +1,4 @@
-//! Repositories on the wire.
+//! Converts the messages about restic repositories.
 
 use crate::api::convert::Checked;
 use plantao_domain::computers::{FileKind, FileName, ServerRow};
@@ -10,7 +10,7 @@ use plantao_proto::public::v1;
 use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
 
-/// Longer than any name, and short enough for a row's key.
+/// This limit exceeds every account name, and is short enough for a row's key.
 const USER_BYTES_MAX: usize = 64;
 
 pub(super) fn access(access: Option<v1::RepositoryAccess>) -> Access {
@@ -55,14 +55,14 @@ pub(super) fn file(file: Option<v1::RepositoryFile>) -> Checked<FileName> {
     }
 }
 
-/// The client library repeats what is unavailable, and nothing else.
+/// Converts an error to a status. The client library retries `Unavailable`, and no other code.
 pub(super) fn status(error: RepositoryError) -> Status {
     let grpc = match error {
         RepositoryError::Storage(error) => return crate::api::images::refuse(error),
         RepositoryError::WrongPassword => Code::Unauthenticated,
         RepositoryError::OtherDigest | RepositoryError::Refused(Rejection::Invalid { .. }) => Code::InvalidArgument,
         RepositoryError::NoSuchFile => Code::NotFound,
-        // Members or their stores changed while the file came in.
+        // The members or their stores changed during the file's upload.
         RepositoryError::Refused(
             Rejection::Unknown { .. } | Rejection::StoreRefused | Rejection::ReceiptRefused | Rejection::NotThisStep,
         ) => Code::Unavailable,

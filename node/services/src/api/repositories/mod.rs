@@ -1,4 +1,5 @@
-//! The files of restic repositories, for the page. The page has no rights here: each call brings a computer's account.
+//! Serves the files of restic repositories to the web app. The web app has no rights here; each call carries a computer's
+//! account.
 
 mod convert_repositories;
 

@@ -1,4 +1,5 @@
-//! What the control room shows. The picture is made of the nodes' own answers, and knows nothing of the buttons.
+//! The state that the control room shows. The picture of the cluster comes from the nodes' own status, never from the buttons
+//! pressed.
 
 use super::super::people::{CODE, PASSWORD};
 use plantao_client::AdminNode;
@@ -19,17 +20,17 @@ const SILENT_AFTER: Duration = Duration::from_millis(1_500);
 const WATCHED_FOR: Duration = Duration::from_secs(90);
 const EVENTS_MAX: usize = 20;
 
-/// Where the room leads.
+/// The links and commands that the control room offers to the visitor.
 #[derive(Default, Serialize)]
 pub(in crate::cmd::demo) struct Guide {
     pub tool: String,
     pub fhir: String,
-    /// The origin of the first unit's page.
+    /// The origin of the first unit's web app.
     pub page: Option<String>,
     pub has_manager: bool,
     #[serde(skip)]
     pub browser_flags: Vec<String>,
-    /// What the demonstration prints into a pipe.
+    /// The text that the demo prints when its output is a pipe.
     pub printed: String,
 }
 
@@ -45,7 +46,7 @@ pub(super) enum Fault {
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct Order {
     pub(super) fault: Fault,
-    /// Each node is named by its position.
+    /// The position of the node that the order affects.
     pub(super) at: usize,
     pub(super) mends: bool,
 }
@@ -61,7 +62,7 @@ pub(super) struct Proof {
     pub(super) former_leader: Option<usize>,
     pub(super) leader: Option<usize>,
     pub(super) pause_ms: u64,
-    /// Each of `readers` has returned all of these writes.
+    /// The number of acknowledged writes that were read back from every node in `readers`.
     pub(super) confirmed: u64,
     pub(super) readers: Vec<usize>,
 }
@@ -78,9 +79,9 @@ pub(super) struct Board {
 struct State {
     nodes: Vec<Seen>,
     looked_at: Option<Instant>,
-    /// It waits, or is being carried out.
+    /// The order that is waiting or being carried out.
     order: Option<Order>,
-    /// The newest first.
+    /// Recent events, newest first.
     events: VecDeque<Event>,
 }
 
@@ -130,7 +131,7 @@ impl Board {
         self.state().leader()
     }
 
-    /// The nodes' reports may be older than their last writes.
+    /// Waits briefly for a leader that satisfies `may_lead`, because the nodes' last status may be older than their last writes.
     pub(super) async fn next_leader(&self, may_lead: impl Fn(usize) -> bool) -> Option<usize> {
         let began = Instant::now();
         while !self.leader().is_some_and(&may_lead) && began.elapsed() < 4 * SILENT_AFTER {
@@ -143,7 +144,7 @@ impl Board {
         self.state().order
     }
 
-    /// `None` mends the last fault. Gives `false` if that is not the next step.
+    /// Queues a fault, or with `None` the repair of the last fault. Returns `false` if that is not a valid next step.
     pub(super) fn place(&self, fault: Option<(Fault, usize)>) -> bool {
         let mut state = self.state();
         state.order = match (state.order, state.fault(), fault) {
@@ -161,7 +162,7 @@ impl Board {
         state.events.truncate(EVENTS_MAX);
     }
 
-    /// What stays the same.
+    /// Returns the data that never changes while the control room runs.
     pub(super) fn introduction(&self) -> Value {
         json!({
             "lang": if self.lang == Lang::PtBr { "pt-BR" } else { "en" },
@@ -199,7 +200,7 @@ impl Board {
 }
 
 impl State {
-    /// A leader that is cut off may still call itself one, so a majority must name it.
+    /// Returns the leader that a majority names, because a leader that is cut off may still claim to lead.
     fn leader(&self) -> Option<usize> {
         let followers = |id| self.nodes.iter().filter_map(Seen::fresh).filter(|status| status.leader_id == id).count();
         let leads = |seen: &Seen| seen.fresh().is_some_and(|status| status.role() == NodeRole::Leader);
@@ -207,7 +208,7 @@ impl State {
     }
 
     fn fault(&self) -> Option<Order> {
-        // A photograph that was not mended stands in the way of no other fault.
+        // A damaged photograph whose repair failed does not block the next fault.
         let is_open = |event: &&Event| match event.outcome {
             Ok(_) => !event.order.mends,
             Err(_) => event.order.fault != Fault::Rot,

@@ -1,4 +1,4 @@
-//! The control room: a page on loopback whose buttons break and mend the demonstration's network, one fault at a time.
+//! The control room: a web page on loopback whose buttons inject and repair faults in the demo's cluster, one at a time.
 //!
 //! ```text
 //! button ─► server ─► Board.order ─► Room::follow: the fault ─► writes flow again ─► all are read back ─► Board.events
@@ -29,15 +29,15 @@ use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
 const USUAL_PORT: u16 = 7_490;
-/// Often enough to measure a pause to a tenth of a second.
+/// The load writes often enough to measure a pause to a tenth of a second.
 const LOAD: LoadOptions = LoadOptions { work: Work::Ordinary, every: Duration::from_millis(100), in_flight_max: 512 };
-/// Writes after a change which show that the network works. Fewer may have been under way before it.
+/// This many writes after a change show that the cluster works. Fewer could have been in flight before the change.
 const FLOWING: usize = 20;
 
 pub(super) struct Room {
     board: Arc<Board>,
     cluster: Cluster,
-    /// They end with the room.
+    /// Dropping the room aborts these tasks.
     _tasks: JoinSet<()>,
 }
 
@@ -58,11 +58,11 @@ impl Room {
         self.board.address()
     }
 
-    /// Carries out the order that waits. The room writes only while somebody looks, so a forgotten demonstration fills no disk.
+    /// Carries out the waiting order. The load runs only while a browser watches, so a forgotten demo does not fill the disk.
     pub(super) async fn follow(&self, network: &mut LocalNetwork, stage: &mut Stage, teller: &Teller) {
         let order = self.board.order();
         let is_needed = order.is_some() || self.board.is_watched();
-        // Without a majority, the next round tries again.
+        // The load cannot start without a majority. The next call tries again.
         if is_needed
             && self.board.load.get().is_none()
             && let Ok(load) = Load::start(&self.cluster, &LOAD).await

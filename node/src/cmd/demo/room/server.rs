@@ -1,5 +1,5 @@
-//! The control room's plain HTTP. It checks `Host`, so that no foreign name can be pointed at it, and `Origin`, so that no other
-//! site can press a button.
+//! The control room's plain HTTP server. It checks `Host` against DNS rebinding, and `Origin` so that no other site can press a
+//! button.
 
 use super::board::Board;
 use hyper::body::Incoming;

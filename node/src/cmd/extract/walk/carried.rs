@@ -1,4 +1,4 @@
-//! Writes out what the next network needs to go on where this one ends (docs/decisions/application.md).
+//! Writes out the state that a cluster which imports the extract needs to continue this one (docs/decisions/application.md).
 
 use super::{Walk, uuid};
 use crate::cmd::extract::convert::demographics;
@@ -18,12 +18,12 @@ use plantao_node_data::requests::DemographicsContent;
 use plantao_node_store::storage::scan::scan;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Numbers that are tried beyond the highest one of a source, and in all.
+/// The search for labels tries this many numbers beyond a source's highest one, and at most `NUMBERS_MAX` in total.
 const NUMBERS_BEYOND: u64 = 100_000;
 const NUMBERS_MAX: u64 = 5_000_000;
 
-/// The forms of the numbers that sources give to patients: all before the digits, and how many digits there are at least.
-/// Each has the highest number that was seen.
+/// The patterns of the patient numbers that sources use, each with the highest number seen. A pattern is the prefix before the
+/// digits, and the minimum number of digits.
 #[derive(Default)]
 pub(super) struct Numbering(BTreeMap<(String, usize), u64>);
 
@@ -47,7 +47,7 @@ impl Numbering {
     }
 }
 
-/// As `ItemKind` names it.
+/// Returns the subject's kind, spelled as in `ItemKind`.
 pub(super) const fn kind(subject: Subject) -> &'static str {
     match subject {
         Subject::Patient(_) | Subject::Merge(_) => "patient",
@@ -72,13 +72,14 @@ impl Walk<'_> {
         Ok(self.out.line(CARRIED_FILE, serde_json::to_string(line)?)?)
     }
 
-    /// How an item stands to its import, and the name of its source. `None` if no import wrote it.
+    /// Returns the item's import status and the name of its source, or `None` if no import wrote the item.
     pub(super) fn imported(&self, subject: Subject) -> Result<Option<(Standing, String)>> {
         let now = standing(self.plain.view(), subject)?;
         Ok(now.mark.source(self.plain.view())?.map(|source| (now, source)))
     }
 
-    /// `brought` is what this network has stored as the source's. If the item came from an earlier network, its origin knows better.
+    /// Writes an item's origin. `brought` has the digests of what this cluster stored from the source; digests recorded by an
+    /// earlier cluster take precedence.
     pub(super) fn origin(
         &mut self,
         subject: Subject,
@@ -96,13 +97,13 @@ impl Walk<'_> {
         Ok(earlier.map_or_else(|| Ok(own.to_vec()), |origin| self.plain.brought(subject, origin))?)
     }
 
-    /// The ids to which a label may lead in this network.
+    /// Returns the patient ids that `label` can map to in this cluster.
     fn ids_of(&self, label: &str) -> Result<[PatientId; 2]> {
         let public = *id_for_label(LabelKind::Patient, label).as_bytes();
         Ok([self.plain.secret_id(label)?, public].map(PatientId::from_bytes))
     }
 
-    /// The label of the source that leads to this patient, if their first or their last imported version shows it.
+    /// Returns the source's label for this patient, if the patient's first or last imported version contains it.
     pub(super) fn label(
         &mut self,
         patient: PatientId,
@@ -136,8 +137,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Labels that lead to an erased patient or to another registration. No row shows them, so their numbers are searched for.
-    /// Gives the erased patients of imports whose label was not found.
+    /// Writes the labels that map to an erased patient or to another registration. No row contains them, so candidate numbers are
+    /// tried. Returns how many erased, imported patients have no label that was found.
     pub(super) fn unlisted_labels(&mut self) -> Result<u64> {
         let view = self.plain.view();
         let mut wanted: BTreeSet<PatientId> = all_notes(view)?.into_keys().collect();
@@ -191,7 +192,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Those that were not over at the network's last change.
+    /// Writes the agenda blocks of `resource` that had not ended at the time of the cluster's last change.
     pub(super) fn blocks(&mut self, resource: Resource, id: [u8; 16], unit: UnitId) -> Result<()> {
         let (view, is_room) = (self.plain.view(), matches!(resource, Resource::Room(_)));
         let ahead = Interval { start: rows::trail_head(view)?.last_time.unwrap_or_default(), end: ClusterTime::MAX };

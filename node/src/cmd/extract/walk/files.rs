@@ -92,7 +92,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Leaves no file and gives `false` if the source lacks a chunk.
+    /// Copies the image's bytes to `path`. If the source lacks a chunk, leaves no file and returns `false`.
     fn copy_bytes(&self, row: &ImageRow, path: &str) -> Result<bool> {
         let mut file = File::create_new(self.out.path(path))?;
         for (chunk, _) in chunks_of_image(self.plain.view(), row)?.into_iter().zip(0..chunk_count(row.bytes)) {

@@ -1,5 +1,5 @@
-//! Writes out which items are out of use. The next network's imports then neither bring them back nor double them, and another
-//! history of this network can list them.
+//! Writes out which items are withdrawn or superseded. Imports into the next cluster then neither restore nor duplicate them, and
+//! another timeline of this cluster can list them.
 
 use super::carried::{hexadecimal, kind};
 use super::{Walk, uuid};
@@ -13,7 +13,8 @@ use plantao_node_data::requests::imports::essence_in_chart;
 use plantao_node_store::storage::scan::scan;
 
 impl Walk<'_> {
-    /// Its source may have given it no id. The next network then knows it only by its essence.
+    /// Writes out a withdrawn record. If its source gave it no id, the next cluster recognises it only by a digest of its
+    /// content.
     pub(super) fn withdrawn_record(
         &mut self,
         subject: Subject,
@@ -39,7 +40,7 @@ impl Walk<'_> {
         self.carry(&Carried::Withdrawn { kind: kind(subject).to_owned(), id: uuid(subject.id()) })
     }
 
-    /// The mark of a withdrawn item, unless its source took it back and may bring it again.
+    /// Returns the import mark of a withdrawn item, unless the source itself withdrew the item and so may send it again.
     fn withdrawn_by_staff(&self, subject: Subject) -> Result<Option<ImportMark>> {
         let now = self.imported(subject)?.map(|(now, _)| now);
         Ok(now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded).map(|now| now.mark))
@@ -54,7 +55,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// What only a mark shows: a superseded id, a block that staff removed, and what an earlier network had withdrawn.
+    /// Writes the facts that exist only as import marks: superseded ids, blocks that staff removed, and an earlier cluster's
+    /// withdrawals.
     pub(super) fn marks_without_items(&mut self) -> Result<()> {
         let view = self.plain.view();
         for row in scan::<ImportMark>(view, prefix::IMPORT_MARK) {
@@ -69,7 +71,7 @@ impl Walk<'_> {
             if !(is_removed || mark.is_superseded || mark.origin.as_ref().is_some_and(|origin| origin.is_withdrawn)) {
                 continue;
             }
-            // A patient is found by a label, because the ids differ in each network.
+            // A patient is found by a label, because the ids differ in each cluster.
             for subject in [
                 Subject::Record(RecordId::from_bytes(id)),
                 Subject::File(ImageId::from_bytes(id)),

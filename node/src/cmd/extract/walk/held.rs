@@ -1,4 +1,4 @@
-//! Writes out what imports have held back. A possible allergy among these items is in no chart.
+//! Writes out the items that imports have held back. They are in no chart, and one of them may be an allergy.
 
 use super::super::convert;
 use super::{Walk, uuid};

@@ -1,4 +1,4 @@
-//! Writes out the open pending items. The network refused their requests, so a note among them is in no chart.
+//! Writes out the open pending items. The cluster refused their requests, so a note among them is in no chart.
 
 use super::super::convert;
 use super::{Walk, state_in_portuguese};
@@ -18,7 +18,7 @@ const FOLDER: &str = "pending";
 
 impl Walk<'_> {
     pub(super) fn pending(&mut self, _: [u8; 16], row: &PendingRow) -> Result<()> {
-        // The unit's key seals a request that arrived after the erasure.
+        // A request that arrived after the patient's erasure is encrypted with the unit's key, so it would still decrypt.
         if row.patient.map_or(Ok(false), |patient| is_erased_or_hidden(self.plain.view(), patient))? {
             return Err(Error::Erased.into());
         }
@@ -60,7 +60,7 @@ impl Walk<'_> {
         Ok(line)
     }
 
-    /// What a request says apart from its document.
+    /// Returns the fields of a request, without its document.
     fn fields(&self, draft: &Draft) -> Value {
         match draft {
             Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => person(content),
@@ -122,7 +122,7 @@ fn person(content: &DemographicsContent) -> Value {
     })
 }
 
-/// The sender's own bytes.
+/// Returns the request's document, exactly as the client sent it.
 fn document(draft: &Draft) -> &[u8] {
     match draft {
         Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => &content.document,

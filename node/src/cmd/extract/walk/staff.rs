@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 const PEOPLE: &str = "people.ndjson";
 
 impl Walk<'_> {
-    /// Also learns the names of all authors.
+    /// Writes the people and programs, and collects their names for use as authors.
     pub(super) fn people(&mut self) -> Result<()> {
         let view = self.plain.view();
         for row in rows::people(view)? {
@@ -52,7 +52,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Gives the number of entries.
+    /// Writes the audit trail, and returns the number of entries.
     pub(super) fn trail(&mut self) -> Result<u64> {
         let (progress, mut next, mut count) = (Progress::new(), 1, 0);
         while let page @ [.., (_, last)] = &rows::audit_from_sequence(self.plain.view(), next, PAGE_ROWS_MAX)?[..] {

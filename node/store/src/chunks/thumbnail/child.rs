@@ -20,14 +20,14 @@ use tokio::process::{Child, Command};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use zeroize::Zeroizing;
 
-/// What the child may take beyond what it has at its start: the file, the decoded pixels and the allocator's slack.
+/// Memory that the child may use beyond its size at start: the file, the decoded pixels and the allocator's slack.
 const MEMORY_BYTES_MAX: u64 = 320 << 20;
 /// A photograph takes less than a second.
 const CPU_SECONDS_MAX: u64 = 20;
-/// The program of libheif, from the Debian package of the same name. It turns the picture upright.
+/// libheif's thumbnailer, from the Debian package of the same name. It rotates the picture upright.
 const HEIF_THUMBNAILER: &str = "/usr/bin/heif-thumbnailer";
 
-/// The one worker of a node.
+/// Lets a node make one thumbnail at a time.
 #[derive(Clone)]
 pub struct Thumbnailer {
     /// `None` for a node that makes no thumbnails.
@@ -50,7 +50,7 @@ impl Default for Thumbnailer {
 }
 
 impl Thumbnailer {
-    /// For a node that runs inside another program than `plantaod`, as in a simulation.
+    /// Makes no thumbnails. For a node that runs in a program other than `plantaod`, such as the simulation.
     pub const fn none() -> Self {
         Self { turn: None }
     }
@@ -67,7 +67,7 @@ impl Thumbnailer {
         self.turn.is_some() && has_decoder
     }
 
-    /// Waits for its turn. Cancel safe.
+    /// Waits until no other thumbnail is being made. Cancel safe.
     pub async fn turn(&self) -> Result<Turn, ThumbnailError> {
         let turn = self.turn.clone().ok_or(ThumbnailError::Stopped)?;
         turn.acquire_owned().await.map(Turn).map_err(stopped)
@@ -77,10 +77,10 @@ impl Thumbnailer {
 impl Turn {
     /// Starts the child process.
     pub fn start(self) -> Result<Making, ThumbnailError> {
-        // This very program, even if a package has replaced its file.
+        // Run this same executable, even if a package upgrade has replaced its file.
         let mut command = Command::new("/proc/self/exe");
         command.arg0("plantaod").arg("thumbnail").kill_on_drop(true);
-        // The allocator would map a gigabyte at the start, which no limit set afterwards takes back.
+        // By default the allocator maps a gigabyte at start, before the child can set its memory limit.
         command.env_clear().env("MIMALLOC_ARENA_RESERVE", "32MiB");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         Ok(Making { child: command.spawn().map_err(stopped)?, _turn: self.0 })
@@ -128,7 +128,7 @@ pub fn serve() -> io::Result<()> {
 }
 
 fn limit_this_process() -> io::Result<()> {
-    // If memory runs out, the kernel is to end this process and not the node. A container may forbid the wish.
+    // If memory runs out, the kernel should kill this process and not the node. A container may forbid this setting.
     let _ = fs::write("/proc/self/oom_score_adj", "1000");
     let limits = [(Resource::Data, mapped_bytes()? + MEMORY_BYTES_MAX), (Resource::Cpu, CPU_SECONDS_MAX)];
     for (resource, most) in limits {
@@ -137,7 +137,7 @@ fn limit_this_process() -> io::Result<()> {
     crate::crypto::process::close_to_others().map_err(io::Error::other)
 }
 
-/// What counts against the limit of data already.
+/// Returns the memory that already counts against the process's data limit.
 fn mapped_bytes() -> io::Result<u64> {
     let status = fs::read_to_string("/proc/self/status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmData:"));
@@ -145,7 +145,7 @@ fn mapped_bytes() -> io::Result<u64> {
     kib.map(|kib| kib << 10).ok_or_else(|| io::ErrorKind::InvalidData.into())
 }
 
-/// The program inherits the limits. It needs a file, and gets one in memory: no photograph may lie on a disk in clear.
+/// Converts HEIC with libheif's thumbnailer, which inherits the limits. Its input file is in memory, to keep plaintext off disk.
 fn small_png_of_heic(image: &[u8]) -> io::Result<Vec<u8>> {
     let mut file = File::from(memfd_create("image", MemfdFlags::CLOEXEC)?);
     file.write_all(image)?;

@@ -1,4 +1,4 @@
-//! What a keyring does for key rotations: it follows the rows to a new epoch, holds a second root key, and wraps keys anew.
+//! Key rotation in the keyring: following the replicated state to a new epoch, holding a second root key, and rewrapping keys.
 
 use super::{ClusterKey, KeyError, Keyring, Shard, read, write};
 use crate::crypto::archive_seal::ArchiveKeys;
@@ -15,8 +15,8 @@ use std::sync::atomic::Ordering;
 use zeroize::Zeroizing;
 
 impl Keyring {
-    /// Takes the current epoch and the network's own data keys as the rows have them, on a sealed node too. A caller that
-    /// read the rows before another one cannot lead the keyring back to an earlier epoch.
+    /// Installs the current epoch and the cluster's own data keys from the replicated state, even without the root key. An older
+    /// epoch is ignored, so a caller with a stale read cannot move the keyring back.
     pub fn install(&self, epoch: u32, frame: Sealed, mut keys: BTreeMap<KeyOwner, WrappedKey>) {
         let mut levels = write(&self.levels);
         if levels.epoch_frames.keys().next_back().is_some_and(|newest| *newest > epoch) {
@@ -30,26 +30,26 @@ impl Keyring {
         self.generation.store(epoch, Ordering::Release);
     }
 
-    /// The epoch that [`Self::install`] took last, which is the version of the keys that seal new content.
+    /// Returns the epoch that [`Self::install`] installed last, which is the version of the keys that encrypt new content.
     pub fn generation(&self) -> u32 {
         self.generation.load(Ordering::Acquire)
     }
 
-    /// Wipes the cached data keys, some of which may have been erased.
+    /// Wipes the cache of data keys, which may still hold keys that the cluster has erased.
     pub fn forget_data_keys(&self) {
         self.recent.iter().for_each(|shard| *write(shard) = Shard::default());
     }
 
-    /// Takes the root key of a rotation beside the one in use.
+    /// Adds the new root key of a rotation, and keeps the root key in use.
     pub fn add_root(&self, root: RootKey) {
         let mut levels = write(&self.levels);
-        // Before the rows were installed, the first key counts as the one in use.
+        // Until an epoch is installed, the first root key counts as the one in use.
         let in_use = levels.root().map(RootKey::id);
         levels.roots.retain(|held| Some(held.id()) == in_use && held.id() != root.id());
         levels.roots.push(root);
     }
 
-    /// Wipes every root key but the one in use. A sealed keyring stays as it is.
+    /// Wipes every root key except the one in use. Does nothing if the keyring lacks that key.
     pub fn forget_other_roots(&self) {
         let mut levels = write(&self.levels);
         if let Some(in_use) = levels.root().map(RootKey::id) {
@@ -57,22 +57,22 @@ impl Keyring {
         }
     }
 
-    /// Whether it holds a root key, in use or not.
+    /// Whether the keyring holds any root key, in use or not.
     pub fn has_any_root(&self) -> bool {
         !read(&self.levels).roots.is_empty()
     }
 
-    /// Whether it holds this root key, in use or not.
+    /// Whether the keyring holds this root key, in use or not.
     pub fn has_root(&self, id: KeyId) -> bool {
         read(&self.levels).roots.iter().any(|root| root.id() == id)
     }
 
-    /// The bytes of one root key: for this node's slot, and for a member unit that has not reported the key yet.
+    /// Exports one root key, for this node's slot or for a member unit that has not yet reported having it.
     pub fn root_bytes(&self, id: KeyId) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
         read(&self.levels).roots.iter().find(|root| root.id() == id).map(RootKey::to_bytes).ok_or(KeyError::Sealed)
     }
 
-    /// The version of a stored key that seals new content.
+    /// Derives the version of a stored key that encrypts new content.
     pub fn newest_version(&self, stored: DataKey) -> Result<DataKey, KeyError> {
         let wrapped = {
             let levels = read(&self.levels);
@@ -94,12 +94,12 @@ impl Keyring {
         Ok(generations.newest(stored))
     }
 
-    /// Whether a wrapped key opens as `owner`'s.
+    /// Whether the key can be unwrapped for `owner`.
     pub fn opens(&self, owner: KeyOwner, wrapped: &WrappedKey) -> bool {
         self.unwrap(owner, wrapped).is_ok()
     }
 
-    /// As [`Self::archive_keys`], and they open the files of past epochs too.
+    /// As [`Self::archive_keys`], but the keys also decrypt the files of past epochs.
     pub fn all_archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
         let (mut keys, wrapped) = (self.archive_keys()?, read(&self.levels).rotated.clone());
         for (owner, key) in wrapped.iter().filter(|(owner, _)| matches!(owner, KeyOwner::Archive(_))) {
@@ -108,7 +108,7 @@ impl Keyring {
         Ok(keys)
     }
 
-    /// Makes the next epoch under the root key `next`, which [`Self::add_root`] took.
+    /// Generates the next epoch under the root key `next`, which [`Self::add_root`] must have added.
     pub fn switch_to(&self, next: KeyId) -> Result<Switch, KeyError> {
         let (root, entropy) = (RootKey::from_bytes(&*self.root_bytes(next)?), &*self.entropy);
         let (former, archive) = (self.epoch(self.generation())?, self.archive_keys()?);
@@ -128,7 +128,7 @@ impl Keyring {
         })
     }
 
-    /// The same key under the current epoch. The result is opened once, because the former frame is about to go.
+    /// Rewraps a key under the current epoch. Unwraps the result as a check, because the old frame is about to be replaced.
     pub fn rewrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<WrappedKey, KeyError> {
         let key = self.unwrap(owner, wrapped)?;
         let rewrapped = self.epoch(self.generation())?.wrap(self.cluster, owner, &key, &*self.entropy);

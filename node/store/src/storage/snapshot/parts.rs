@@ -17,14 +17,14 @@ const VERSION: u8 = 1;
 pub(super) const HEADER: u8 = 0;
 pub(super) const ROWS: u8 = 1;
 pub(super) const END: u8 = 2;
-/// Rows are gathered until a part holds this many bytes of keys and values; the last row may lead past it.
+/// A part is filled until it holds this many bytes of keys and values. The last row may exceed the limit.
 pub(super) const PART_BYTES: usize = 512 * 1024;
-/// Longest part, in clear. The longest row on top of `PART_BYTES`, with room to spare.
+/// The longest plaintext part: `PART_BYTES` plus the longest row, with room to spare.
 pub const PART_BYTES_MAX: usize = 1024 * 1024;
-/// Most parts of one snapshot, as their numbers allow: two pebibytes of rows.
+/// The most parts in one snapshot that `u32` part numbers allow. That is two pebibytes of rows.
 pub const PARTS_MAX: u32 = u32::MAX - 3;
 
-/// Names a snapshot: the first half of BLAKE3 of its meta, the same on every node.
+/// The first half of the BLAKE3 hash of a snapshot's meta. It is the same on every node.
 pub type SnapshotId = [u8; 16];
 
 /// The id of the snapshot that a state with this meta makes.
@@ -37,22 +37,22 @@ pub fn snapshot_id(meta: &StateMeta) -> SnapshotId {
     id
 }
 
-/// Checks the parts of one snapshot in order. The readers, the writer and the receiver all use it.
+/// Checks the parts of one snapshot in order, while the snapshot is built or received.
 #[derive(Clone, Default)]
 pub(super) struct PartVerifier {
-    /// The part that is taken next.
+    /// The number of the next expected part.
     pub(super) next: u32,
     meta: Option<StateMeta>,
     last_key: Option<Vec<u8>>,
     rows: u64,
     content: [u8; 32],
     digest: blake3::Hasher,
-    /// The end has come.
+    /// Whether the end part was accepted.
     pub(super) ended: bool,
 }
 
 impl PartVerifier {
-    /// Takes one part; `None` if it cannot be part `next` of the snapshot `id`. Nothing is changed then.
+    /// Accepts one part. Returns `None`, and changes nothing, if the bytes cannot be part `next` of the snapshot `id`.
     pub(super) fn take(&mut self, id: &SnapshotId, part: &[u8]) -> Option<()> {
         if self.ended || part.len() > PART_BYTES_MAX || self.next > PARTS_MAX + 1 {
             return None;
@@ -98,7 +98,7 @@ pub(super) fn digest_part(digest: &mut blake3::Hasher, part: &[u8]) {
     digest.update(part);
 }
 
-/// The end behind `parts` parts of rows and the header, which are in the digest.
+/// Builds the end part. `digest` covers the header and the `parts` parts with rows.
 pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8> {
     let mut part = vec![END];
     part.extend_from_slice(&parts.to_be_bytes());
@@ -148,8 +148,8 @@ pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
     Some(rows)
 }
 
-/// For `plantao_node::fuzzing`: takes parts as a receiver would, up to the first that is refused. Gives those that were taken, made
-/// again from what was read of them, and whether the end was among them.
+/// For `plantao_node::fuzzing`: accepts parts as a receiver would, up to the first refusal. Returns the accepted parts, decoded
+/// and encoded again, and whether the end part was among them.
 pub fn reencode(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
     let mut intake = PartVerifier::default();
     let mut made = Vec::new();

@@ -11,13 +11,13 @@ use quick_cache::Weighter;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use std::sync::Arc;
 
-/// Keys, values and what keeping them costs, together.
+/// The size of the cache, including keys, values and the overhead of each entry.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
-/// Longer rows are documents: read seldom, and few of them would push everything else out.
+/// Longer rows are not cached. They are documents that are seldom read, and a few would evict everything else.
 const ROW_BYTES_MAX: usize = 2 * 1024;
-/// What an entry costs beside its bytes; a guess from the sizes of the map's and the value's headers.
+/// The overhead of one entry, estimated from the header sizes of the map and the value.
 const ENTRY_BYTES: usize = 96;
-/// Rows of the usual size that fit.
+/// The estimated number of typical rows that fit in the cache.
 const ROWS: usize = 32 * 1024;
 
 /// `None` for a key that the engine lacks.
@@ -45,19 +45,19 @@ impl RowCache {
         ))
     }
 
-    /// The row, or that there is none; `None` if that is not known here.
+    /// Returns `None` on a cache miss, and `Some(None)` if the row is known to be absent.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
         Some(self.0.get(key)?.as_deref().map(<[u8]>::to_vec))
     }
 
-    /// Keeps what was read.
+    /// Caches the result of a read from the engine.
     pub(super) fn note(&self, key: &[u8], value: Option<&[u8]>) {
         if value.is_none_or(|value| value.len() <= ROW_BYTES_MAX) {
             self.0.insert(key.to_vec(), value.map(Arc::from));
         }
     }
 
-    /// Takes over what the engine gets, for rows that are kept. A new row is not kept, because most are never read.
+    /// Updates the cached rows that a write to the engine changes. New rows are not cached, because most are never read.
     pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
         for (key, value) in changes {
             if let (Some((_, Some(_))), Some(value)) = (self.0.remove(key), value) {
@@ -66,7 +66,7 @@ impl RowCache {
         }
     }
 
-    /// Forgets everything: other rows came.
+    /// Empties the cache after all rows were replaced.
     pub(super) fn clear(&self) {
         self.0.clear();
     }
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_read_follows_what_is_written_and_nothing_else_is_kept() {
+    fn writes_update_cached_rows_and_add_no_new_ones() {
         let cache = RowCache::new();
         assert_eq!(cache.get(b"a"), None);
         cache.note(b"a", Some(b"1"));

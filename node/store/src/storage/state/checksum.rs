@@ -1,11 +1,11 @@
-//! The checksum of the bytes that an engine stores. It lets a start verify all rows without opening their seals, which
-//! takes most of the time (docs/decisions/storage.md). It belongs to one directory: other nodes store other bytes.
+//! The checksum of the bytes that an engine stores. It lets a start verify all rows without decrypting them, which would take
+//! most of the time (docs/decisions/storage.md). It belongs to one directory: other nodes store other ciphertext.
 //!
 //! ```text
 //! checksum = the sum, over rows and their parts, of SipHash-1-3-128(secret, key length u32 LE | key | stored bytes)
 //! its row  = seal(content digest[32] | checksum of the other rows u128 BE | of the history u128 BE), in every write of the meta row
 //! ```
-//! It only ever confirms rows. If it is missing or differs, the start opens every row and judges by the content digest.
+//! The checksum can only confirm rows. If it is missing or differs, the start decrypts every row and checks the content digest.
 
 use super::engine::{RawBatch, RawView, guarded};
 use super::history::is_history;
@@ -20,13 +20,13 @@ use std::hash::Hasher as _;
 #[derive(Clone, Copy)]
 pub(crate) struct Checksum {
     keyed: SipHasher13,
-    /// Of the rows that decide, and of all parts.
+    /// The sum over all rows outside the history, and over the parts of all long rows.
     sum: u128,
     history: u128,
 }
 
 impl Checksum {
-    /// Of no rows.
+    /// Returns the checksum of an empty engine.
     pub(crate) fn new(seal: &dyn RowSeal) -> Self {
         Self { keyed: SipHasher13::new_with_key(&seal.checksum_key()), sum: 0, history: 0 }
     }
@@ -60,7 +60,7 @@ impl Checksum {
         Self { history: 0, ..self }
     }
 
-    /// Adds what a batch puts. The caller removes what it replaces.
+    /// Adds the rows that a batch puts. The caller subtracts the rows that the batch replaces.
     pub(crate) fn add_batch(&mut self, batch: &RawBatch) {
         for (key, stored) in batch {
             if let Some(stored) = stored {
@@ -69,9 +69,9 @@ impl Checksum {
         }
     }
 
-    /// Takes away a domain row with its parts, as the engine has it now. `length` is that of its value.
+    /// Subtracts a domain row and its parts, as the engine currently stores them. `length` is the length of the row's value.
     pub(crate) fn remove_row(&mut self, raw: &dyn RawView, key: &[u8], length: usize) -> Result<(), Error> {
-        // An empty value has no seal, so its stored bytes are known.
+        // An empty value is stored unencrypted, so its stored bytes are known without a read.
         if length == 0 {
             self.remove(key, &[]);
             return Ok(());
@@ -90,7 +90,8 @@ impl Checksum {
         self.history = self.history.wrapping_add(other.history);
     }
 
-    /// Adds its row. The content digest in it shows when a program without checksums has written since.
+    /// Adds the checksum row to `batch`. The row includes the content digest, which reveals later writes by a program without
+    /// checksums.
     pub(crate) fn put(&self, batch: &mut RawBatch, seal: &dyn RowSeal, meta: &StateMeta) {
         let value = [meta.content.as_slice(), &self.sum.to_be_bytes(), &self.history.to_be_bytes()].concat();
         batch.push((CHECKSUM.to_vec(), Some(seal.seal(CHECKSUM, &value))));

@@ -1,5 +1,5 @@
-//! The interface of a storage engine: ordered raw bytes, atomic batches and a sync. It is narrow so that the safety
-//! checks are written once, above it. An engine does not seal, count or decide, and the store verifies what it returns.
+//! The interface of a storage engine: ordered raw bytes, atomic batches and a sync. It is narrow so that the safety checks are
+//! written once, above it. An engine does not encrypt, count or decide, and the store verifies what it returns.
 
 use super::Error;
 use plantao_domain::view::Order;
@@ -8,13 +8,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 /// Why an engine failed.
 #[derive(Debug, thiserror::Error)]
 pub enum EngineError {
-    /// What the engine said.
+    /// An error from the engine's library.
     #[error("the engine failed")]
     Fault(#[source] Box<dyn std::error::Error + Send + Sync>),
     /// Another process, or an engine that is just being closed, holds the directory.
     #[error("the engine's directory is in use")]
     Busy,
-    /// Another version laid its rows out in another way. Nothing was changed.
+    /// The directory has the layout of an earlier version. Nothing was changed.
     #[error("the engine's directory has the layout of an earlier version")]
     EarlierLayout,
 }
@@ -26,13 +26,13 @@ impl EngineError {
     }
 }
 
-/// Some 250 records with all that they change: nobody reads while they are written, which takes some milliseconds.
+/// The size of the write buffer: the changes of about 250 records. Readers wait some milliseconds while it is flushed.
 const WAITING_BYTES: usize = 256 * 1024;
 
 /// Puts (`Some`) and deletes (`None`), each key at most once.
 pub type RawBatch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
-/// Gets each key and value of a range; `false` ends it.
+/// A callback for each key and value of a range. Returning `false` stops the iteration.
 pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
 
 /// Readable raw rows.
@@ -40,22 +40,22 @@ pub trait RawView: Send + Sync {
     /// The value of one key.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError>;
 
-    /// Visits `from <= key < to` in the order asked for. `from < to` holds.
+    /// Visits the rows with `from <= key < to` in the given order. The caller ensures `from < to`.
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: Visit<'_>) -> Result<(), EngineError>;
 }
 
 /// One open engine directory.
 pub trait Engine: RawView {
-    /// How many bytes of rows wait for each other before they are written.
+    /// The size at which the write buffer is flushed to this engine.
     fn waiting_bytes(&self) -> usize {
         WAITING_BYTES
     }
 
-    /// Writes all or nothing, also across a crash. Never called twice at once, nor beside `get` or `range`.
+    /// Writes the batch atomically, also across a crash. Never called concurrently with itself, `get` or `range`.
     fn write(&self, batch: RawBatch) -> Result<(), EngineError>;
 
-    /// Fills a new directory that nobody reads yet. No key comes twice, and all but parts come in order. A crash may leave any
-    /// part of the rows.
+    /// Fills a new directory that has no readers yet. Keys are unique, and sorted except for the parts of long rows. A crash may
+    /// leave any subset of the rows.
     fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
         for batch in batches {
             self.write(batch)?;
@@ -64,23 +64,23 @@ pub trait Engine: RawView {
         Ok(())
     }
 
-    /// Called between writes: waits, for a second at most, until the engine has written out enough of what it holds in memory.
-    /// Reads go on meanwhile.
+    /// Applies back pressure between writes: waits up to a second until the engine has flushed enough of its memory. Reads
+    /// continue meanwhile.
     fn wait_for_room(&self) {}
 
-    /// Whether a fresh directory with the same rows would pay for its making.
+    /// Whether copying the rows into a new directory would be worth its cost.
     fn wants_rewrite(&self) -> bool {
         false
     }
 
-    /// Returns once everything written before the call survives a power cut. Writes go on meanwhile.
+    /// Returns once everything written before the call would survive a power cut. Writes continue meanwhile.
     fn sync(&self) -> Result<(), EngineError>;
 
     /// Whether the engine's own threads still work.
     fn health(&self) -> Result<(), EngineError>;
 }
 
-/// Calls into an engine; its panic becomes an error.
+/// Calls an engine, and converts a panic into an error.
 pub(crate) fn guarded<T>(operation: &'static str, call: impl FnOnce() -> Result<T, EngineError>) -> Result<T, Error> {
     match catch_unwind(AssertUnwindSafe(call)) {
         Ok(Ok(value)) => Ok(value),

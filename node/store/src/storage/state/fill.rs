@@ -19,15 +19,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// How long a directory that is in use is waited for: a process that is being forked elsewhere shares the lock for a
-/// moment, and an engine's last thread may outlive its handle by one.
+/// How long to wait for a locked directory. A child that another thread is forking shares the lock for a moment, and an engine's
+/// last thread may briefly outlive its handle.
 const BUSY_WAIT_MAX: Duration = Duration::from_secs(5);
 const BUSY_STEP: Duration = Duration::from_millis(20);
 
-/// Opens the engine of a kind in a directory.
+/// Opens an engine of the given kind in a directory.
 pub type OpenEngine = Arc<dyn Fn(EngineKind, &Path) -> Result<Box<dyn Engine>, EngineError> + Send + Sync>;
 
-/// The engines as they are.
+/// Returns the opener of the real engines.
 pub fn engines() -> OpenEngine {
     Arc::new(|kind, dir| {
         Ok(match kind {
@@ -41,7 +41,7 @@ pub fn engines() -> OpenEngine {
 pub(crate) struct Cell {
     engine: Option<Box<dyn Engine>>,
     dir: PathBuf,
-    /// Of the rows that the engine has. In a directory that a start has found, it holds once they are verified.
+    /// The checksum of the engine's rows. In a directory that existed at the start, it is valid only after verification.
     checksum: Mutex<Checksum>,
     retired: AtomicBool,
 }
@@ -75,7 +75,7 @@ impl Cell {
         self.checksum.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The directory is removed when nobody reads it any more.
+    /// Marks the directory for removal when its last reader drops the cell.
     pub(crate) fn retire(&self) {
         self.retired.store(true, Ordering::Release);
     }
@@ -87,21 +87,20 @@ impl Drop for Cell {
         // Closing flushes, and a damaged engine can panic there too.
         let _ = catch_unwind(AssertUnwindSafe(|| drop(engine)));
         if self.retired.load(Ordering::Acquire) {
-            // What stays behind is removed at the next start.
+            // The next start removes anything that is left.
             let _ = fs::remove_dir_all(&self.dir);
         }
     }
 }
 
-/// Directory of a generation.
 pub(crate) fn generation_dir(dir: &Path, generation: u64) -> PathBuf {
     dir.join(format!("gen-{generation:016}"))
 }
 
-/// How the name of a directory begins that a start has set aside.
+/// The name prefix of a directory that a start has set aside.
 pub(crate) const SET_ASIDE: &str = "bad-";
 
-/// Removes all such directories.
+/// Removes all set-aside directories.
 pub(crate) fn remove_set_aside(dir: &Path) -> Result<(), FsError> {
     let failed = |source| FsError::Io { operation: "remove", path: dir.to_owned(), source };
     for entry in fs::read_dir(dir).map_err(failed)? {
@@ -113,7 +112,7 @@ pub(crate) fn remove_set_aside(dir: &Path) -> Result<(), FsError> {
     sync_dir(dir)
 }
 
-/// The rows that carry the meta.
+/// Adds the checksum row and the meta row to `batch`, and the membership row if `with_membership` is set.
 pub(crate) fn put_meta(
     batch: &mut RawBatch,
     seal: &dyn RowSeal,
@@ -138,7 +137,7 @@ pub(crate) fn read_meta(raw: &dyn RawView, seal: &dyn RowSeal) -> Result<StateMe
     meta::decode(&row(keyspaces::META)?, &row(keyspaces::MEMBERSHIP)?).ok_or(Error::Damaged { prefix: 0 })
 }
 
-/// Refuses what no batch and no snapshot may hold.
+/// Refuses a key outside the domain's range or an overlong value. No batch or snapshot may contain either.
 pub(crate) fn check_row(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
     if !is_domain_key(key) {
         return Err(Error::Key { first: key.first().copied().unwrap_or_default(), length: key.len() });
@@ -149,8 +148,8 @@ pub(crate) fn check_row(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
     }
 }
 
-/// Fills a fresh engine in `dir` with `source` and makes it durable. On an error, and when the rows are not those that
-/// `state` speaks of, the directory is removed again.
+/// Fills a new engine in `dir` from `source`, and syncs it. The directory is removed after an error, and if the rows do not match
+/// the count and digest in `state`.
 pub(crate) fn fill(
     open: &OpenEngine,
     kind: EngineKind,
@@ -174,7 +173,7 @@ pub(crate) fn fill(
     }
 }
 
-/// The steps: read and count the rows, seal them, and give them to the engine.
+/// Runs a pipeline of three steps: read and count the rows, encrypt them, and load them into the engine.
 fn fill_open(
     cell: &Cell,
     seal: &dyn RowSeal,
@@ -207,7 +206,7 @@ fn fill_open(
     Ok(sync_dir(&cell.dir)?)
 }
 
-/// The rows that a source has given so far.
+/// The count, digest and last key of the rows that a source has supplied so far.
 #[derive(Default)]
 struct Tally {
     rows: u64,
@@ -230,7 +229,7 @@ impl Tally {
     }
 }
 
-/// No rows.
+/// An empty row source.
 pub(crate) struct NoRows;
 
 impl RowSource for NoRows {

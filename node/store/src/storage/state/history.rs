@@ -6,7 +6,7 @@
 //! the end of the trail     its numbers have no gap                                         ─► answer
 //! a missing row, any other list, a deletion                                                ─► finish the check first
 //! ```
-//! A caller that needs the check takes its steps itself. So it depends on no task, and on no lock but those here.
+//! A caller that needs the check runs its steps itself, so it depends on no background task and on no lock outside this module.
 
 use super::checksum::Checksum;
 use super::engine::{RawBatch, guarded};
@@ -20,11 +20,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 const TRAIL: u8 = prefix::AUDIT;
-/// In the order of their keys.
+/// The row kinds that make up the history, in key order.
 const KINDS: [u8; 4] = [prefix::APPOINTMENT_VERSION, prefix::RECORD_VERSION, TRAIL, prefix::AUDIT_BY_PATIENT];
-/// A write waits for one step, which takes about a millisecond on an SSD.
+/// Bytes checked in one step. A write may wait for one step, which takes about a millisecond on an SSD.
 const STEP_BYTES: usize = 256 * 1024;
-/// Pages at the end of the trail that a start checks. Open agendas and watching programs continue from there.
+/// A start checks this many pages at the end of the audit trail. Open agendas and watching programs resume from there.
 const RECENT_PAGES: usize = 10;
 
 pub(super) fn is_history(key: &[u8]) -> bool {
@@ -35,17 +35,17 @@ pub(super) fn is_history(key: &[u8]) -> bool {
 struct Unchecked {
     cell: Arc<Cell>,
     from: Vec<u8>,
-    /// Of the history from `from` on, if the engine has lost nothing.
+    /// The checksum that the history from the key `from` on must have if the engine has lost nothing.
     checksum: Checksum,
 }
 
-/// The check of one directory. The default has nothing left to do.
+/// The background check of the history in one directory. The default value has nothing left to check.
 #[derive(Default)]
 pub(crate) struct HistoryCheck {
     is_pending: AtomicBool,
     /// The trail is complete from this key on.
     recent_from: OnceLock<Vec<u8>>,
-    /// Held while waiting for `unchecked`. A mutex is not fair, and a loop of steps would keep a write out.
+    /// Held while waiting for `unchecked`. A mutex is not fair, so a loop of steps could otherwise starve a write.
     queue: Mutex<()>,
     unchecked: Mutex<Option<Unchecked>>,
 }
@@ -104,7 +104,7 @@ impl HistoryCheck {
         Ok(())
     }
 
-    /// Gives a batch to the engine between two steps. While the check is pending, the batch must delete no history.
+    /// Writes a batch to the engine between two steps of the check. While the check is pending, the batch must delete no history.
     pub(super) fn write(&self, cell: &Cell, batch: RawBatch) -> Result<(), Error> {
         let mut unchecked = self.lock();
         if let Some(Unchecked { from, checksum, .. }) = &mut *unchecked {
@@ -125,7 +125,7 @@ impl HistoryCheck {
     }
 }
 
-/// The place from which the numbers of the trail's entries lead up to its head without a gap.
+/// Returns the position from which the audit trail's sequence numbers are found to run up to its head without a gap.
 fn recent_trail(view: &dyn View) -> Result<AuditPlace, ViewFault> {
     let head = trail_head(view)?;
     let (mut oldest, mut wanted) = (AuditPlace { index: head.index + 1, ordinal: 0 }, head.sequence);

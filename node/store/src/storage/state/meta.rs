@@ -6,7 +6,7 @@
 //! | content[32] | last time i64 | membership length u32 | BLAKE3 of the membership [32]           integers big endian,
 //! 142 bytes
 //! ```
-//! The membership lies in a row of its own, because it changes seldom and the meta row with every batch.
+//! The membership has a row of its own, because it seldom changes, while the meta row changes with every batch.
 
 use super::{EntryId, MEMBERSHIP_BYTES_MAX, StateMeta};
 
@@ -14,7 +14,7 @@ use super::{EntryId, MEMBERSHIP_BYTES_MAX, StateMeta};
 pub(crate) const META_BYTES: usize = 142;
 const VERSION: u8 = 1;
 
-/// The meta row without the membership itself.
+/// Encodes the meta row. It contains only the length and hash of the membership.
 pub(crate) fn encode(meta: &StateMeta) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(META_BYTES);
     bytes.push(VERSION);
@@ -33,7 +33,7 @@ pub(crate) fn encode(meta: &StateMeta) -> Vec<u8> {
     bytes
 }
 
-/// Reads [`encode`]'s bytes, with the membership that lay beside them. `None` if anything is not as it was written.
+/// Decodes the output of [`encode`], together with the separately stored membership. Returns `None` if either is damaged.
 pub(crate) fn decode(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
     let mut reader = Reader(bytes);
     if reader.take::<1>()? != [VERSION] {
@@ -70,7 +70,7 @@ pub fn reencode(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
     Some(encode(&decode(bytes, membership)?))
 }
 
-/// Takes fixed-size fields from the front.
+/// Reads fields from the front of a byte slice.
 pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Reader<'a> {
@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_written_is_read_and_every_prefix_is_refused() {
+    fn meta_round_trips_and_every_truncation_is_refused() {
         let meta = StateMeta {
             applied: Some(EntryId { term: 3, node: 2, index: 77 }),
             membership: b"members".to_vec(),

@@ -2,12 +2,12 @@
 //! engine has to keep versions (docs/decisions/storage.md).
 //!
 //! ```text
-//! freeze   the last key of each range of keys: what comes behind it later is not seen
-//! apply    what a changed row was, the first time, unless the view has passed it or never sees it; of a new row its mark
-//! step     the next rows as they are without the marked ones, and over them what they were; what is passed is forgotten
+//! freeze   note the last key of each key range: the view ignores later keys
+//! apply    save a row's old value at its first change, if the view has yet to read it; for a new row, save only a mark
+//! step     read the next rows, drop the marked ones, restore the old values, and forget what the view has passed
 //! ```
-//! Most new rows sort after all others of their kind and cost nothing. A patient's rows sort between others, and a busy
-//! network adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only its mark.
+//! Most new rows sort after all others of their kind and cost nothing. A patient's rows sort between others, and a busy cluster
+//! adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only its mark.
 
 use super::engine::RawView;
 use super::{Error, rows};
@@ -16,9 +16,9 @@ use crate::storage::row_seal::RowSeal;
 use plantao_domain::view::{Order, Row};
 use std::collections::{BTreeMap, HashSet};
 
-/// What one view may keep, keys and marks included.
+/// The size limit of one view's undo buffer, including keys and marks.
 pub(super) const KEPT_BYTES_MAX: usize = 32 * 1024 * 1024;
-/// Read in one step: an apply waits so long.
+/// Rows read in one step. An apply may have to wait for one step.
 const STEP_ROWS: usize = 128;
 const STEP_BYTES: usize = 128 * 1024;
 
@@ -28,13 +28,13 @@ type Mark = [u8; 16];
 
 /// The position of a frozen view, and the old values of the changed rows that it has yet to read.
 pub(super) struct UndoBuffer {
-    /// For each of `RANGES`, its last key when the view was frozen.
+    /// The last key in each of the `RANGES` when the view was frozen.
     ends: Vec<Option<Vec<u8>>>,
-    /// The last key that was read, or that would have been.
+    /// The view has read all keys up to and including this key, which need not exist.
     passed: Vec<u8>,
-    /// What rows behind `passed` were.
+    /// The old values of changed rows after `passed`.
     kept: BTreeMap<Box<[u8]>, Box<[u8]>>,
-    /// Rows that there were none of. One that is gone again before the view comes by leaves its mark.
+    /// The marks of rows created since the freeze. A mark stays if its row is deleted before the view reaches it.
     new: HashSet<Mark>,
     kept_bytes: usize,
     kept_bytes_max: usize,
@@ -50,19 +50,19 @@ fn mark(key: &[u8]) -> Mark {
     *digest.as_bytes().first_chunk().expect("a digest has 32 bytes")
 }
 
-/// The smallest key behind this one.
+/// Returns the smallest key greater than `key`.
 fn behind(key: &[u8]) -> Vec<u8> {
     [key, &[0]].concat()
 }
 
-/// Where each range of keys begins and ends, as far as domain rows go.
+/// Returns the start and end of each key range, limited to domain rows.
 fn bounds() -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     let ends = RANGES.iter().skip(1).map(|from| vec![*from]).chain([DOMAIN_TO.to_vec()]);
     RANGES.iter().map(|from| vec![*from].max(DOMAIN_FROM.to_vec())).zip(ends)
 }
 
 impl UndoBuffer {
-    /// From the rows as they are now.
+    /// Starts a view of the engine's current rows.
     pub(super) fn begin(raw: &dyn RawView, seal: &dyn RowSeal, kept_bytes_max: usize) -> Result<Self, Error> {
         let last = |(from, to): (Vec<u8>, Vec<u8>)| {
             let row = rows::range(raw, seal, (&from, &to), Order::Descending, 1, usize::MAX)?;
@@ -80,7 +80,7 @@ impl UndoBuffer {
         })
     }
 
-    /// A row changes, and this is what it was. Called before the engine has it.
+    /// Saves the old value of a row that changes. Must be called before the change reaches the engine.
     pub(super) fn save_old_value(&mut self, key: &[u8], old: Option<&[u8]>) {
         let range = RANGES.partition_point(|from| [*from].as_slice() <= key).saturating_sub(1);
         let is_seen = self.ends.get(range).and_then(Option::as_ref).is_some_and(|end| key <= end.as_slice());
@@ -101,7 +101,7 @@ impl UndoBuffer {
         }
     }
 
-    /// The reader is told when there is too much; an apply is never refused for a reader's sake.
+    /// Drops the buffer if it exceeds its limit. The reader then gets an error; an apply is never refused for a reader's sake.
     fn bound(&mut self) {
         if self.kept_bytes > self.kept_bytes_max {
             (self.overflowed, self.kept_bytes) = (true, 0);
@@ -110,12 +110,12 @@ impl UndoBuffer {
         }
     }
 
-    /// Whether a quarter of what may be kept is. The view ends at all of it; and it takes memory.
+    /// Whether the buffer has passed a quarter of its limit. It uses memory, and the view fails at the full limit.
     pub(super) fn is_pressed(&self) -> bool {
         self.kept_bytes > self.kept_bytes_max / 4
     }
 
-    /// The next rows, as they were; none at the end. No apply may write meanwhile.
+    /// Returns the next rows as they were at the freeze, or an empty list at the end. No apply may write meanwhile.
     pub(super) fn step(&mut self, raw: &dyn RawView, seal: &dyn RowSeal) -> Result<Vec<Row>, Error> {
         for (range, (from, _)) in bounds().enumerate() {
             while let Some(end) = self.ends[range].clone().filter(|end| *end > self.passed) {
@@ -136,7 +136,7 @@ impl UndoBuffer {
         Ok(Vec::new())
     }
 
-    /// Rows up to `last`, all of which are read with this.
+    /// Undoes later changes in `read`, which holds all remaining rows up to `last`, and advances the view to `last`.
     fn lay_over(&mut self, mut read: Vec<Row>, last: Vec<u8>) -> Vec<Row> {
         if !self.new.is_empty() {
             let marks = self.new.len();

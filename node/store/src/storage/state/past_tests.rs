@@ -4,7 +4,7 @@ use crate::storage::state::testing::TestSeal;
 use crate::storage::state::tests::Random;
 use std::collections::BTreeSet;
 
-/// Rows as an engine has them.
+/// An engine's raw rows, in memory.
 #[derive(Default)]
 struct Raw(BTreeMap<Vec<u8>, Vec<u8>>);
 
@@ -23,7 +23,7 @@ impl RawView for Raw {
     }
 }
 
-/// Rows, and the same as they are stored.
+/// The same rows in plaintext and in their stored form.
 struct Table {
     seal: std::sync::Arc<dyn RowSeal>,
     raw: Raw,
@@ -71,10 +71,10 @@ fn key(first: u8, n: u32) -> Vec<u8> {
     [&[first][..], &n.to_be_bytes()].concat()
 }
 
-/// Steps must join without a gap or a repeat, whatever came, went and changed before and behind them, at the edges of ranges
-/// of keys too.
+/// Steps must join without a gap or a repeat, whichever rows are added, deleted or changed on either side of the view's position,
+/// also at the edges of key ranges.
 #[test]
-fn a_view_is_whole_whatever_changes_while_it_is_read() {
+fn a_frozen_view_is_unaffected_by_concurrent_changes() {
     for seed in 0..40 {
         let mut random = Random(seed);
         let firsts: Vec<u8> = RANGES
@@ -111,9 +111,9 @@ fn a_view_is_whole_whatever_changes_while_it_is_read() {
     }
 }
 
-/// What comes behind all others of its kind, and what was read, costs nothing; that is nearly everything.
+/// Nearly all changes append a row to its kind or touch a row that the view has read. These use no buffer space.
 #[test]
-fn only_what_the_view_will_see_is_kept() {
+fn undo_buffer_keeps_only_rows_that_the_view_has_yet_to_read() {
     let mut table = Table::new();
     for n in 0..500 {
         table.change(&key(0x52, n), Some(&[1; 500]), None);
@@ -137,9 +137,9 @@ fn only_what_the_view_will_see_is_kept() {
     assert!(table.step(&mut past).unwrap().is_empty());
 }
 
-/// Rows of a patient come between those of others; a full network adds them faster than a view of a million rows is read.
+/// A patient's rows sort between others, and a busy cluster adds them faster than a view of a million rows is read.
 #[test]
-fn a_new_row_between_others_costs_its_mark() {
+fn a_new_row_between_others_costs_only_a_key_digest() {
     let mut table = Table::new();
     for n in 0..500 {
         table.change(&key(0x52, 2 * n), Some(&[1; 500]), None);
@@ -163,7 +163,7 @@ fn a_new_row_between_others_costs_its_mark() {
 
 /// A reader that is too slow for the changes must lose its view; it must never block or fail an apply.
 #[test]
-fn a_view_that_outgrows_its_bound_ends_and_applies_go_on() {
+fn undo_buffer_overflow_ends_the_view_but_not_the_applies() {
     let mut table = Table::new();
     for n in 0..500 {
         table.change(&key(0x20, n), Some(&[1; 1_000]), None);

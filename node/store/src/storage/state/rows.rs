@@ -1,5 +1,4 @@
-//! How an engine stores one domain row: sealed, and split into parts if it is long. This module does not interpret
-//! rows.
+//! How an engine stores one domain row: encrypted, and split into parts if it is long. This module does not interpret rows.
 //!
 //! ```text
 //! stored under the row's key:   empty                                        the value is empty
@@ -7,7 +6,7 @@
 //!                               seal(key, length u32 BE | BLAKE3 of the value [32] | 0x01)
 //! and, for the last kind, under part_key(key, n):  seal(part key, bytes)     PART_BYTES each, the last one shorter
 //! ```
-//! The digest in the head keeps a part of an older version of the row from being taken for one of this version.
+//! The digest in the head row prevents a part from an older version of the row from being accepted.
 
 use super::engine::{RawBatch, RawView, guarded};
 use super::meta::Reader;
@@ -17,7 +16,7 @@ use crate::storage::row_seal::RowSeal;
 use plantao_domain::ViewFault;
 use plantao_domain::view::{Order, Row};
 
-/// Plaintext of one part. With any sealing overhead up to 256 bytes a stored value stays within 4 KiB, the size that
+/// The plaintext size of one part. With up to 256 bytes of encryption overhead, a stored value stays within 4 KiB, the size that
 /// both engines were measured with.
 pub(crate) const PART_BYTES: usize = 3840;
 
@@ -36,13 +35,13 @@ fn parts_of(length: usize) -> u16 {
     u16::try_from(length.div_ceil(PART_BYTES)).expect("ROW_BYTES_MAX bounds the parts")
 }
 
-/// The keys under which an engine has a row whose value is so long.
+/// Returns the engine keys of a row and its parts, for a value of `length` bytes.
 pub(super) fn stored_keys(key: &[u8], length: usize) -> impl Iterator<Item = Vec<u8>> {
     std::iter::once(key.to_vec()).chain((0..parts_of(length)).map(|number| part_key(key, number)))
 }
 
-/// Adds the raw rows that store `value`. `old_length` is the length of the value that it replaces, so that parts which
-/// are not overwritten are deleted; with `None` for `value` all are.
+/// Adds the raw rows that store `value` to `batch`; `None` deletes the row. `old_length` is the length of the replaced value, and
+/// is needed to delete its surplus parts.
 pub(crate) fn put(
     batch: &mut RawBatch,
     seal: &dyn RowSeal,
@@ -79,7 +78,7 @@ pub(crate) fn put(
     }
 }
 
-/// Opens the stored bytes of one row, reading its parts when it has some.
+/// Decrypts the stored bytes of one row, and reads its parts if it has any.
 pub(crate) fn open(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8], stored: &[u8]) -> Result<Vec<u8>, Error> {
     if stored.is_empty() {
         return Ok(Vec::new());
@@ -107,7 +106,7 @@ pub(crate) fn open(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8], stored: &[
     if value.len() != length || *blake3::hash(&value).as_bytes() != digest { Err(damaged(key)) } else { Ok(value) }
 }
 
-/// One domain row.
+/// Reads and decrypts one domain row.
 pub(crate) fn get(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
     match guarded("read", || raw.get(key))? {
         None => Ok(None),
@@ -115,7 +114,7 @@ pub(crate) fn get(raw: &dyn RawView, seal: &dyn RowSeal, key: &[u8]) -> Result<O
     }
 }
 
-/// Domain rows of a range, until `limit` rows or `bytes_max` of keys and values.
+/// Reads and decrypts the domain rows of a range, up to `limit` rows or `bytes_max` of keys and values.
 pub(crate) fn range(
     raw: &dyn RawView,
     seal: &dyn RowSeal,
@@ -147,7 +146,7 @@ pub(crate) fn range(
     fault.map_or(Ok(rows), Err)
 }
 
-/// What the domain is told of a fault.
+/// Converts a store error into the domain's error type.
 pub(crate) fn view_fault(error: Error) -> ViewFault {
     match error {
         Error::Damaged { prefix } => ViewFault::Row { prefix },

@@ -1,6 +1,6 @@
-//! The safety layer above an engine. It seals, splits and counts rows, maintains the content digest, and writes the
-//! meta row in the same batch. It also poisons the store after a fault, provides frozen views, and installs snapshots
-//! into a new directory. It names no engine.
+//! The safety layer above an engine. It encrypts, splits and counts rows, maintains the content digest, and writes the meta row
+//! in the same batch. It also poisons the store after a fault, provides frozen views, and installs snapshots into a new
+//! directory. It names no engine.
 //!
 //! ```text
 //! locks, in this order:  checkpoints (one at a time) ─► applies (one writer) ─► checkpoint (CHECKPOINT file)
@@ -9,8 +9,8 @@
 //! `generations` comes before all of them. Readers hold `live` shared for one call. An apply holds it exclusively while it buffers its rows or flushes the
 //! buffer. So no reader sees half a batch, or the head of a long row with the parts of another version.
 //!
-//! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader waits for the engine, or long
-//! for `live`, only inside `may_block`, and `meta` is published outside of `live`.
+//! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader calls the engine, or waits long
+//! for `live`, only inside `may_block`, and `meta` can be read without locking `live`.
 
 mod rewrite;
 mod views;
@@ -44,13 +44,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-/// Its presence tells the next start not to trust the directory, whatever a scan says.
+/// If this file exists, the next start rebuilds the state, even if a scan would find nothing wrong.
 pub(crate) const DISTRUST: &str = "DISTRUST";
 /// A reader waits this long for `live` on its own thread. `may_block` would start a thread for each waiting request, and each
 /// thread keeps a heap of its own.
 const WRITE_TIME_USUAL: Duration = Duration::from_millis(20);
 
-/// The one flag that a fault sets, shared with frozen views.
+/// Decides whether the store is usable. Frozen views share it, so a fault stops them too.
 pub(crate) struct Poison {
     set: AtomicBool,
     distrust: PathBuf,
@@ -70,14 +70,14 @@ impl Poison {
         if self.history.is_pending() { self.note(may_block(|| self.history.finish())) } else { Ok(()) }
     }
 
-    /// Passes a result on; a fatal one stops the store.
+    /// Returns `result` unchanged, and poisons the store if it is a fatal error.
     fn note<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
         if let Err(error) = &result
             && error.is_fatal()
             && !self.set.swap(true, Ordering::AcqRel)
             && matches!(error, Error::Panicked { .. } | Error::Damaged { .. })
         {
-            // Best effort: without the mark the next start still verifies every row.
+            // Best effort: without the DISTRUST file, the next start still verifies every row.
             let _ = write_durably(&self.distrust, b"");
         }
         result
@@ -87,11 +87,11 @@ impl Poison {
 struct Live {
     cell: Arc<Cell>,
     meta: Arc<StateMeta>,
-    /// Rows that `meta` speaks of and `cell` lacks.
+    /// Applied rows that `meta` includes and the engine in `cell` does not have yet.
     waiting: WriteBuffer,
     /// Frozen views of this cell.
     views: Vec<Weak<Mutex<UndoBuffer>>>,
-    /// While the rows are rewritten: the keys that have changed since that began.
+    /// During a rewrite, the changed keys that still have to be copied to the new directory.
     changed: Option<BTreeSet<Vec<u8>>>,
 }
 
@@ -101,14 +101,14 @@ impl Live {
     }
 }
 
-/// A row that changes, what it becomes and what it was.
+/// The new and the old value of one changed row.
 struct Change {
     key: Vec<u8>,
     value: Option<Vec<u8>>,
     old: Option<Vec<u8>>,
 }
 
-/// What a batch makes of rows and meta.
+/// The row changes and the new meta that result from a batch.
 struct Prepared {
     changes: Vec<Change>,
     next: StateMeta,
@@ -128,18 +128,19 @@ pub(crate) struct SealedState {
     applies: Mutex<()>,
     checkpoint: Mutex<Checkpoint>,
     live: Arc<RwLock<Live>>,
-    /// A reader has waited in vain for `live`, so the next ones do not hold up their threads.
+    /// Set after a reader has timed out on `live`, so that later readers enter `may_block` at once.
     is_write_slow: AtomicBool,
     /// The `meta` of `live`, changed under its exclusive lock.
     published: Mutex<Arc<StateMeta>>,
-    /// What the engine holds, as far as it was read. Noted under the shared lock of `live`, changed under its exclusive one.
+    /// Caches rows that were read from the engine. Readers fill it under the shared lock of `live`; writes need the exclusive
+    /// lock.
     cache: RowCache,
-    /// Marks that are searched for neighbours, those that wait included.
+    /// Caches the agenda rows that searches for overlapping bookings read, including rows in the write buffer.
     windows: WindowCache,
 }
 
 impl SealedState {
-    /// Takes an engine that holds exactly `meta`, as soon as `trust` is given.
+    /// Wraps an engine whose rows must match `meta`. The store is usable once `trust` is given.
     pub(crate) fn new(
         dir: &Path,
         kind: EngineKind,
@@ -194,8 +195,8 @@ impl SealedState {
         (Arc::clone(&live.cell), Arc::clone(&live.meta))
     }
 
-    /// Rows and meta after a batch. Nothing but an apply changes rows, and applies are one at a time, so what is read here
-    /// is still there when it is noted.
+    /// Computes the changes and the new meta of a batch. Only applies change rows, and they run one at a time, so the old values
+    /// read here are still current when the changes are stored.
     fn prepare(&self, live: &Live, batch: Batch) -> Result<Prepared, Error> {
         let meta = &live.meta;
         let applied = meta.applied.map(|entry| entry.index);
@@ -237,19 +238,19 @@ impl SealedState {
         Ok(Prepared { changes, next, has_membership })
     }
 
-    /// What a row was.
+    /// Returns the current value of a row, from memory if possible.
     fn before(&self, live: &Live, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         if let Some(known) = self.known(live, key) {
             return Ok(known);
         }
-        // A new booking has a mark in each of four agendas.
+        // An agenda row cannot exist without its booking. This saves the lookups in four agendas for each new booking.
         if owner_key(key).is_some_and(|owner| self.known(live, &owner) == Some(None)) {
             return Ok(None);
         }
         rows::get(live.cell.engine(), &*self.seal, key)
     }
 
-    /// A row, or that there is none; `None` if only the engine knows.
+    /// Looks up a row in memory. Returns `Some(None)` if the row is absent, and `None` if only the engine knows.
     fn known(&self, live: &Live, key: &[u8]) -> Option<Option<Vec<u8>>> {
         match live.waiting.get(key) {
             Some(known) => Some(known.map(<[u8]>::to_vec)),
@@ -257,7 +258,7 @@ impl SealedState {
         }
     }
 
-    /// Gives the engine what waits. The caller holds `applies`.
+    /// Writes the buffered rows to the engine. The caller holds `applies`.
     fn flush_write_buffer(&self) -> Result<(), Error> {
         let writes = {
             let live = self.live.read();
@@ -273,7 +274,7 @@ impl SealedState {
         let mut live = self.live.write();
         let Live { cell, waiting, .. } = &mut *live;
         self.poison.note(waiting.find_ends(cell.engine()))?;
-        // Before the engine: whatever it says then, nothing is read any more that was not written.
+        // The cache is updated first. That is safe, because a failed write poisons the store, so no unwritten row is read.
         if !planted(Bug::RowCacheStale) {
             self.cache.write(waiting.rows());
         }
@@ -281,7 +282,7 @@ impl SealedState {
         waiting.give();
         let cell = Arc::clone(cell);
         drop(live);
-        // No reader has to wait for this.
+        // The lock is already released, so readers do not wait for the engine's back pressure.
         cell.engine().wait_for_room();
         Ok(())
     }
@@ -298,7 +299,7 @@ impl SealedState {
             });
         }
         let (generation, dir) = self.next_generation();
-        // Up to here a fault leaves the old rows untouched, so it does not poison them.
+        // A failure while filling the new directory leaves the old rows untouched, so it does not poison the store.
         let cell = fill::fill(&self.open, self.kind, dir, &*self.seal, meta, source, Threads::Several)?;
         self.swap(generation, cell, meta)
     }
@@ -310,9 +311,9 @@ impl SealedState {
         (next, fill::generation_dir(&self.dir, next))
     }
 
-    /// Makes a durable directory the state. The caller holds `generations` and `applies`.
+    /// Switches the state to a new directory that is already synced. The caller holds `generations` and `applies`.
     fn swap(&self, generation: u64, cell: Cell, meta: &StateMeta) -> Result<(), Error> {
-        // This one write is the swap: before it a start takes the old directory, after it the new one.
+        // This write is the commit point: a start before it opens the old directory, and a start after it the new one.
         let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
         let record = Record { engine: self.kind, generation, meta: meta.clone(), ..checkpoint.record().clone() };
         self.poison.note(checkpoint.write(record).map_err(Error::File))?;
@@ -406,7 +407,7 @@ impl StateStore for SealedState {
 
     fn freeze(&self) -> Result<Box<dyn Frozen>, Error> {
         self.poison.check()?;
-        // No apply in between: the view has to be told of each change that its first look does not see.
+        // Block applies until the view is registered, or its undo buffer would miss a change.
         let _one = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
         let (cell, meta) = self.live();
@@ -438,7 +439,7 @@ impl StateStore for SealedState {
     }
 }
 
-/// A close writes what waits, so that the next start has less to apply again.
+/// Flushes the write buffer, so that the next start has fewer entries to replay.
 impl Drop for SealedState {
     fn drop(&mut self) {
         if self.poison.check().is_ok() {
@@ -449,13 +450,13 @@ impl Drop for SealedState {
 
 struct FrozenState {
     past: Arc<Mutex<UndoBuffer>>,
-    /// Held shared for a step: no apply writes meanwhile.
+    /// Held shared during each step, so that no apply writes meanwhile.
     live: Arc<RwLock<Live>>,
     cell: Arc<Cell>,
     meta: Arc<StateMeta>,
     seal: Arc<dyn RowSeal>,
     poison: Arc<Poison>,
-    /// Rows of the last step that are in no part yet.
+    /// Rows that the last step has read and `part` has not returned yet.
     ahead: VecDeque<Row>,
 }
 
@@ -495,7 +496,7 @@ impl Frozen for FrozenState {
     }
 }
 
-/// The rows of a frozen view as a source.
+/// Adapts a frozen view to a `RowSource`.
 pub(crate) struct FrozenRows<'a> {
     frozen: &'a mut dyn Frozen,
     bytes_max: usize,

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 pub const ENGINES: [EngineKind; 2] = [EngineKind::Fjall, EngineKind::Sled];
 
-/// A seal with a real check, for tests: a BLAKE3 key stream and a keyed tag over row key, nonce and text.
+/// A test cipher that detects changes: a BLAKE3 key stream, and a keyed tag over row key, nonce and text.
 pub struct TestSeal {
     key: [u8; 32],
     nonce: AtomicU64,

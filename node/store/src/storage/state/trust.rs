@@ -3,7 +3,7 @@
 //! must not apply any.
 //!
 //! ```text
-//! opened ─► Pending: what the rows are at is known, and nobody reads or writes them ─► all rows read ─┬► Given
+//! opened ─► Pending: the meta is readable, but nobody may read or write any row data ─► all rows read ─┬► Given
 //!                                                                                                      └► Refused: set aside
 //! ```
 
@@ -17,24 +17,22 @@ use tokio::sync::watch;
 #[error("the rows of the state were not verified")]
 pub struct Untrusted;
 
-/// How far the verification of a state is.
+/// The progress of a state's verification.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Verifying {
-    /// Rows that were read.
+    /// The number of rows read so far.
     pub read: u64,
-    /// Rows that there are.
+    /// The total number of rows.
     pub rows: u64,
-    /// Since it began.
     pub elapsed: Duration,
 }
 
 impl Verifying {
-    /// Of a hundred.
     pub fn percent(&self) -> u64 {
         (u128::from(self.read) * 100 / u128::from(self.rows.max(1))).min(100) as u64
     }
 
-    /// About how long it still takes, if it goes on as it did; `None` before that can be said.
+    /// Estimates the remaining time from the rate so far. `None` until a row has been read.
     pub fn left(&self) -> Option<Duration> {
         let left = self.rows.saturating_sub(self.read);
         (self.read > 0).then(|| self.elapsed.mul_f64(left as f64 / self.read as f64))
@@ -53,7 +51,7 @@ struct Shared {
     rows: u64,
     read: AtomicU64,
     began: Instant,
-    /// As `verdict` says; each read of a row asks it.
+    /// Mirrors `verdict` in an atomic, because every read of a row checks it.
     is_given: AtomicBool,
     verdict: watch::Sender<Verdict>,
 }
@@ -69,22 +67,22 @@ impl Trust {
         Self(Arc::new(Shared { rows, read: AtomicU64::new(0), began: Instant::now(), is_given, verdict }))
     }
 
-    /// Of rows that were verified, or written by this process.
+    /// Returns the state for rows that were verified, or written by this process.
     pub fn given() -> Self {
         Self::new(0, Verdict::Given)
     }
 
-    /// Of so many rows that are read now.
+    /// Returns the state for `rows` rows that still have to be verified.
     pub(crate) fn pending(rows: u64) -> Self {
         Self::new(rows, Verdict::Pending)
     }
 
-    /// So many more were read.
+    /// Adds `rows` to the progress.
     pub(crate) fn note_read(&self, rows: u64) {
         self.0.read.fetch_add(rows, Ordering::Relaxed);
     }
 
-    /// All rows are read once more.
+    /// Resets the progress, because all rows are read a second time.
     pub(crate) fn note_second_reading(&self) {
         self.0.read.store(0, Ordering::Relaxed);
     }
@@ -103,7 +101,7 @@ impl Trust {
         self.0.verdict.send_replace(Verdict::Refused);
     }
 
-    /// How far the verification is; `None` once it has ended.
+    /// Returns the progress of the verification, or `None` once it has ended.
     pub fn verifying(&self) -> Option<Verifying> {
         let Shared { rows, read, began, verdict, .. } = &*self.0;
         (*verdict.borrow() == Verdict::Pending).then(|| Verifying {
@@ -116,7 +114,7 @@ impl Trust {
     /// Waits until the rows are verified. Cancel safe.
     ///
     /// # Errors
-    /// They never will be.
+    /// The verification failed.
     pub async fn wait(&self) -> Result<(), Untrusted> {
         let mut verdict = self.0.verdict.subscribe();
         match verdict.wait_for(|verdict| *verdict != Verdict::Pending).await.map(|verdict| *verdict) {
@@ -132,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_says_how_far_it_is_and_how_long_it_still_takes() {
+    fn progress_reports_percentage_and_remaining_time() {
         let verifying = Verifying { read: 0, rows: 1_000, elapsed: Duration::from_secs(3) };
         assert_eq!((verifying.percent(), verifying.left()), (0, None));
         let verifying = Verifying { read: 250, ..verifying };
@@ -142,7 +140,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_waits_is_told_once_it_is_known() {
+    async fn waiters_receive_the_result_of_the_verification() {
         Trust::given().wait().await.unwrap();
         for good in [true, false] {
             let trust = Trust::pending(7);

@@ -1,4 +1,4 @@
-//! Reads all rows of an engine directory at a start. `rebuild` judges what was found.
+//! Reads all rows of an engine directory at a start. `rebuild` judges the result.
 //!
 //! ```text
 //! the stored bytes have the checksum that was written with them? ─┬ yes ─► verified
@@ -16,12 +16,12 @@ use plantao_domain::view::Order;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-/// Threads that read rows.
+/// The maximum number of threads that read rows.
 const SCANNERS_MAX: usize = 4;
-/// Rows after which one of them says how far it is.
+/// Each thread reports its progress after this many rows.
 const SAID_ROWS: u64 = 1024;
 
-/// What a scan of all rows gave.
+/// The result of a scan of all rows.
 #[derive(Clone, Copy)]
 pub(crate) struct Scan {
     pub(crate) rows: u64,
@@ -42,7 +42,7 @@ pub(crate) fn scan(engine: &dyn Engine, seal: &dyn RowSeal, meta: &StateMeta, tr
     scanner(Depth::Values).scan()
 }
 
-/// Reads all rows but the history. Gives the checksum that was written, if they have their share of it.
+/// Reads all rows except the history. Returns the stored checksum if these rows match their part of it.
 pub(crate) fn scan_without_history(
     engine: &dyn Engine,
     seal: &dyn RowSeal,
@@ -60,11 +60,11 @@ pub(crate) fn scan_without_history(
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Depth {
-    /// For the checksum of the rows that decide.
+    /// Computes only the checksum of the rows outside the history.
     WithoutHistory,
-    /// For count and checksum.
+    /// Computes the row count and the checksum, without decrypting.
     StoredBytes,
-    /// For the content digest too.
+    /// Also decrypts every row, to compute the content digest.
     Values,
 }
 
@@ -76,7 +76,7 @@ struct Scanner<'a> {
 }
 
 impl Scanner<'_> {
-    /// Rows of one kind after the other, and as many kinds at once as there are processors.
+    /// Scans on several threads. Each thread takes one row kind at a time.
     fn scan(&self) -> Result<Scan, Error> {
         let next = AtomicUsize::new(0);
         let is_wanted = |kind: &u8| self.depth != Depth::WithoutHistory || !is_history(&[*kind]);
@@ -85,7 +85,7 @@ impl Scanner<'_> {
             let mut found = Scan { rows: 0, content: digest::EMPTY, checksum: Checksum::new(self.seal) };
             while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
                 if let Err(error) = self.scan_kind(*kind, &mut found) {
-                    // The others need not go on.
+                    // Stop the other threads after their current kind.
                     next.store(kinds.len(), Ordering::Relaxed);
                     return Err(error);
                 }
@@ -110,7 +110,7 @@ impl Scanner<'_> {
         let (mut result, mut last, mut said) = (Ok(()), Vec::new(), found.rows);
         guarded("read", || {
             self.engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
-                // A damaged engine has been seen to give one key twice, or keys out of order.
+                // A damaged engine has been seen to return a key twice, or keys out of order.
                 let follows = key > last.as_slice() && key.first() == Some(&kind);
                 result = if follows { self.take(key, stored, found) } else { Err(Error::Damaged { prefix: kind }) };
                 key.clone_into(&mut last);

@@ -3,8 +3,8 @@
 //! (docs/decisions/storage.md).
 //!
 //! ```text
-//! apply ─► rows ── enough, or a checkpoint, a frozen view, a close ─► given to the engine in one write, with their meta
-//! get   ◄─ rows, else what was given last; a key behind all that the engine had before that is not there
+//! apply ─► rows ── full, or a checkpoint, a frozen view, a close ─► written to the engine in one batch, with their meta
+//! get   ◄─ rows, else the last flushed batch; a key above all that the engine had before that batch is absent
 //! ```
 //! Most new rows have the highest key of their kind, so checking whether one already exists needs no search. A crash
 //! loses the whole buffer at once. The engine then holds the complete rows of an earlier index, and the log supplies
@@ -21,23 +21,23 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Range;
 
-/// Applied rows that wait to be written to the engine. They are not sealed yet.
+/// Applied rows that wait to be written to the engine. They are not encrypted yet.
 pub(super) struct WriteBuffer {
-    /// By the first byte of their keys. Every entry reads kinds that seldom change, and finds their maps empty.
+    /// Indexed by the first byte of the key. Every entry reads kinds that seldom change, and finds their maps empty.
     kinds: Vec<Kind>,
     /// Lengths of the engine's values that the waiting rows replace.
     replaced: BTreeMap<Vec<u8>, usize>,
     bytes: usize,
-    /// Something was applied, perhaps without a row.
+    /// Whether an entry was applied since the last flush, even one that changed no row.
     is_due: bool,
-    /// Of that, a membership.
+    /// Whether the membership changed since the last flush.
     has_membership: bool,
 }
 
 #[derive(Clone, Default)]
 struct Kind {
     rows: Changes,
-    /// What the engine was given last.
+    /// The rows of the last flush.
     given: Changes,
     /// An upper bound on the engine's keys; `None` while it is not known.
     end: Option<Vec<u8>>,
@@ -48,7 +48,7 @@ fn kind_of(key: &[u8]) -> usize {
     key.first().copied().unwrap_or_default().into()
 }
 
-/// A search for a new highest key would compare it with every key on its way.
+/// Looks up `key`. A new highest key is ruled out with one comparison, which is cheaper than a search of the map.
 fn find<'a>(rows: &'a Changes, key: &[u8]) -> Option<&'a Option<Vec<u8>>> {
     if key > rows.last_key_value()?.0.as_slice() { None } else { rows.get(key) }
 }
@@ -61,7 +61,7 @@ impl Default for WriteBuffer {
 }
 
 impl WriteBuffer {
-    /// The row, or that there is none; `None` if that is not known here.
+    /// Returns `Some(None)` if the row is known to be absent, and `None` if the buffer does not know.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
         let kind = &self.kinds[kind_of(key)];
         match find(&kind.rows, key).or_else(|| find(&kind.given, key)) {
@@ -70,12 +70,12 @@ impl WriteBuffer {
         }
     }
 
-    /// What the engine's rows lack, in key order.
+    /// Returns the buffered changes, in key order.
     pub(super) fn rows(&self) -> impl Iterator<Item = (&Vec<u8>, &Option<Vec<u8>>)> {
         self.kinds.iter().flat_map(|kind| &kind.rows)
     }
 
-    /// At least those of [`Self::rows`] that lie in the range. Only the rare range over several kinds needs a copy.
+    /// Returns a superset of the [`Self::rows`] in the range. Only the rare range over several kinds needs a copy.
     pub(super) fn covering(&self, range: &Range<&[u8]>) -> Cow<'_, Changes> {
         let (first, end) = (kind_of(range.start), kind_of(range.end) + usize::from(range.end.len() > 1));
         match self.kinds.get(first..end).unwrap_or_default() {
@@ -84,7 +84,7 @@ impl WriteBuffer {
         }
     }
 
-    /// Takes a change over; `old_length` is that of the value before, if there was one.
+    /// Buffers a change. `old_length` is the length of the previous value, if there was one.
     pub(super) fn note(&mut self, key: Vec<u8>, value: Option<Vec<u8>>, old_length: Option<usize>) {
         self.bytes += value.as_ref().map_or(0, Vec::len);
         match self.kinds[kind_of(&key)].rows.entry(key) {
@@ -97,7 +97,7 @@ impl WriteBuffer {
         }
     }
 
-    /// The meta changed with these rows, perhaps without any.
+    /// Records that the meta has changed, so that a flush is due even if no row has.
     pub(super) fn note_meta(&mut self, has_membership: bool) {
         self.is_due = true;
         self.has_membership |= has_membership;
@@ -108,12 +108,12 @@ impl WriteBuffer {
         self.bytes
     }
 
-    /// Whether the engine lacks anything.
+    /// Whether the buffer has anything to flush.
     pub(super) const fn is_due(&self) -> bool {
         self.is_due
     }
 
-    /// All of it, as the engine is to get it, with the meta and the checksum that it leads to.
+    /// Encrypts the buffered rows into a batch for the engine, updates `checksum`, and adds the meta and checksum rows.
     pub(super) fn sealed(
         &self,
         raw: &dyn RawView,
@@ -132,7 +132,8 @@ impl WriteBuffer {
         Ok(writes)
     }
 
-    /// Learns where the engine's rows end, of the kinds of rows that wait, where that is not known yet. Before it gets them.
+    /// Looks up the engine's highest key for each buffered kind, where it is not known yet. Call this before the batch is
+    /// written.
     pub(super) fn find_ends(&mut self, raw: &dyn RawView) -> Result<(), Error> {
         for (byte, kind) in (0..u8::MAX).zip(&mut self.kinds) {
             if kind.end.is_none() && !kind.rows.is_empty() {
@@ -149,7 +150,7 @@ impl WriteBuffer {
         Ok(())
     }
 
-    /// The engine has it all now.
+    /// Empties the buffer after its rows were written to the engine.
     pub(super) fn give(&mut self) {
         for kind in &mut self.kinds {
             kind.given = std::mem::take(&mut kind.rows);
@@ -194,10 +195,10 @@ mod tests {
         }
     }
 
-    /// What is answered without the engine must be the truth, and together with the engine's rows nothing may be missing: with
-    /// keys that come in order and others, over an engine that had rows before.
+    /// The buffer's answers must be right, and the buffer and the engine together must hold every row. The test uses ascending
+    /// and random keys, and an engine that already has rows.
     #[test]
-    fn what_is_known_is_true_and_the_engine_gets_the_rest() {
+    fn write_buffer_lookups_and_flushes_match_the_model() {
         let (mut known, mut absent) = (0, 0);
         for seed in 0..60 {
             let mut random = Random(seed);
@@ -218,7 +219,7 @@ mod tests {
                     waiting.note(key, value, old.map(|old| old.len()));
                     waiting.note_meta(false);
                 }
-                // The first rounds are an engine's past, of which nothing is known.
+                // The first rounds give the engine existing rows, of which the buffer knows nothing.
                 if random.below(4) == 0 || round < 8 {
                     let writes = waiting.sealed(&raw, &*seal, (&StateMeta::default(), &mut checksum)).unwrap();
                     waiting.find_ends(&raw).unwrap();
@@ -247,7 +248,7 @@ mod tests {
                     }
                 }
             }
-            // No part of a longer value stays behind.
+            // Deleting every row must leave no part of a long value in the engine.
             waiting.find_ends(&raw).unwrap();
             for key in model.rows().keys() {
                 waiting.note(key.clone(), None, model.get(key).unwrap().map(|value| value.len()));

@@ -2,7 +2,7 @@
 //! entries near its time, and so short a range query costs the engine as much as writing many rows.
 //!
 //! ```text
-//! window = the first bytes of a key, as many as the domain says (rows::window_bytes); holds all marks that begin so
+//! window = all agenda rows whose keys share a prefix; the domain sets the prefix length (rows::window_bytes)
 //! ```
 //! The cache matches what a reader sees, including rows in the write buffer. Readers fill windows under the shared lock
 //! of one index, and each apply changes them under the exclusive lock. The cache never calls an engine itself.
@@ -17,28 +17,27 @@ use std::ops::Range;
 use std::slice::ChunksExact;
 use std::sync::Arc;
 
-/// Keys and what keeping them costs, together.
+/// The size of the cache, including keys and the overhead of each entry.
 const CACHE_BYTES: u64 = 4 * 1024 * 1024;
-/// A window with more rows is left to the engine.
+/// A window with more rows is not cached.
 const KEYS_MAX: usize = 256;
-/// A range over more windows is a list, not a search.
+/// A range over more windows is a listing and not a short search, so it bypasses the cache.
 const WINDOWS_MAX: usize = 8;
-/// What an entry costs beside its bytes; a guess from the sizes of the map's and the values' headers.
+/// The overhead of one entry, estimated from the header sizes of the map and the values.
 const ENTRY_BYTES: usize = 128;
-/// Windows of the usual size that fit.
+/// The estimated number of typical windows that fit in the cache.
 const WINDOWS: usize = 4 * 1024;
 
-/// The marks of one window without their common prefix. They share one allocation, because each booking rebuilds three
-/// windows.
+/// The keys of one window without their common prefix. They share one allocation, because each booking rebuilds three windows.
 #[derive(Clone, PartialEq, Eq)]
 struct Tails {
-    /// Length of each; 0 while there is none.
+    /// The length of every tail, or 0 before the first is added.
     each: usize,
     sorted: Arc<[u8]>,
 }
 
 impl Tails {
-    /// `None` if they are too many, or of several lengths.
+    /// Returns `None` if the tails are too many or differ in length.
     fn of<'a>(tails: impl IntoIterator<Item = &'a [u8]>) -> Option<Self> {
         let (mut each, mut count, mut sorted) = (0, 0, Vec::new());
         for tail in tails {
@@ -56,7 +55,7 @@ impl Tails {
         self.sorted.chunks_exact(self.each.max(1))
     }
 
-    /// With one more mark, or without one. `None` as for [`Self::of`].
+    /// Returns a copy with `tail` added or removed, or `None` in the same cases as [`Self::of`].
     fn changed(&self, tail: &[u8], is_put: bool) -> Option<Self> {
         let (before, rest) = self.sorted.split_at(self.iter().take_while(|other| *other < tail).count() * self.each);
         let sorted = [before, if is_put { tail } else { &[] }, rest.strip_prefix(tail).unwrap_or(rest)].concat();
@@ -87,8 +86,8 @@ impl WindowCache {
         ))
     }
 
-    /// The rows of a range, if it is a search that windows answer; what is not kept yet is asked of `load`, a window at a
-    /// time, and kept. `None` leaves the range to the engine.
+    /// Answers a short range search from the cache, and fetches each missing window with `load`. Returns `None` if the cache
+    /// cannot serve this range; the caller then asks the engine.
     pub(super) fn range<E>(
         &self,
         bounds: Range<&[u8]>,
@@ -113,7 +112,7 @@ impl WindowCache {
                     tails
                 }
             };
-            // A bound is in the first window, or in the last one.
+            // Only the first and the last window contain a bound of the range.
             let from = bounds.start.strip_prefix(window.as_slice()).unwrap_or_default();
             let to = bounds.end.strip_prefix(window.as_slice());
             let inside = tails.iter().skip_while(|tail| *tail < from).take_while(|tail| to.is_none_or(|to| *tail < to));
@@ -126,7 +125,7 @@ impl WindowCache {
         Some(Ok(rows))
     }
 
-    /// Takes over what was written, for windows that are kept.
+    /// Applies `changes` to the windows that are cached.
     pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
         for (key, value) in changes {
             let Some((window, tail)) = window_bytes(key).and_then(|bytes| key.split_at_checked(bytes)) else {
@@ -140,13 +139,13 @@ impl WindowCache {
         }
     }
 
-    /// Forgets everything: other rows came.
+    /// Empties the cache after all rows were replaced.
     pub(super) fn clear(&self) {
         self.0.clear();
     }
 }
 
-/// The windows that a range touches, in order, if they are few.
+/// Returns the windows that a range touches, in order, or `None` if they are too many.
 fn windows(bounds: &Range<&[u8]>) -> Option<Vec<Vec<u8>>> {
     let window_of = |key: &[u8]| key.get(..window_bytes(key)?).map(<[u8]>::to_vec);
     let (mut window, last) = (window_of(bounds.start)?, window_of(bounds.end)?);
@@ -165,7 +164,7 @@ fn windows(bounds: &Range<&[u8]>) -> Option<Vec<Vec<u8>>> {
     Some(windows)
 }
 
-/// The window that follows, of the same length; `None` after the last one.
+/// Returns the next window prefix of the same length, or `None` after the last.
 fn after(window: &[u8]) -> Option<Vec<u8>> {
     let mut next = window.to_vec();
     for byte in next.iter_mut().rev() {
@@ -204,7 +203,7 @@ mod tests {
         agenda_key(of, Occupancy::Held, interval(start_min, length_min), AppointmentId::from_bytes([id; 16]))
     }
 
-    /// What the cache says, or the engine where it says nothing; and how often the engine was asked.
+    /// Searches the cache, or the engine if the cache declines. Returns the rows and the number of window loads.
     fn search(
         cache: &WindowCache,
         engine: &MemView,
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_window_is_read_once_and_follows_what_is_written() {
+    fn a_window_is_loaded_once_and_updated_by_writes() {
         let (cache, mut engine) = (WindowCache::new(), MemView::default());
         let near = agenda_range(room(1), Occupancy::Held, LengthClass::Hour, interval(600, 15));
         let bounds = || near.from.as_slice()..near.to.as_slice();
@@ -277,7 +276,7 @@ mod tests {
 
     #[derive(Clone, Debug)]
     enum Step {
-        /// Booked together, while as many of what is held are freed.
+        /// One batch that adds the `booked` rows and deletes the `freed` ones.
         Write {
             booked: Vec<(u8, i64, i64, u8)>,
             freed: Vec<prop::sample::Index>,
@@ -309,9 +308,9 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever is booked, freed and searched in whatever order, the answer is the engine's.
+        /// After any sequence of bookings, cancellations and searches, the cache returns the same rows as the engine.
         #[test]
-        fn a_search_is_answered_as_by_the_engine(steps in prop::collection::vec(steps(), 1..120)) {
+        fn cached_searches_match_the_engine(steps in prop::collection::vec(steps(), 1..120)) {
             let (cache, mut engine) = (WindowCache::new(), MemView::default());
             let mut held: BTreeSet<Vec<u8>> = BTreeSet::new();
             for step in steps {

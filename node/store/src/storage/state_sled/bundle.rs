@@ -9,16 +9,16 @@ use super::super::keyspaces::{KEY_BYTES_MAX, PART};
 use super::super::state::engine::EngineError;
 use std::cmp::Ordering;
 
-/// What a bundle may hold, heads included; a longer row has one for itself. Sixteen bundles make a page of sled, which
-/// keeps a page beyond 128 KiB in a file of its own.
+/// The size limit of a bundle, including row headers. A longer row gets its own bundle. Sixteen bundles make a sled page, and
+/// sled stores a page above 128 KiB in a separate file.
 const BUNDLE_BYTES: usize = 2 * 1024;
 const HEAD_BYTES: usize = 6;
 
-/// A bundle and the key that it lies under.
+/// A bundle's key in sled, and the bundle's bytes.
 pub(super) type Keyed = (Vec<u8>, Vec<u8>);
 type RowRef<'a> = (&'a [u8], &'a [u8]);
 
-/// The bytes are not what a [`Bundler`] makes: the engine gave back something else than was written.
+/// sled returned bytes that no [`Bundler`] wrote.
 #[derive(Debug, thiserror::Error)]
 #[error("rows that are kept together cannot be parsed")]
 struct Malformed;
@@ -44,7 +44,7 @@ fn split_row(bytes: &[u8]) -> Option<(RowRef<'_>, &[u8])> {
     Some(((key, value), bytes))
 }
 
-/// The value of one key.
+/// Returns the value of `key` in a bundle.
 pub(super) fn find<'a>(bundle: &'a [u8], key: &[u8]) -> Result<Option<&'a [u8]>, EngineError> {
     for row in rows(bundle) {
         let (at, value) = row?;
@@ -66,7 +66,7 @@ pub(super) struct Bundler {
 }
 
 impl Bundler {
-    /// Rows come in key order. Only the parts of long rows do not, and so each of them has a bundle for itself.
+    /// Adds a row. Rows must come in key order, except the parts of long rows, so each part gets its own bundle.
     pub(super) fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
         let mut alone = (key.to_vec(), Vec::new());
         if key.first() == Some(&PART) {
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_fill_bundles_and_a_part_or_a_long_row_stays_alone() {
+    fn rows_share_bundles_except_parts_and_long_rows() {
         let bundles = bundled(&[(16, 900), (PART, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
         let keys = |bundle: &[u8]| Vec::from_iter(rows(bundle).map(|row| row.unwrap().0[0]));
         let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_end_early_are_an_error_and_no_fewer_rows() {
+    fn a_truncated_bundle_is_an_error_rather_than_fewer_rows() {
         let held = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0).1;
         for cut in (1..held.len()).filter(|cut| *cut != held.len() / 2) {
             assert!(rows(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");

@@ -4,7 +4,7 @@ use super::super::state::engine::{EngineError, Visit};
 use super::bundle::{self, Keyed};
 use plantao_domain::view::Order;
 
-/// Ordered bundles under their keys.
+/// An ordered map from keys to bundles.
 pub(super) trait Bundles {
     /// Visits `from <= key < to` in ascending order; `from` may be empty, and is at most `to`.
     fn visit(&self, from: &[u8], to: &[u8], visit: Visit<'_>) -> Result<(), EngineError>;
@@ -33,7 +33,7 @@ pub(super) trait Bundles {
         };
         match order {
             Order::Ascending => {
-                // Rows from `from` on may lie in a bundle that begins before it.
+                // The first rows of the range may be in a bundle whose key is below `from`.
                 let first = self.at(from)?.map_or_else(|| from.to_vec(), |(at, _)| at);
                 let mut goes_on = Ok(true);
                 self.visit(&first, to, &mut |_, bundle| {

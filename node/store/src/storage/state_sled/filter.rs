@@ -10,13 +10,13 @@ use std::path::Path;
 
 /// 16 MiB. Beyond ten million rows, ever more lookups reach sled.
 const WORDS_MAX: usize = 2 << 20;
-/// With so many of a word's 64 bits set, about one absent key in fifty passes.
+/// With this many of a word's 64 bits set, about one absent key in fifty is a false positive.
 const BITS_SET_MAX: u64 = 24;
 
 pub(super) struct KeyFilter(Vec<u64>);
 
 impl KeyFilter {
-    /// For any number of keys. [`Self::shrunk`] gives back what they do not need.
+    /// Returns a filter of the maximum size, for an unknown number of keys. [`Self::shrunk`] frees the excess later.
     pub(super) fn largest() -> Self {
         Self(vec![0; WORDS_MAX])
     }
@@ -48,7 +48,7 @@ impl KeyFilter {
         self.0[word] & bits == bits
     }
 
-    /// Lays the upper words over the lower ones, as far as the result stays sparse.
+    /// Shrinks the filter by folding its upper words onto the lower ones, as far as the result stays sparse.
     pub(super) fn shrunk(self) -> Self {
         let bits_set: u64 = self.0.iter().map(|word| u64::from(word.count_ones())).sum();
         let mut words = vec![0; (bits_set.div_ceil(BITS_SET_MAX) as usize).next_power_of_two().min(WORDS_MAX)];

@@ -4,7 +4,7 @@
 //! with a run of `0xff` bytes (docs/decisions/storage.md). So a search starts at a *signpost*, a key that an earlier search
 //! found, and walks up to the bound. If that is far, it halves the distance first.
 //!
-//! Signposts only save time. Any bytes below the bound are a right place to start.
+//! Signposts only save time. Any bytes below the bound are a correct starting point.
 
 use super::super::state::engine::EngineError;
 use std::collections::BTreeSet;
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_differ_only_in_their_number_of_zeros_are_told_apart() {
+    fn keys_that_differ_only_in_their_number_of_zeros_are_distinguished() {
         let keys = (1..200).map(|length| vec![0; length]).collect();
         assert_eq!(search(&Signposts::default(), &keys, &[0; 150]).0, Some(vec![0; 149]));
         assert_eq!(search(&Signposts::default(), &keys, &[1]).0, Some(vec![0; 199]));

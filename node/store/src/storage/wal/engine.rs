@@ -20,9 +20,9 @@ use super::spans::Spans;
 use super::survey::Step;
 use super::{Ballot, EntryId, PayloadSeal, WalOptions, WalState};
 
-/// One chunk is read through a buffer of this size when the log opens; the engine's own default is 64 MiB.
+/// The buffer for reading a log file when the log opens. The engine's default is 64 MiB.
 const READ_BUFFER_BYTES: usize = 1024 * 1024;
-/// The engine keeps what is in the chunk being written in memory in any case. Beyond that, our own cache of opened
+/// The engine's cache can be small: the engine always keeps the open file's records in memory, and our own cache of decrypted
 /// payloads serves the readers.
 const ENGINE_CACHE_BYTES: usize = 1024 * 1024;
 const ENGINE_CACHE_ITEMS: usize = 1024;
@@ -51,13 +51,13 @@ impl raft_log::Types for LogTypes {
 pub(super) struct Engine {
     log: raft_log::RaftLog<LogTypes>,
     spans: Spans,
-    /// Beyond which a file is closed.
+    /// The size at which the engine closes a file.
     file_bytes: usize,
 }
 
 type Outcome = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// Called once by the engine's thread: with what came of a sync, or with an error if the engine stopped before it.
+/// A callback that the engine's thread calls once: with the result of a sync, or with an error if the engine stopped first.
 pub(super) struct Synced(Option<Outcome>);
 
 impl Synced {
@@ -65,7 +65,7 @@ impl Synced {
         Self(Some(Box::new(outcome)))
     }
 
-    /// One to wait for.
+    /// Returns a callback, and a channel that receives its result.
     pub(super) fn waiting() -> (Self, Receiver<io::Result<()>>) {
         let (sender, receiver) = sync_channel(1);
         (Self::new(move |outcome| drop(sender.send(outcome))), receiver)
@@ -99,8 +99,8 @@ impl Engine {
                 chunk_max_records: None,
                 chunk_max_size: Some(options.chunk_bytes),
                 truncate_incomplete_record: Some(true),
-                // The writer groups what queues up during a sync itself; the engine's own wait (1 ms by default)
-                // would only delay each group.
+                // The writer already groups the jobs that arrive during a sync. The engine's own wait (1 ms by default) would
+                // only delay each group.
                 flush_batch_wait: Some(Duration::ZERO),
                 flush_batch_max_items: None,
                 flush_queue_max_bytes: None,
@@ -138,8 +138,8 @@ impl Engine {
         self.spans.id(index)
     }
 
-    /// Whether the log holds every entry after the purged one up to the last. The engine itself checks that records
-    /// follow each other, but not that its first file is there: the second one starts with a checkpoint.
+    /// Whether the log holds every entry between the purged one and the last. The engine checks that records are consecutive, but
+    /// does not notice a missing first file, because the second file starts with a checkpoint.
     pub(super) fn is_whole(&self) -> bool {
         let state = self.state();
         let first = state.purged.map_or(0, |id| id.index.saturating_add(1));
@@ -155,7 +155,8 @@ impl Engine {
         self.log.log_state().last().map_or(0, |place| place.record)
     }
 
-    /// Appends runs, each with the id of its first entry, which must follow the last one; an empty log may begin anywhere.
+    /// Appends runs, each given with the id of its first entry. A run must follow the last entry; an empty log may begin
+    /// anywhere.
     pub(super) fn append(&mut self, runs: impl IntoIterator<Item = (EntryId, Run)>) -> io::Result<()> {
         for (first, run) in runs {
             if self.state().last.is_some_and(|last| first <= last || first.index != last.index.saturating_add(1)) {
@@ -173,8 +174,8 @@ impl Engine {
         self.log.save_vote(ballot).map(drop)
     }
 
-    /// Records how far entries were committed, and says whether there was anything to record. The value is a hint and may come before
-    /// a cut or an entry that is still queued: unless the log holds exactly that entry, it waits for the next time.
+    /// Records the commit index, and returns whether it wrote anything. The index is a hint that may overtake a queued truncation
+    /// or append, so it is recorded only once the log holds exactly that entry.
     pub(super) fn commit(&mut self, id: EntryId) -> io::Result<bool> {
         let state = self.state();
         if Some(id) <= state.committed || self.id_at(id.index) != Some(id) {
@@ -183,13 +184,13 @@ impl Engine {
         self.log.commit(Place::new(self.record(), Some(id))).map(|_| true)
     }
 
-    /// Forgets the entries after `keep`; after none of them, for `None`.
+    /// Removes the entries after `keep`, or all entries for `None`.
     pub(super) fn truncate_after(&mut self, keep: Option<EntryId>) -> io::Result<()> {
         let state = self.state();
         if state.last <= keep {
             return Ok(());
         }
-        // Where the log begins later than that, all of it goes.
+        // If the log begins after `keep`, all its entries are removed.
         let keep = keep.filter(|id| self.id_at(id.index) == Some(*id)).max(state.purged);
         let place = Place::new(self.record().saturating_add(1), keep);
         self.log.append([(place, Run::default())])?;
@@ -197,7 +198,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Fills the open file, so that the engine begins another: it closes no file that has room.
+    /// Pads the open file until the engine starts a new one. The engine closes only full files.
     pub(super) fn close_file(&mut self) -> io::Result<()> {
         loop {
             let before = self.log.stat().open_chunk.size;
@@ -208,12 +209,12 @@ impl Engine {
         }
     }
 
-    /// Forgets the entries up to `upto`, which may lie beyond the last one; those that share a record with one that stays, stay too.
+    /// Removes the entries up to `upto`, which may be beyond the last entry. Entries that share a record with a later entry stay.
     pub(super) fn purge(&mut self, upto: EntryId) -> io::Result<()> {
         let state = self.state();
         let (record, upto) = if Some(upto) >= state.last {
             self.spans = Spans::default();
-            // A number of its own: nothing else says that an empty log goes on elsewhere.
+            // The purge takes a new record number, because nothing else records where an empty log continues.
             (self.record().saturating_add(1), upto)
         } else {
             let Some(freed) = self.spans.free(upto.index) else { return Ok(()) };
@@ -222,19 +223,19 @@ impl Engine {
         self.log.purge(Place::new(record, Some(upto))).map(drop)
     }
 
-    /// Hands what was written to the engine's thread, which calls `synced` after its sync.
+    /// Passes the written records to the engine's thread, which syncs them and then calls `synced`.
     pub(super) fn flush(&mut self, synced: Synced) -> io::Result<()> {
         self.log.flush(true, Some(synced)).map(drop)
     }
 
-    /// Whether `bytes` more fit into the open file: an entry that fills it makes the next one, which may take a while.
+    /// Whether `bytes` more fit into the open file. An append that fills the file creates the next one, which may be slow.
     pub(super) fn has_room(&self, bytes: usize) -> bool {
         let open = self.log.stat().open_chunk.size;
         usize::try_from(open).is_ok_and(|open| open.saturating_add(bytes) < self.file_bytes)
     }
 
-    /// The records with the entries from `from` up to, not including, `to`: at least one if there is any, and no more once
-    /// `bytes_max` is reached.
+    /// Reads the records that hold the entries `from..to`, and stops once `bytes_max` is reached. Returns at least one record if
+    /// there is any.
     pub(super) fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Record>> {
         let mut records = Vec::new();
         let mut bytes = 0;
@@ -256,7 +257,7 @@ impl Engine {
     }
 }
 
-/// Where the entries of a log are. Its files are read once more from their beginnings: the engine itself would read record by record.
+/// Builds the map from entries to records. It reads the files sequentially, because the engine would read each record separately.
 fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<Spans> {
     let purged = log.log_state().purged().map(|place| place.record);
     let mut spans = Spans::default();
@@ -274,9 +275,9 @@ fn spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<Spans> {
     Ok(spans)
 }
 
-/// The record at the beginning of `bytes` and its length, if a whole one is there: every check of it holds.
+/// Decodes the record at the start of `bytes`, and returns it with its length. `None` unless the record passes every check.
 pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step, usize)> {
-    // Most places where a search looks are none of the six types.
+    // A quick test for the six record types, which fails at most offsets that a search through damaged bytes tries.
     if !matches!(bytes, [0, 0, 0, 0..=5, ..]) {
         return None;
     }
@@ -288,7 +289,7 @@ pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step,
             let first = place.first(run.count)?;
             Step::Append { first, end: place.end, entries: run.open(first, seal).ok() }
         }
-        // A cut of the engine's own, which is never written.
+        // This is the engine's own truncation record, which we never write.
         WALRecord::Action(RaftLogAction::TruncateAfter(_)) => return None,
         WALRecord::Action(RaftLogAction::PurgeUpto(place)) => Step::PurgeUpTo(place.last()?),
         WALRecord::Action(RaftLogAction::Commit(place)) => place.last().map_or(Step::Nothing, Step::Commit),
@@ -300,7 +301,7 @@ pub(super) fn read_record(bytes: &[u8], seal: &dyn PayloadSeal) -> Option<(Step,
     Some((step, bytes.len() - rest.len()))
 }
 
-/// The engine can carry a value of ours in its checkpoints. It carries none.
+/// The engine can store user data in its checkpoints. We store none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct NoUserData;
 

@@ -11,58 +11,52 @@ use crate::storage::fs::FsError;
 use crate::storage::seal::OpenError;
 use crate::storage::watermark::{LogIdentity, WatermarkError};
 
-/// Why a call failed. Every one but [`OutOfOrder`](Self::OutOfOrder), [`VoteGoesBack`](Self::VoteGoesBack) and
+/// Why a call to the log failed. Every variant except [`OutOfOrder`](Self::OutOfOrder), [`VoteGoesBack`](Self::VoteGoesBack) and
 /// [`TooLarge`](Self::TooLarge) means that the node must stop.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum WalError {
-    /// Since then nothing is written any more.
+    /// A write or sync failed, and the log accepts no more writes.
     #[error("a write or sync of the raft log failed, so the log has stopped")]
     Failed {
         #[source]
         source: Arc<io::Error>,
     },
-    /// Without its witness the log is not to go on.
+    /// The watermark could not be written, and the log must not continue without it.
     #[error("the watermark of the raft log could not be written, so the log has stopped")]
     Watermark {
         #[source]
         source: Arc<WatermarkError>,
     },
-    /// The log was closed.
     #[error("the raft log is closed")]
     Closed,
     /// An appended entry does not follow the last one. Nothing was appended.
     #[error("entry {found} was appended where entry {expected} must follow")]
-    OutOfOrder {
-        /// The index that must come next.
-        expected: u64,
-        /// The index that came.
-        found: u64,
-    },
-    /// A vote before the one that was saved. Nothing was saved.
+    OutOfOrder { expected: u64, found: u64 },
+    /// The vote is lower than the saved vote. Nothing was saved.
     #[error("a vote was to be replaced by an earlier one")]
     VoteGoesBack,
-    /// Nothing was appended.
+    /// A payload exceeds the size limit. Nothing was appended.
     #[error("the payload of entry {index} has {bytes} bytes, of at most {PAYLOAD_BYTES_MAX}")]
     TooLarge { index: u64, bytes: usize },
-    /// Its seal does not hold: damage since it was written, or another storage key.
+    /// An entry fails to decrypt: it is damaged, or the storage key is wrong.
     #[error("entry {index} of the raft log does not open")]
     Sealed {
         index: u64,
         #[source]
         source: OpenError,
     },
-    /// An entry that must be there is not, or cannot be read.
+    /// An entry that the log should hold is missing or unreadable.
     #[error("entry {index} of the raft log cannot be read")]
     Unreadable {
-        /// The first one that is missing.
+        /// The index of the first unreadable entry.
         index: u64,
         #[source]
         source: Arc<io::Error>,
     },
 }
 
-/// Why a log was not opened. Nothing but [`InUse`](Self::InUse) and [`File`](Self::File) goes away by itself: the node
-/// is to come back under a fresh id, which `plantaod join` gives it.
+/// Why the log could not be opened. Only [`InUse`](Self::InUse) and [`File`](Self::File) can be transient. Otherwise the node
+/// must rejoin under a new id, which `plantaod join` gives it.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenWalError {
     /// A log, or its watermark, is there already.
@@ -74,39 +68,34 @@ pub enum OpenWalError {
          entries and votes that it no longer knows, so it must never vote again under this id; remove node {node} from \
          the cluster and join with an empty data directory under a fresh id"
     )]
-    LogMissing {
-        directory: PathBuf,
-        /// Whose log it was.
-        node: u64,
-    },
-    /// Neither is there. For a node that has an identity this is a wiped disk.
+    LogMissing { directory: PathBuf, node: u64 },
+    /// Neither the log nor the watermark exists. For a node that has an identity, this means a wiped disk.
     #[error(
         "there is neither a raft log in {directory} nor a watermark: if this node was ever part of a cluster, its disk \
          was wiped, and it must join with an empty data directory under a fresh id"
     )]
     NeverCreated { directory: PathBuf },
-    /// The log is there, but nothing says how far it had come.
+    /// The log exists, but its watermark is missing or damaged.
     #[error(
         "{}", text!("store-open-wal-no-watermark", directory))]
     NoWatermark {
         directory: PathBuf,
-        /// What is wrong with it.
         #[source]
         source: WatermarkError,
     },
-    /// Files of another node or cluster.
+    /// The files belong to another node or cluster.
     #[error(
         "the raft log in {directory} belongs to node {} of cluster {}, not to node {} of cluster {}: the data \
          directory is another node's", found.node, found.cluster, expected.node, expected.cluster
     )]
     WrongIdentity {
         directory: PathBuf,
-        /// Who this node is.
+        /// This node's identity.
         expected: LogIdentity,
-        /// Whose watermark it is.
+        /// The identity in the watermark.
         found: LogIdentity,
     },
-    /// Less than was acknowledged.
+    /// The log has lost data that the node acknowledged.
     #[error(
         "the raft log in {directory} is behind its watermark: {what} was {}, and is {}; what node {node} had promised \
          to the cluster is lost, so it must never vote again under this id; remove node {node} from the cluster and \
@@ -116,44 +105,42 @@ pub enum OpenWalError {
     )]
     BehindWatermark {
         directory: PathBuf,
-        /// Whose log it is.
         node: u64,
-        /// Which of the three is behind.
+        /// The value in which the log is behind.
         what: Promise,
-        /// What the watermark says.
+        /// The value in the watermark.
         mark: Option<String>,
-        /// What the log says.
+        /// The value in the log.
         log: Option<String>,
     },
-    /// Bytes that are not as they were written.
+    /// The log is corrupt, and not merely torn at its end.
     #[error(
         "the raft log in {directory} is damaged, and not only at its end as by a crash{survey}: the node must not vote \
          with it; remove it from the cluster and join with an empty data directory under a fresh id"
     )]
     Damaged {
         directory: PathBuf,
-        /// Which entries are still whole.
+        /// Lists the entries that are still intact.
         survey: Box<Survey>,
-        /// What the engine found.
         #[source]
         source: io::Error,
     },
-    /// Entries in the middle or at the start are not there.
+    /// Entries are missing at the start or in the middle of the log.
     #[error(
         "the raft log in {directory} lacks entries before its last one: a file of it is gone; the node must not vote \
          with it; remove it from the cluster and join with an empty data directory under a fresh id"
     )]
     Hole { directory: PathBuf },
-    /// Every byte is as it was written, but the storage key is another one.
+    /// The log is intact, but was encrypted with another storage key.
     #[error("entry {index} of the raft log in {directory} does not open: is this the storage key of this node?")]
     Sealed {
         directory: PathBuf,
-        /// The entry that was tried.
+        /// The entry that failed to decrypt.
         index: u64,
         #[source]
         source: OpenError,
     },
-    /// Another process has it open.
+    /// Another process has the log open.
     #[error("the raft log in {directory} is in use by another process")]
     InUse { directory: PathBuf },
     /// A file cannot be used.
@@ -162,7 +149,7 @@ pub enum OpenWalError {
     /// The watermark cannot be used.
     #[error("cannot use the watermark of the raft log")]
     Watermark(#[source] WatermarkError),
-    /// The directory cannot be read, or a thread not be started.
+    /// The directory cannot be read, or a thread cannot be started.
     #[error("{}", text!("store-open-wal-io", directory))]
     Io {
         directory: PathBuf,
@@ -171,7 +158,7 @@ pub enum OpenWalError {
     },
 }
 
-/// What a watermark holds a log to.
+/// The values in the watermark that the log must have reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Promise {
     /// The last synced entry.

@@ -1,5 +1,5 @@
-//! What readers see of the log: its state, and the recent entries in plaintext. It runs ahead of the disk: an entry is
-//! readable as soon as it is queued. No I/O happens here.
+//! The readers' view of the log: its state, and the recent entries in plaintext. It runs ahead of the disk: an entry is readable
+//! as soon as it is queued. No I/O happens here.
 //!
 //! ```text
 //!   purged │ on disk only │ cached (recent, or not yet synced) │
@@ -13,7 +13,7 @@ use std::ops::Range;
 
 use super::{Ballot, EntryId, LogEntry, WalError, WalState};
 
-/// What an entry costs beside its payload: its place in the queue, and the count of who shares the payload.
+/// The overhead of a cached entry: its slot in the queue, and the payload's reference count.
 const ENTRY_BYTES: usize = 96;
 
 fn cost(entry: &LogEntry) -> usize {
@@ -23,25 +23,25 @@ fn cost(entry: &LogEntry) -> usize {
 #[derive(Debug)]
 pub(super) struct Image {
     state: WalState,
-    /// Where the entries begin: after the purged one, or wherever the first one was appended.
+    /// The index of the first entry: the one after the purged entry, or the first that was appended to an empty log.
     first: u64,
-    /// Consecutive entries that end with the last one; empty if that one is on disk only.
+    /// A suffix of the log. Empty if the last entry is only on disk.
     cache: VecDeque<LogEntry>,
     cache_bytes: usize,
     cache_bytes_max: usize,
-    /// Entries below this index are on disk, as far as `epoch` goes.
+    /// Entries below this index are synced in the current `epoch`.
     synced_end: u64,
-    /// Counts truncations: what a sync covered says nothing about entries that were replaced meanwhile.
+    /// Counts truncations. A sync from an earlier epoch proves nothing about entries that were replaced since.
     epoch: u64,
 }
 
-/// Where a reader finds the entries it asks for.
+/// Where a reader finds the requested entries.
 pub(super) enum Plan {
-    /// There are none.
+    /// The log has no entries in the range.
     Nothing,
-    /// These, from memory; more of the range may follow them.
+    /// These entries are in memory. More of the range may follow them.
     Cached(Vec<LogEntry>),
-    /// On disk. Valid only while `epoch` stays what it is.
+    /// The entries are on disk. The plan is valid only while `epoch` is unchanged.
     OnDisk { range: Range<u64>, epoch: u64 },
 }
 
@@ -60,11 +60,11 @@ impl Image {
         self.epoch
     }
 
-    /// Takes all of `entries` or none.
+    /// Appends all of `entries` or none.
     pub(super) fn append(&mut self, entries: &[LogEntry]) -> Result<(), WalError> {
         let mut last = self.state.last;
         for LogEntry { id, .. } in entries {
-            // An empty log may start anywhere: a node that was given a snapshot goes on from there.
+            // An empty log may start at any index, because a node that received a snapshot continues after it.
             let expected = last.map_or(id.index, |last| last.index.saturating_add(1));
             if id.index != expected || Some(*id) <= last {
                 return Err(WalError::OutOfOrder { expected, found: id.index });
@@ -115,7 +115,7 @@ impl Image {
         self.state.committed = self.state.committed.max(committed);
     }
 
-    /// Notes that everything below `end` that was queued in `epoch` is on disk.
+    /// Records that the entries below `end` that were queued in `epoch` are synced.
     pub(super) fn synced(&mut self, epoch: u64, end: u64) {
         if epoch == self.epoch {
             self.synced_end = self.synced_end.max(end);
@@ -123,7 +123,8 @@ impl Image {
         self.evict();
     }
 
-    /// The first part of `range` that can be had in one go; at most `bytes_max` from memory, but one entry at least.
+    /// Plans the read of the longest prefix of `range` that has one source. From memory it takes up to `bytes_max`, but at least
+    /// one entry.
     pub(super) fn plan(&self, range: &Range<u64>, bytes_max: usize) -> Plan {
         let (start, end) = (range.start.max(self.first), range.end.min(self.state.next_index()));
         if start >= end {
@@ -167,9 +168,9 @@ mod tests {
         range.map(|index| LogEntry { id: EntryId { term, node: 1, index }, payload: payload.clone() }).collect()
     }
 
-    /// The sync of what was cut meanwhile must not let its successors leave memory: the disk still has the old ones.
+    /// The sync of truncated entries must not let their replacements be evicted, because the disk still has the old entries.
     #[test]
-    fn a_sync_from_before_a_cut_says_nothing_of_what_came_after_it() {
+    fn a_sync_from_before_a_truncation_does_not_cover_later_entries() {
         let mut image = Image::new(WalState::default(), 0);
         image.append(&entries(1, 0..10)).unwrap();
         let epoch = image.epoch();

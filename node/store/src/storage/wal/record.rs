@@ -1,9 +1,9 @@
-//! The byte format of the log's records. Consecutive entries share one record and one seal, so that a busy node does
-//! not seal and index each entry separately (docs/decisions/storage.md).
+//! The byte format of the log's records. Consecutive entries share one encrypted record, so that a busy node does not encrypt and
+//! index each entry separately (docs/decisions/storage.md).
 //!
 //! ```text
 //! place   'P' record u64 term u64 leader u64 end u64                 where the log ends with this record
-//! run     'R' count u32 length u32 check u32 sealed[length]          its entries; none: what came behind that end is cut off
+//! run     'R' count u32 length u32 check u32 sealed[length]          its entries; a run of none truncates the log at `end`
 //! vote    'V' term u64 node u64 committed u8
 //! sealed, in clear: (length u32 | payload) for each entry
 //! ```
@@ -18,10 +18,11 @@ use raft_log::codeq::{Decode, Encode};
 use std::io::{self, Read, Write};
 use std::ops::Range;
 
-/// Entries are put into one record until they have so many bytes: what one flipped bit can cost, and what has to be opened for one of them.
+/// A record takes entries until it has this many bytes. That bounds the loss from one flipped bit, and the decryption for one
+/// read.
 const RUN_BYTES: usize = 32 * 1024;
-/// The largest sealed run that is read back, in bytes: far more than `RUN_BYTES` and the longest payload behind them seal to. The bound
-/// comes before the allocation.
+/// The size limit of an encrypted run, checked before a read allocates memory. It is far above `RUN_BYTES` plus the longest
+/// payload and the overhead of encryption.
 const SEALED_BYTES_MAX: u32 = 512 * 1024;
 
 const TAG_PLACE: u8 = b'P';
@@ -39,7 +40,7 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// The log ends with `last`, or has no entry.
+    /// Returns the place of a record after which the log ends with `last`. `None` means an empty log.
     pub(super) fn new(record: u64, last: Option<EntryId>) -> Self {
         let EntryId { term, node, index } = last.unwrap_or_default();
         Self { record, term, node, end: last.map_or(0, |_| index.saturating_add(1)) }
@@ -50,21 +51,21 @@ impl Place {
         Some(EntryId { term: self.term, node: self.node, index })
     }
 
-    /// The first of the `count` entries that end here; `None` if there cannot be so many, or are none.
+    /// Returns the id of the first of the `count` entries that end here. `None` if `count` is zero or impossibly large.
     pub(super) fn first(&self, count: u32) -> Option<EntryId> {
         let index = self.end.checked_sub(count.into())?;
         (count > 0).then_some(EntryId { term: self.term, node: self.node, index })
     }
 }
 
-/// Entries of one leader that follow each other, as they rest on disk.
+/// Consecutive entries of one leader, encrypted together as they are stored on disk.
 #[derive(Clone, Default)]
 pub(super) struct Run {
     pub(super) count: u32,
     sealed: Bytes,
 }
 
-/// The engine prints records when it meets the unexpected; sealed bytes are not for logs either.
+/// Omits the ciphertext, because the engine prints records on unexpected errors, and it does not belong in service logs.
 impl std::fmt::Debug for Run {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Run({} entries, {} bytes)", self.count, self.sealed.len())
@@ -72,12 +73,12 @@ impl std::fmt::Debug for Run {
 }
 
 impl Run {
-    /// A run without entries that only takes room.
+    /// Returns a run without entries that only fills space.
     pub(super) fn padding() -> Self {
         Self { count: 0, sealed: vec![0x55; RUN_BYTES * 8].into() }
     }
 
-    /// Entries that follow each other, in as few runs as may be, each with the id of its first entry.
+    /// Encrypts consecutive entries into as few runs as possible. Returns each run with the id of its first entry.
     pub(super) fn seal<'a>(
         entries: impl IntoIterator<Item = &'a LogEntry>,
         seal: &dyn PayloadSeal,
@@ -100,10 +101,10 @@ impl Run {
         runs
     }
 
-    /// The entries, of which `first` is the first.
+    /// Decrypts the run's entries. `first` is the id of the first entry.
     ///
     /// # Errors
-    /// They are not what was sealed there.
+    /// The run is damaged, or was encrypted for another index or with another key.
     pub(super) fn open(&self, first: EntryId, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
         let mut frames = Bytes::from(seal.open(first.index, &self.sealed)?);
         let mut entries = Vec::new();
@@ -121,7 +122,7 @@ impl Run {
         self.sealed.len()
     }
 
-    /// Tag, count and length, which the check covers.
+    /// Encodes the tag, count and length, which the CRC covers.
     fn head(count: u32, length: u32) -> [u8; 9] {
         let mut head = [TAG_RUN; 9];
         head[1..5].copy_from_slice(&count.to_be_bytes());
@@ -130,30 +131,30 @@ impl Run {
     }
 }
 
-/// A record with entries that were asked for.
+/// A record that holds some of the entries that a read requested.
 #[derive(Debug)]
 pub(super) struct Record {
     pub(super) first: EntryId,
     pub(super) run: Run,
-    /// Their indexes.
+    /// The indexes of the requested entries in this record.
     pub(super) asked: Range<u64>,
 }
 
 impl Record {
-    /// The entries that were asked for.
+    /// Decrypts the record, and returns the requested entries.
     pub(super) fn open(&self, seal: &dyn PayloadSeal) -> Result<Vec<LogEntry>, OpenError> {
         let mut entries = self.run.open(self.first, seal)?;
         entries.retain(|entry| self.asked.contains(&entry.id.index));
         Ok(entries)
     }
 
-    /// The first entry that was asked for.
+    /// The index of the first requested entry.
     pub(super) fn index(&self) -> u64 {
         self.asked.start
     }
 }
 
-/// For `plantao_node::fuzzing`: a place, a vote and a run, each read from the front of `bytes`, and what is written for it.
+/// For `plantao_node::fuzzing`: decodes a place, a vote and a run from the front of `bytes`, and encodes each again.
 pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     fn one<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
         let mut made = Vec::new();
@@ -166,7 +167,7 @@ pub(super) fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
 /// For `plantao_node::fuzzing`.
 pub(super) fn run(sealed: &[u8]) -> Vec<u8> {
     let mut made = Vec::new();
-    // An error leaves what was written before it, which is nothing.
+    // Encoding fails before it writes anything, so an error gives an empty result.
     let _ = Run { count: 1, sealed: Bytes::copy_from_slice(sealed) }.encode(&mut made);
     made
 }

@@ -1,4 +1,4 @@
-//! The entries of a log that may be damaged, or a copy made while it was written. For reading only: no node votes with it.
+//! Reads the entries of a log that may be damaged, or that was copied during a write. No node ever votes with such a log.
 
 use super::survey::{Step, read_steps};
 use super::{EntryId, LogEntry, Mark, PayloadSeal};
@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-/// What is left of a log from one index on.
+/// The entries that can be recovered from a log, from a given index on.
 #[derive(Default)]
 pub struct Salvage {
-    /// Whole entries by index.
+    /// The intact entries, by index.
     pub entries: BTreeMap<u64, LogEntry>,
     /// Entries below this index were committed.
     pub committed_end: u64,

@@ -11,7 +11,7 @@ use super::EntryId;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// The entries of one record that count: from its first entry up to that of the next span, or to the end of the log.
+/// The valid entries of one record: from its first entry up to the first entry of the next span, or to the end of the log.
 #[derive(Clone, Copy, Debug)]
 struct Span {
     first: EntryId,
@@ -26,7 +26,7 @@ pub(super) struct Spans {
 }
 
 impl Spans {
-    /// The entries from `first` up to, not including, `end` are in `record`.
+    /// Records that `record` holds the entries from `first` up to, but not including, `end`.
     pub(super) fn add(&mut self, first: EntryId, end: u64, record: u64) {
         self.spans.push_back(Span { first, record });
         self.end = end;
@@ -43,7 +43,7 @@ impl Spans {
         self.spans.is_empty() || index == self.end
     }
 
-    /// The id of an entry.
+    /// Returns the id of the entry at `index`, if the log holds it.
     pub(super) fn id(&self, index: u64) -> Option<EntryId> {
         let span = self.spans.get(self.position(index)?)?;
         Some(EntryId { index, ..span.first })
@@ -56,7 +56,8 @@ impl Spans {
         self.spans.partition_point(|span| span.first.index <= index).checked_sub(1)
     }
 
-    /// The records that have entries of `from..to`: each with the first entry that it begins with, and which of its entries are asked for.
+    /// Returns the records that hold entries of `from..to`: each record's number, its first entry, and the requested indexes in
+    /// it.
     pub(super) fn records(&self, from: u64, to: u64) -> impl Iterator<Item = (u64, EntryId, Range<u64>)> {
         let begin = self.position(from).unwrap_or_default();
         let ends = self.spans.iter().skip(begin + 1).map(|next| next.first.index).chain([self.end]);
@@ -66,7 +67,7 @@ impl Spans {
             .take_while(|(_, _, asked)| !asked.is_empty())
     }
 
-    /// Forgets the records that have no entry behind `index`; gives the last one of them and the last entry that went.
+    /// Drops the records that have no entry after `index`. Returns the last dropped record number and the last dropped entry.
     pub(super) fn free(&mut self, index: u64) -> Option<(u64, EntryId)> {
         let stays = self.position(index.saturating_add(1))?;
         let Span { first, record } = *self.spans.get(stays)?;

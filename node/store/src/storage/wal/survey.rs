@@ -16,18 +16,18 @@ use std::io;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-/// Longest file that is looked at: far more than the bound of a file of the log and one payload.
+/// The size limit for reading a file. It is far above a log file's target size plus one payload.
 const FILE_BYTES_MAX: u64 = 64 << 20;
-/// Ranges that a message names; a report has them all.
+/// An error message lists at most this many ranges. A report lists all.
 const NAMED_MAX: usize = 8;
 
-/// What one record does to the log.
+/// The effect of one record on the log.
 pub(super) enum Step {
     /// Entries of one leader, from `first` up to, not including, `end`.
     Append {
         first: EntryId,
         end: u64,
-        /// `None` if they do not open.
+        /// `None` if the entries fail to decrypt.
         entries: Option<Vec<LogEntry>>,
     },
     TruncateAfter(Option<EntryId>),
@@ -40,7 +40,7 @@ pub(super) enum Step {
     Nothing,
 }
 
-/// Gives `take` each whole record of the log in `directory`, in order, and returns how many bytes are none.
+/// Passes each intact record of the log in `directory` to `take`, in order. Returns the number of bytes outside such records.
 pub(super) fn read_steps(directory: &Path, seal: &dyn PayloadSeal, take: &mut dyn FnMut(Step)) -> io::Result<u64> {
     let mut files: Vec<PathBuf> =
         std::fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
@@ -54,7 +54,7 @@ pub(super) fn read_steps(directory: &Path, seal: &dyn PayloadSeal, take: &mut dy
             error => io::Error::other(error),
         })?;
         let mut rest = bytes.as_slice();
-        // Space that was allocated and never written ends a file.
+        // Allocated but unwritten space reads as zeros, and ends the file.
         while rest.iter().any(|byte| *byte != 0) {
             if let Some((step, length)) = read_record(rest, seal) {
                 take(step);
@@ -70,7 +70,7 @@ pub(super) fn read_steps(directory: &Path, seal: &dyn PayloadSeal, take: &mut dy
     Ok(unread_bytes)
 }
 
-/// What is left of a log.
+/// Lists the intact and the lost entries of a log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Survey {
     first: u64,
@@ -79,12 +79,11 @@ pub struct Survey {
     unread_bytes: u64,
 }
 
-/// Indices, in order and apart from each other.
+/// Log indexes, as sorted and disjoint ranges.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Indices(Vec<RangeInclusive<u64>>);
 
 impl Indices {
-    /// Each range.
     pub fn ranges(&self) -> &[RangeInclusive<u64>] {
         &self.0
     }
@@ -114,8 +113,8 @@ impl fmt::Display for Indices {
 }
 
 impl Survey {
-    /// Looks at every file of the log in `directory`. Blocking: reads all of them. `mark` is the watermark's, if there is a
-    /// good one: entries that it knows of were in the log.
+    /// Reads every file of the log in `directory`. Blocks. `mark` comes from the watermark, if that is intact, and proves which
+    /// entries the log once had.
     ///
     /// # Errors
     /// The files cannot be read.
@@ -162,17 +161,17 @@ impl Survey {
         self.whole = self.whole.split_off(&self.first);
     }
 
-    /// Which entries the log had for certain: what came before was purged.
+    /// Returns the range of entries that the log certainly had. Earlier entries were purged.
     pub fn known(&self) -> Option<RangeInclusive<u64>> {
         (self.first < self.end).then(|| self.first..=self.end - 1)
     }
 
-    /// The entries that are as they were written, by index.
+    /// Returns the intact entries, by index.
     pub fn whole(&self) -> &BTreeMap<u64, EntryId> {
         &self.whole
     }
 
-    /// The known entries that are not.
+    /// Returns the entries that the log had and that are no longer intact.
     pub fn lost(&self) -> Indices {
         let mut lost = Indices::default();
         self.known()
@@ -189,7 +188,7 @@ impl Survey {
     }
 }
 
-/// What a refusal says of it; empty where nothing more is known.
+/// Formats a clause about the damage for an error message. The clause is empty if nothing more is known.
 impl fmt::Display for Survey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lost = self.lost();

@@ -12,13 +12,13 @@ use super::survey::Step;
 use super::{EntryId, PayloadSeal};
 use crate::storage::fs::{FsError, read_bounded, write_over};
 
-/// A file of the log ends with the record that brings it to its size.
+/// The size limit for reading a file. A log file exceeds its target size only by its last record.
 const FILE_BYTES_MAX: u64 = 64 << 20;
-/// How often a file is read until it is as it was when the log was opened.
+/// How often a file is read before a failed verification becomes an error.
 const READS_MAX: u32 = 3;
 
-/// Writes again what comes after `synced`, the last entry that was certainly on the disk; everything, where the log does not have
-/// it any more. Every record of the log was found whole before.
+/// Rewrites the log from the record of `synced`, the last entry that is certainly on disk. Rewrites everything if the log no
+/// longer has that entry. The caller has already verified every record.
 pub(super) fn write_again(directory: &Path, synced: Option<EntryId>, seal: &dyn PayloadSeal) -> Result<(), FsError> {
     let failed = |source| FsError::Io { operation: "list", path: directory.to_owned(), source };
     let mut ends = Vec::new();
@@ -29,11 +29,11 @@ pub(super) fn write_again(directory: &Path, synced: Option<EntryId>, seal: &dyn 
             break;
         }
     }
-    // The oldest first: a power cut in between leaves a shorter log, and no hole.
+    // Write the oldest file first, so that a power cut leaves a shorter log and never a hole.
     ends.iter().rev().try_for_each(|(path, from)| write_over(path, *from as u64, &read_end(path, *from, seal)?))
 }
 
-/// Where the record of an entry begins in a file that has it.
+/// Returns the offset of the record that holds `entry`, if the file has it.
 fn begin_of(entry: Option<EntryId>, bytes: &[u8], seal: &dyn PayloadSeal) -> Option<usize> {
     let has_entry = |first: EntryId, end| {
         entry.is_some_and(|id| id == EntryId { index: id.index, ..first } && (first.index..end).contains(&id.index))
@@ -47,7 +47,7 @@ fn begin_of(entry: Option<EntryId>, bytes: &[u8], seal: &dyn PayloadSeal) -> Opt
     }
 }
 
-/// What a file has from a record on, each record whole.
+/// Reads a file from the record at offset `from` to its end, and retries unless every record is intact.
 fn read_end(path: &Path, from: usize, seal: &dyn PayloadSeal) -> Result<Vec<u8>, FsError> {
     for _ in 0..READS_MAX {
         let mut bytes = read_bounded(path, FILE_BYTES_MAX)?;
@@ -61,7 +61,7 @@ fn read_end(path: &Path, from: usize, seal: &dyn PayloadSeal) -> Result<Vec<u8>,
     Err(FsError::Io { operation: "read", path: path.to_owned(), source })
 }
 
-/// Whether all of it is records, as it is once the engine has opened a log and cut what a crash left.
+/// Whether `bytes` consists only of intact records. That holds after the engine has opened the log and dropped a torn end.
 fn is_whole(mut bytes: &[u8], seal: &dyn PayloadSeal) -> bool {
     while !bytes.is_empty() {
         match read_record(bytes, seal) {
@@ -72,7 +72,7 @@ fn is_whole(mut bytes: &[u8], seal: &dyn PayloadSeal) -> bool {
     true
 }
 
-/// The newest first: their names are where they begin in the whole log.
+/// Lists the log's files, newest first. Each file's name is its offset in the whole log.
 fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let paths = std::fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     let mut files: Vec<_> = paths.into_iter().filter(|path| path.extension().is_some_and(|end| end == "wal")).collect();

@@ -1,4 +1,4 @@
-//! A log for the tests of this crate and of the crates above it: a seal with a real check, and a fixed identity.
+//! A log for the tests of this crate and of the crates above it, with a test cipher and a fixed identity.
 #![allow(clippy::unwrap_used)]
 
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::storage::fs::DataDir;
 use crate::storage::seal::{OpenError, PayloadSeal};
 use crate::storage::watermark::LogIdentity;
 
-/// Hides nothing, but notices every change: keyed BLAKE3 over index and plaintext, in front.
+/// A test cipher that encrypts nothing but detects every change. It prepends a keyed BLAKE3 tag over index and plaintext.
 pub struct TagSeal(pub [u8; 32]);
 
 impl TagSeal {
@@ -42,7 +42,7 @@ pub fn identity() -> LogIdentity {
     LogIdentity { cluster: ClusterId::from_bytes([5; 16]), node: NodeId(2) }
 }
 
-/// A new log under `directory`.
+/// Creates a new log under `directory`.
 pub fn create(directory: &Path) -> Wal {
     Wal::create(&DataDir::new(directory), identity(), seal(), WalOptions::default()).unwrap()
 }

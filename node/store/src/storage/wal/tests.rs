@@ -1,5 +1,5 @@
-//! A log against real files: what it gives its readers, and what it takes. What a crash leaves is in `crash`, what damage
-//! and loss leave in `damage`, whatever comes in whatever order in `model`; the made-up entries of all are here.
+//! Tests the log's reads and writes on real files, and holds the shared test entries. `crash` tests crashes, `damage` tests
+//! corrupt and missing files, and `model` tests random sequences of calls.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod crash;
@@ -14,7 +14,7 @@ use super::record::Run;
 use super::testing::{create, identity, seal};
 use super::*;
 
-/// Entry and content of `index` in `term`; a reader can check both.
+/// Returns the entry at `index` in `term`. Its payload is derived from both, so a reader can check it.
 fn entry(term: u64, index: u64) -> LogEntry {
     let id = EntryId { term, node: 1, index };
     let mut payload = format!("{index} of {term}").into_bytes();
@@ -40,7 +40,7 @@ fn ballot(term: u64) -> Ballot {
     Ballot { term, node: 1, committed: false }
 }
 
-/// Small files, so that a few hundred entries fill several; a watermark that is written only when it must be.
+/// Options with small files, so that a few hundred entries fill several. The watermark is written only when it must be.
 fn small() -> WalOptions {
     WalOptions {
         chunk_bytes: 4096,
@@ -50,7 +50,7 @@ fn small() -> WalOptions {
     }
 }
 
-/// What a crash of the whole machine leaves at this moment: the files, without a clean close.
+/// Simulates a crash of the server by copying the files without closing the log.
 fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for item in fs::read_dir(from).unwrap() {
@@ -63,8 +63,8 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// For the tests that open a damaged log ten thousand times: in memory where the machine has such a place, for every
-/// open that repairs syncs several times, and no sync is under test there.
+/// Returns a directory in memory, if the machine has such a file system, for tests that open a damaged log ten thousand times.
+/// Each repair syncs several times, and these tests do not check syncs.
 fn fast_directory() -> tempfile::TempDir {
     tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap()
 }
@@ -85,17 +85,17 @@ fn entries_of(engine: &Engine) -> Vec<LogEntry> {
     records.iter().flat_map(|record| record.open(&*seal()).unwrap()).collect()
 }
 
-/// In records of ten entries each.
+/// Appends `count` entries in records of ten.
 async fn append_in_tens(wal: &Wal, count: u64) {
     for from in (0..count).step_by(10) {
         append(wal, (from..from + 10).map(|index| entry(1, index)).collect()).await.unwrap();
     }
 }
 
-/// Votes, appends, a cut, a purge and a commit: one of everything that a log records.
+/// Writes every kind of record: votes, appends, a truncation, a purge and a commit.
 async fn write_history(wal: &Wal, count: u64) -> (WalState, Vec<LogEntry>) {
     wal.save_vote(ballot(1)).await.unwrap();
-    // A purge frees whole records: what is purged below has one of its own.
+    // A purge frees only whole records, so the entries that are purged below get their own record.
     append(wal, (0..4).map(|index| entry(1, index)).collect()).await.unwrap();
     append(wal, (4..20).map(|index| entry(1, index)).collect()).await.unwrap();
     wal.truncate_after(Some(entry(1, 14).id)).await.unwrap();
@@ -111,7 +111,7 @@ async fn write_history(wal: &Wal, count: u64) -> (WalState, Vec<LogEntry>) {
 
 /// Entries reach the watermark within its interval without any other call.
 #[tokio::test]
-async fn the_watermark_follows_the_log_by_itself() {
+async fn the_watermark_catches_up_without_another_call() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     append(&wal, vec![entry(1, 0), entry(1, 1)]).await.unwrap();
@@ -127,7 +127,7 @@ async fn the_watermark_follows_the_log_by_itself() {
 /// The caller's thread writes a lone entry, and the log's thread writes the others. The engine refuses an entry that
 /// does not follow the last one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entries_follow_each_other_whoever_writes_them() {
+async fn entries_stay_in_order_whichever_thread_writes_them() {
     let directory = fast_directory();
     let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
     let voter = wal.clone();
@@ -150,7 +150,7 @@ async fn entries_follow_each_other_whoever_writes_them() {
     assert_eq!(wal.state().vote, Some(ballot(199)));
 }
 
-/// The log's threads end for each other, so none of them may wait for that in a callback.
+/// The log's threads wait for each other at shutdown, so a callback that drops the last handle must not wait for them.
 #[tokio::test]
 async fn a_callback_may_hold_the_last_handle() {
     let directory = tempfile::tempdir().unwrap();
@@ -173,15 +173,15 @@ async fn a_callback_may_hold_the_last_handle() {
     }
 }
 
-/// After the last write of a day, nothing else is written that could take it along.
+/// After the last append of a day, no later write could carry the commit index to disk.
 #[tokio::test]
-async fn how_far_entries_are_committed_follows_by_itself() {
+async fn commit_index_is_written_without_another_append() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     append(&wal, vec![entry(1, 0), entry(1, 1)]).await.unwrap();
     let deadline = Instant::now() + Duration::from_secs(30);
     let written = || wal.0.shared.engine.read().unwrap().as_ref().unwrap().state().committed;
-    // The second commit comes after the write that the append has caused.
+    // The second commit arrives after the write that the append has triggered.
     for committed in [entry(1, 0).id, entry(1, 1).id] {
         wal.save_committed(Some(committed));
         while written() != Some(committed) {
@@ -191,8 +191,8 @@ async fn how_far_entries_are_committed_follows_by_itself() {
     }
 }
 
-/// An entry of a newer leader may be committed while the cut before it is still queued: what the log has in its place until then
-/// must not be applied after a crash.
+/// A newer leader's entry may be committed while the truncation before it is still queued. The old entry at that index must not
+/// be applied after a crash.
 #[test]
 fn only_an_entry_that_the_log_holds_is_noted_as_committed() {
     let directory = tempfile::tempdir().unwrap();
@@ -209,9 +209,9 @@ fn only_an_entry_that_the_log_holds_is_noted_as_committed() {
     assert_eq!(engine.state().committed, Some(committed));
 }
 
-/// Old entries come from disk and recent ones from memory, and no reader can tell, nor sees a stale one.
+/// Old entries come from disk and recent ones from memory. A reader sees no difference, and never a stale entry.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn readers_see_one_log_wherever_it_is() {
+async fn reads_from_disk_and_memory_give_one_consistent_log() {
     let directory = tempfile::tempdir().unwrap();
     let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
     let reader = {
@@ -238,7 +238,7 @@ async fn readers_see_one_log_wherever_it_is() {
     assert_eq!(wal.read(100..900, Some(1)).await.unwrap(), vec![entry(1, 100)]);
     assert_eq!(wal.read(995..2000, None).await.unwrap().len(), 5);
 
-    // What was cut and written anew is never read in its old form, from disk either.
+    // Entries that were truncated and replaced are never read in their old form, not even from disk.
     wal.truncate_after(Some(entry(1, 499).id)).await.unwrap();
     wal.append((500..600).map(|index| entry(2, index)).collect(), drop).await.unwrap();
     let entries = wal.read(490..700, None).await.unwrap();
@@ -247,7 +247,7 @@ async fn readers_see_one_log_wherever_it_is() {
 }
 
 #[tokio::test]
-async fn what_does_not_follow_is_refused_and_changes_nothing() {
+async fn invalid_appends_and_votes_are_refused_and_change_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     append(&wal, vec![entry(2, 0), entry(2, 1)]).await.unwrap();
@@ -263,7 +263,7 @@ async fn what_does_not_follow_is_refused_and_changes_nothing() {
     assert_eq!(wal.state().vote, Some(ballot(2)));
 }
 
-/// Not asserted: other work on the machine decides. Entries of 256 bytes, one append each, as 64 clients would.
+/// Appends entries of 256 bytes one at a time, as 64 clients would. The rate is not asserted, because it depends on the load.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn throughput_is_printed() {
     for clients in [1_u64, 64, 256] {
@@ -299,7 +299,7 @@ async fn throughput_is_printed() {
 }
 
 #[tokio::test]
-async fn after_a_file_was_closed_a_purge_removes_all_that_came_before() {
+async fn a_purge_after_close_file_deletes_all_earlier_entries() {
     let root = tempfile::tempdir().unwrap();
     let wal = create(root.path());
     append_in_tens(&wal, 20).await;

@@ -6,8 +6,8 @@
 //!                                                            watermark: with each vote and truncation,
 //!                                                            else within a second
 //! ```
-//! The writer has its own thread because an append may fill a file and must then create the next one. Waking that
-//! thread takes as long as sealing, so the caller's thread passes a lone entry to the engine itself.
+//! The writer has its own thread because an append may fill a file and must then create the next one. Waking that thread takes as
+//! long as encrypting an entry, so the caller's thread passes a lone entry to the engine itself.
 //!
 //! The order of writes makes the watermark safe to believe: it follows the log when the log grows, and precedes it when
 //! the log is truncated. A crash between the two writes leaves a log that is ahead, which is fine. It never leaves one
@@ -33,13 +33,13 @@ use crate::storage::watermark::{Mark, Watermark};
 
 /// How many queued jobs share one sync at most. Their bytes are bounded by the queue's permits.
 const JOBS_PER_SYNC_MAX: usize = 4096;
-/// Payloads of an append that is sealed and written by the thread that it comes from: some microseconds.
+/// The caller's thread encrypts and writes an append of up to this size itself, which takes some microseconds.
 const AT_ONCE_BYTES_MAX: usize = 16 * 1024;
-/// What the record of an entry has beside its payload, at most: ids, checks and the seal.
+/// An upper bound on a record's overhead for one entry: ids, checksums and encryption.
 const RECORD_BYTES: usize = 192;
 
 thread_local! {
-    /// While callbacks run. One of them may drop the last handle of the log, and the log's threads cannot await each other.
+    /// True while callbacks run. A callback may drop the log's last handle, and the log's threads must not join each other.
     static CALLS_BACK: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -48,22 +48,22 @@ pub(super) fn calls_back() -> bool {
     CALLS_BACK.get()
 }
 
-/// What the caller's threads, the writer and the engine's thread share.
+/// The state that the callers' threads, the writer and the engine's thread share.
 pub(super) struct Shared {
     pub(super) image: Mutex<Image>,
     /// `None` once the log is closed.
     pub(super) engine: RwLock<Option<Engine>>,
     pub(super) seal: Arc<dyn PayloadSeal>,
     pub(super) marker: WatermarkWriter,
-    /// Jobs that are queued, written or synced just now. It goes up with the image's lock held.
+    /// The number of jobs that are queued, being written or being synced. It is incremented only under the image's lock.
     pub(super) unfinished: AtomicUsize,
-    /// The first failure, for good.
+    /// The first failure. It is never cleared.
     pub(super) failure: watch::Sender<Option<WalError>>,
 }
 
 impl Shared {
     pub(super) fn image(&self) -> MutexGuard<'_, Image> {
-        // A panic while it is held is a failure of the writer, which is recorded; the reader's answer is that.
+        // A panic under this lock is recorded as a failure of the writer, and readers get that error.
         self.image.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -76,7 +76,7 @@ impl Shared {
         act(engine.as_mut().ok_or(WalError::Closed)?).map_err(failed)
     }
 
-    /// Writes how far entries are committed. It goes along with each sync; only after the last one for a while is it worth its own.
+    /// Writes and syncs the commit index. Every sync includes it, so this extra sync is needed only when the log goes idle.
     fn write_committed(&self) -> Result<(), WalError> {
         let Some(committed) = self.image().state().committed else { return Ok(()) };
         let flushed = self.with_engine(|engine| {
@@ -91,8 +91,8 @@ impl Shared {
         outcome.recv().unwrap_or_else(|_| Err(io::Error::other("the log engine has stopped"))).map_err(failed)
     }
 
-    /// Takes a job that the image has already: an append that finds nothing under way, and in which nothing can block, is written here and now,
-    /// anything else is queued. `image` is held until nobody can overtake it.
+    /// Submits a job that is already in the image. A small append that cannot block is written on this thread if no other job is
+    /// in progress; any other job is queued. `image` stays locked until no later job can overtake this one.
     pub(super) fn take_in(self: &Arc<Self>, image: MutexGuard<'_, Image>, job: Job, queue: mpsc::Permit<'_, Job>) {
         let is_alone = self.unfinished.fetch_add(1, Ordering::Relaxed) == 0;
         let entries = match &job {
@@ -117,7 +117,7 @@ impl Shared {
         }
     }
 
-    /// Has the engine's thread sync what was written; there the group hears of it, and then `then` does.
+    /// Asks the engine's thread to sync the written records. That thread then calls the group's callbacks, and finally `then`.
     fn sync(
         self: &Arc<Self>,
         engine: &mut Engine,
@@ -128,13 +128,13 @@ impl Shared {
         let mark = Mark { last: state.last, purged: state.purged, vote: state.vote };
         let shared = Arc::clone(self);
         let synced = Synced::new(move |outcome| then(shared.finish(group, outcome.map(|()| mark).map_err(failed))));
-        // If it cannot be handed over, that is told by the callback that goes with it.
+        // If the flush cannot be submitted, dropping `synced` reports the error through its callback.
         let _ = engine.flush(synced);
     }
 
-    /// What may be said after a sync, or has to be said after a failure.
+    /// Completes a group after its sync or a failure: updates the watermark and the image, and calls the callbacks.
     fn finish(&self, group: Group, synced: Result<Mark, WalError>) -> Result<(), WalError> {
-        // After a failure no later sync counts: what lay before it may be lost.
+        // After a failure, no later sync counts as a success, because earlier data may be lost.
         let outcome = self.check().and(synced).and_then(|mark| {
             self.marker.note(mark);
             if group.vote {
@@ -172,7 +172,7 @@ impl Shared {
 
 type Callback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
-/// Called once with the outcome; with [`WalError::Closed`] if it is dropped before.
+/// A callback that is called once with the result, or with [`WalError::Closed`] if it is dropped first.
 pub(super) struct Done(Option<Callback>);
 
 impl Done {
@@ -240,24 +240,25 @@ impl WatermarkWriter {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes what is on disk now, to be written soon.
+    /// Records the log's synced position, which the watermark's thread will write soon.
     fn note(&self, mark: Mark) {
         let mut pending = self.pending();
         if pending.mark != mark {
             pending.mark = mark;
-            // Once it is dirty its thread waits for the time alone: waking it with every sync costs more than the write.
+            // Wake the thread only at the first change. It then waits for its timer, because a wake-up per sync costs more than
+            // the write.
             if !std::mem::replace(&mut pending.dirty, true) {
                 self.wake.notify_one();
             }
         }
     }
 
-    /// Writes what was noted, if it was not yet written.
+    /// Writes the pending mark, if it has changed.
     fn write(&self) -> Result<(), WalError> {
         self.change(|_| ())
     }
 
-    /// Goes back to `keep` before the log does; nothing to do if the mark had not come further.
+    /// Lowers the watermark to `keep` before the log is truncated. Its last entry stays if it is not beyond `keep`.
     fn lower(&self, keep: Option<EntryId>) -> Result<(), WalError> {
         self.change(|pending| {
             if pending.mark.last > keep {
@@ -285,15 +286,16 @@ impl WatermarkWriter {
         self.wake.notify_one();
     }
 
-    /// Writes what is noted, and how far entries are committed, at most `interval` later, until closed.
+    /// Writes the pending mark and the commit index at most `interval` after they change, until the log is closed.
     fn follow(&self, interval: Duration, shared: &Shared) {
-        // The commit of the last entries may come long after their sync. A node that restarts without a leader knows of no other.
+        // The last entries may be committed long after their sync. A node that restarts without a leader has only the stored
+        // commit index.
         let mut awaits_commit = true;
         loop {
             let pending = self.pending();
             let pending = self.wake.wait_while(pending, |pending| !pending.dirty && !pending.closing && !awaits_commit);
             let pending = pending.unwrap_or_else(PoisonError::into_inner);
-            // What else is noted meanwhile shares the write.
+            // Further changes during the interval share one write.
             let pending = self.wake.wait_timeout_while(pending, interval, |pending| !pending.closing);
             let (pending, _) = pending.unwrap_or_else(PoisonError::into_inner);
             let closing = pending.closing;
@@ -317,8 +319,8 @@ pub(super) struct Writer {
 }
 
 impl Writer {
-    /// Starts both threads. The returned one ends, and has released the directory, once the queue's senders are gone or
-    /// a `Close` was done.
+    /// Starts the writer thread and the watermark's thread, and returns the writer's handle. The writer releases the directory
+    /// and ends after a `Close`, or when all senders of the queue are dropped.
     pub(super) fn spawn(
         shared: Arc<Shared>,
         jobs: mpsc::Receiver<Job>,
@@ -335,7 +337,7 @@ impl Writer {
     }
 
     fn run(&mut self, follower: JoinHandle<()>) {
-        // Sealing is code of another module; if it panics, those who wait must hear of it.
+        // Encryption is another module's code. If it panics, the waiting callers must get an error.
         let close = catch_unwind(AssertUnwindSafe(|| self.serve())).unwrap_or_else(|_| {
             self.shared.fail(&WalError::Failed { source: Arc::new(io::Error::other("the writer panicked")) });
             None
@@ -360,7 +362,7 @@ impl Writer {
         }
     }
 
-    /// Until the log is closed; returns who waits for that.
+    /// Processes jobs until the log is closed. Returns the callback of the `Close` job, if there was one.
     fn serve(&mut self) -> Option<Done> {
         loop {
             let mut batch = vec![self.jobs.blocking_recv()?];
@@ -383,7 +385,7 @@ impl Writer {
                 Ok(()) => self.sync(group),
                 Err(error) => self.shared.finish(group, Err(error)),
             };
-            // What failed is told, and the log takes nothing more: the next job hears of it.
+            // `finish` has already reported any error and poisoned the log, so later jobs fail too.
             drop(synced);
             if close.is_some() {
                 return close;
@@ -391,7 +393,7 @@ impl Writer {
         }
     }
 
-    /// Puts one job into the engine's buffers, or appends that follow each other.
+    /// Writes one job, or a series of consecutive appends, into the engine's buffers.
     fn write(&self, jobs: &[Job]) -> Result<(), WalError> {
         match jobs {
             [Job::Vote { ballot, .. }] => self.shared.with_engine(|engine| engine.save_vote(*ballot)),
@@ -410,9 +412,9 @@ impl Writer {
         }
     }
 
-    /// One sync for the whole group, and waits for it: what comes meanwhile shares the next one.
+    /// Syncs once for the whole group, and waits for the result. Jobs that arrive meanwhile share the next sync.
     fn sync(&self, group: Group) -> Result<(), WalError> {
-        // How far entries were committed is a hint: it goes along, and is worth neither a sync nor a wake-up of its own.
+        // The commit index is only a hint, so it joins this sync instead of causing a sync or a wake-up of its own.
         let committed = self.shared.image().state().committed;
         let (told, outcome) = sync_channel(1);
         self.shared.with_engine(|engine| {
@@ -430,14 +432,14 @@ struct Group {
     jobs: usize,
     waiting: Vec<(Done, Option<OwnedSemaphorePermit>)>,
     vote: bool,
-    /// The epoch of the last append, and the index after it, unless the log was cut since.
+    /// The epoch of the last append and the index after it. `None` if the log was truncated since.
     appended: Option<(u64, u64)>,
 }
 
 impl Group {
-    /// Takes a job that was written; gives who waits for the end of the log.
+    /// Adds a written job to the group. For a `Close` job, returns its callback instead.
     fn take(&mut self, job: Job) -> Option<Done> {
-        // The end of the log is waited for by nobody who writes.
+        // A `Close` job is not counted in `unfinished`, because no write waits for it.
         self.jobs += usize::from(!matches!(job, Job::Close { .. }));
         match job {
             Job::Append { entries, epoch, permit, done } => {

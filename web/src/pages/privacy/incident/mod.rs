@@ -33,9 +33,9 @@ struct File<'a> {
     incident: v1::Incident,
     answer: v1::GetIncidentResponse,
     actors: Vec<v1::KnownActor>,
-    /// The names of today's computers and backups.
+    /// The names of the current servers and backups.
     places: Vec<String>,
-    /// Empty unless the scope is a lost place.
+    /// The findings about a theft. Empty unless the incident's scope is a lost server or backup.
     findings: Vec<theft::Finding>,
     is_officer: bool,
 }
@@ -82,7 +82,7 @@ pub(super) async fn save(visit: Visit) -> Answer {
     }
 }
 
-/// The contacts of the affected patients.
+/// Downloads the contacts of the affected patients.
 pub(super) async fn affected(visit: Visit) -> Answer {
     let download = async {
         if !lists_patients(&visit) {
@@ -103,7 +103,7 @@ fn lists_patients(visit: &Visit) -> bool {
     visit.has_role(Kind::Dpo) && visit.person.unit_ids.is_empty()
 }
 
-/// Fills the forms with today's scope, or else with what the alert says.
+/// Prefills the forms with the incident's current scope, or else with the alert's.
 async fn suggest(visit: &mut Visit, incident: &v1::Incident) -> Result<(), Problem> {
     let now = when::now_ms();
     let scope = incident.scope.clone().unwrap_or_default();
@@ -140,17 +140,17 @@ impl File<'_> {
         !self.incident.declaration_due_day.is_empty()
     }
 
-    /// What the record lacks, each with the phase of its note.
+    /// Returns the parts that the incident's file still lacks, each with the phase whose note would supply it.
     fn missing(&self) -> Vec<(&'static str, &'static str)> {
         self.answer.missing().map(|phase| (words::lack(phase), words::phase(phase))).collect()
     }
 
-    /// Whether this form comes back with a refusal.
+    /// Whether the form for `action` is being shown again after a refusal.
     fn was_sent(&self, action: &str) -> bool {
         self.fields.get("acao") == action
     }
 
-    /// Several forms have the field `texto`.
+    /// Returns the refused text only for the form that sent it, because several forms have the field `texto`.
     fn text_of(&self, action: &str) -> &str {
         if self.was_sent(action) { self.fields.get("texto") } else { "" }
     }
@@ -218,7 +218,7 @@ impl File<'_> {
         .map(|(caption, count)| (caption, number(count.into())))
     }
 
-    /// Those that are ticked come first.
+    /// Returns the actors that the scope can name, with the ticked ones first.
     fn suspects(&self) -> Vec<Choice> {
         let choice = |actor: &v1::KnownActor| {
             let value = id_text(&actor.id);
@@ -241,7 +241,7 @@ impl File<'_> {
         words::PHASES.map(choice).into()
     }
 
-    /// Those that can follow now.
+    /// Returns the decisions that are possible in the incident's current state.
     fn decisions(&self) -> Vec<Choice> {
         let incident = &self.incident;
         let (to_authority, to_patients) = (incident.authority_told_ms == 0, incident.patients_told_ms == 0);
@@ -264,7 +264,7 @@ impl File<'_> {
         all.into_iter().filter(|(_, can_follow)| *can_follow).map(choice).collect()
     }
 
-    /// For whom, the file's name, the text, and the text in base64.
+    /// Returns each draft notice's recipient, file name, text, and text in base64.
     fn drafts(&self) -> Vec<(&'static str, String, &str, String)> {
         let all = [
             ("a ANPD", "anpd", &self.answer.authority_draft),

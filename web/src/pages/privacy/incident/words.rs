@@ -15,12 +15,12 @@ pub(super) const PHASES: [IncidentPhase; 6] = [
     IncidentPhase::Communication,
 ];
 
-/// One entry of the file.
+/// One entry of the incident's file.
 pub(super) struct Line<'a> {
     pub(super) title: &'static str,
     /// "22/12/2026 18:05 · Denise Alves"
     pub(super) origin: String,
-    /// What the entry has set. Empty for a note.
+    /// The value that the entry has set. Empty for a note.
     pub(super) value: String,
     pub(super) text: &'a str,
 }
@@ -47,7 +47,7 @@ pub(super) const fn phase_hint(phase: IncidentPhase) -> &'static str {
     }
 }
 
-/// What the record lacks without a note in this phase.
+/// Names the information that the incident's file lacks without a note in this phase.
 pub(super) const fn lack(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "As circunstâncias e os tipos de dados atingidos",

@@ -11,7 +11,7 @@ use plantao_proto::public::v1::{self, IncidentDecision};
 
 const TEXT_MAX: usize = 4_000;
 const ACTORS_MAX: usize = 20;
-/// A typed end includes its whole minute.
+/// An end time that a person types includes its whole minute.
 const MINUTE_MS: i64 = 60_000;
 
 pub(super) async fn add_entry(visit: &Visit) -> Result<String, Problem> {
@@ -69,7 +69,7 @@ fn of_lost_place(visit: &Visit) -> Result<v1::IncidentScope, Problem> {
     Ok(v1::IncidentScope { lost_place, keys_lost, to_ms: end(visit, "perdido")?, ..Default::default() })
 }
 
-/// A scope that reached into the future would list more patients later than the file has counted.
+/// Returns the scope's end, never in the future. A future end would later list more patients than the file has counted.
 fn end(visit: &Visit, name: &'static str) -> Result<i64, Problem> {
     Ok((typed_moment(visit, name)? + MINUTE_MS).min(when::now_ms()))
 }

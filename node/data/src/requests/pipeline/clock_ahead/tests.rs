@@ -61,9 +61,9 @@ impl Rows {
     }
 }
 
-/// A network with one log and two nodes that take requests; the second lags. All durations in milliseconds.
+/// A cluster with one log and two nodes that receive requests; the second node lags. All durations are in milliseconds.
 struct World {
-    /// The right time, which programs have.
+    /// The true time, which the client programs use.
     now: i64,
     /// How far the clocks of the majority are off.
     off: i64,
@@ -120,7 +120,7 @@ impl World {
         self.begun + Duration::from_millis(u64::try_from(self.now - START).unwrap())
     }
 
-    /// The leader stamps and the first node applies at once.
+    /// Stamps the entry as the leader would, and applies it on the first node at once.
     fn lead(&mut self, mut entry: Envelope) -> Outcome {
         let last_ms = self.nodes[0].time.max(START - HOUR);
         let clocks = Clocks { clock_ms: self.now + self.off, last_ms, skew_max: Duration::from_secs(5) };
@@ -133,7 +133,7 @@ impl World {
         applied.outcome
     }
 
-    /// What nodes write for themselves; it purges outcomes that are over.
+    /// Applies the nodes' own entries, which purge expired outcomes.
     fn fill(&mut self, count: u64) {
         for _ in 0..count {
             self.fillers += 1;
@@ -151,7 +151,7 @@ impl World {
         }
     }
 
-    /// What the node makes of a request that arrives now, as `Requests::in_network_time` does. Its own clock is 3 s off.
+    /// Handles a request that arrives now, as `Requests::in_network_time` does. The node's own clock is 3 s off.
     fn take(&mut self, node: usize, mut envelope: Envelope) -> Result<Envelope, Outcome> {
         let day = self.now + self.off + if node == 0 { 0 } else { 3_000 };
         let rows = &self.nodes[node];
@@ -181,7 +181,7 @@ impl World {
         self.now = end;
     }
 
-    /// All nodes stop; nobody remembers a steady time, and copies under way are gone.
+    /// Restarts all nodes. They lose their monotonic clocks, and copies in flight are dropped.
     fn restart(&mut self) {
         self.steady = SteadyClock::default();
         self.under_way.clear();
@@ -209,7 +209,7 @@ enum Step {
     Fill(u64),
     /// The second node catches up.
     CatchUp,
-    /// The clocks of a majority are off by so much from now on; `true`: all nodes stop and start meanwhile.
+    /// Sets the offset of the majority's clocks. If the flag is `true`, all nodes restart during the change.
     Clocks(i64, bool),
 }
 
@@ -228,8 +228,8 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 600, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Clocks jump while the network runs and while it stands, requests come again through another node, late, and with any
-    /// life; the model counts how often the rules decided each.
+    /// Clocks jump while the cluster runs and while it is stopped. Requests are retried through another node, late, and with any
+    /// lifetime. The model counts how often the rules decided each request.
     #[test]
     fn no_request_is_ever_applied_twice_and_writes_go_on_once_the_clocks_are_right(steps in steps()) {
         let mut world = World::new();
@@ -269,7 +269,7 @@ proptest! {
     }
 }
 
-/// The clocks were eight hours ahead for a while, and enough was written to purge everything of before.
+/// The clocks were eight hours ahead for a while, and enough was written to purge all earlier outcomes.
 fn world_that_was_ahead() -> World {
     let mut world = World::new();
     assert!(matches!(world.send_now(0, 1, 2 * MINUTE), Outcome::Confirmed { changed: true, .. }));
@@ -293,7 +293,7 @@ fn writes_go_on_at_once_after_clocks_that_were_ahead_and_an_old_request_is_still
 }
 
 #[test]
-fn where_the_trail_is_too_long_to_read_a_request_counts_as_new_once_no_program_can_have_sent_it_before() {
+fn with_a_long_trail_a_request_is_new_only_if_it_was_sent_after_the_scan() {
     let world = world_that_was_ahead();
     let rows = &world.nodes[0];
     let times = Times { network: time(rows.time), day: time(world.now) };
@@ -309,7 +309,7 @@ fn where_the_trail_is_too_long_to_read_a_request_counts_as_new_once_no_program_c
 }
 
 #[test]
-fn an_answer_that_is_still_kept_is_given_again() {
+fn a_retry_gets_the_stored_outcome() {
     let mut world = World::new();
     let first = world.send_now(0, 1, 2 * MINUTE);
     world.restart();
@@ -321,7 +321,7 @@ fn an_answer_that_is_still_kept_is_given_again() {
 }
 
 #[test]
-fn what_is_over_by_the_time_of_day_or_lives_too_long_stays_as_it_came() {
+fn an_expired_or_too_distant_limit_is_not_translated() {
     let world = world_that_was_ahead();
     let rows = &world.nodes[0];
     let times = Times { network: time(rows.time), day: time(world.now) };
@@ -332,9 +332,9 @@ fn what_is_over_by_the_time_of_day_or_lives_too_long_stays_as_it_came() {
     assert_eq!(limit(&rows.view, close, request(3), time(rows.time - 1)).unwrap(), Limit::AsItCame);
 }
 
-/// The answer to a first copy was lost, and the second came after the limit: it must not be told that nothing was done.
+/// The first response was lost, and the retry came after the limit. The response must not claim that nothing was done.
 #[test]
-fn a_late_copy_of_what_was_done_is_known() {
+fn a_late_retry_of_an_applied_request_is_recognized() {
     let mut world = World::new();
     assert!(matches!(world.send_now(0, 1, MINUTE), Outcome::Confirmed { changed: true, .. }));
     world.pass(2 * MINUTE);

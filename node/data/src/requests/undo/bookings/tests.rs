@@ -1,4 +1,4 @@
-//! Plans against the rules themselves: whatever happened to an agenda, what a plan says is accepted and comes true.
+//! Tests plans against the real rules. Whatever happened to an agenda, the rules must accept and fulfil the plan.
 
 use super::super::trail;
 use super::*;
@@ -80,7 +80,7 @@ impl Clinic {
         clinic
     }
 
-    /// A minute later.
+    /// Advances the time by a minute, and applies the command.
     fn ask(&mut self, by: u8, role: Role, command: Command) -> Outcome {
         self.index += 1;
         let now = self.now();
@@ -126,7 +126,7 @@ impl Clinic {
         plan
     }
 
-    /// Every entry is accepted, and everything that was to go back is as the plan says.
+    /// Applies the plan. Asserts that every entry is accepted, and that every restored booking is as planned.
     fn follow(&mut self, plan: &Plan, at: ClusterTime, restore: u8) {
         for entry in &plan.entries {
             let items = entry.iter().filter_map(|at| returned(&plan.items[*at])).collect();
@@ -154,7 +154,7 @@ fn patient(nth: u8) -> PatientId {
     PatientId::from_bytes([nth % PATIENTS + 1; 16])
 }
 
-/// Professional and room `who` of a unit, for an hour from each half hour on.
+/// Returns a one-hour slot for professional and room `who` of a unit, starting at the given half hour.
 fn slot(unit: u8, who: u8, half_hours: u8) -> Slot {
     let id = [unit * 2 + who + 1; 16];
     let start = START + 7 * 24 * 60 * MINUTE + i64::from(half_hours) * 30 * MINUTE;
@@ -166,7 +166,7 @@ fn slot(unit: u8, who: u8, half_hours: u8) -> Slot {
     }
 }
 
-/// Somebody does something to a booking; much of it is refused.
+/// A random operation on a booking. The rules reject many of them.
 #[derive(Clone, Debug)]
 struct Deed {
     by: u8,
@@ -206,7 +206,7 @@ impl Clinic {
 
 proptest! {
     #[test]
-    fn what_a_plan_says_is_accepted_and_comes_true(
+    fn every_plan_is_accepted_and_produces_the_planned_state(
         before in deeds(30),
         since in deeds(30),
         by in prop::option::of(1_u8..4),
@@ -221,7 +221,7 @@ proptest! {
         let plan = clinic.plan(&scope, at);
         clinic.follow(&plan, at, 1);
         if by.is_none() && cancel_new {
-            // Nothing made since is in the way: everything is as it was.
+            // No newer booking is in the way, so every booking must be back in its earlier state.
             let now = clinic.places();
             prop_assert!(then.iter().all(|(id, place)| now[id] == *place), "{:?}\n{:?}\n{:#?}", then, now, plan);
             prop_assert!(now.iter().all(|(id, place)| then.contains_key(id) || !place.is_held()));

@@ -16,9 +16,9 @@ use std::path::PathBuf;
 use std::sync::PoisonError;
 
 const PART_BYTES: usize = 256 * 1024;
-/// Applies wait for about so many rows: some milliseconds.
+/// The last round blocks applies, so it should copy at most about this many rows. That takes some milliseconds.
 const LAST_ROUND_ROWS: usize = 2_000;
-/// If the rounds do not get shorter, applies wait for a longer one.
+/// After this many rounds, the last round runs whatever its size, and applies wait longer.
 const ROUNDS_MAX: usize = 8;
 
 impl SealedState {
@@ -39,7 +39,7 @@ impl SealedState {
             let mut source = WhileWanted { rows: FrozenRows::new(&mut scan, PART_BYTES), is_wanted };
             fill::fill(&self.open, self.kind, dir, &*self.seal, &meta, &mut source, Threads::One)?
         };
-        // A directory that stays behind after a fault goes with the next rewrite, or at the next start.
+        // After an error here, the next rewrite or the next start removes the new directory.
         for _ in 0..ROUNDS_MAX {
             if self.copy_changed(&cell)? <= LAST_ROUND_ROWS {
                 break;
@@ -62,7 +62,7 @@ impl SealedState {
         Ok(old.dir().to_owned())
     }
 
-    /// Gives how many rows it copied. A row that changes meanwhile is noted again.
+    /// Copies the rows that changed since the last round, and returns their number. Concurrent changes go into the next round.
     fn copy_changed(&self, cell: &Cell) -> Result<usize, Error> {
         let keys = Vec::from_iter(self.replace_changed(Some(BTreeSet::new())));
         for some in keys.chunks(LAST_ROUND_ROWS) {

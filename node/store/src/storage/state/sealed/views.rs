@@ -1,4 +1,4 @@
-//! Reads rows: from memory if they are there, and never with a gap that the check of the history could still find.
+//! Reads rows, from memory where possible. A result that could lack a lost history row waits for the history check.
 
 use super::{Live, SealedState};
 use crate::storage::state::history::is_history;
@@ -21,7 +21,8 @@ impl View for SealedState {
 /// Holds back an answer that depends on unchecked history until the check has passed.
 pub(super) struct CheckedView<'a> {
     pub(super) store: &'a SealedState,
-    /// Without it, each read takes the lock and lets go of it before it waits for the check, so applies go on.
+    /// The caller's lock on `live`, if any. Otherwise each read locks `live` and releases it before waiting for the check, so
+    /// applies continue.
     pub(super) held: Option<&'a Live>,
 }
 
@@ -37,7 +38,7 @@ impl CheckedView<'_> {
 impl View for CheckedView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         let value = self.read(|view| view.get(key))?;
-        // An empty value has no seal.
+        // An empty value is not authenticated, so it needs the check just as a missing row does.
         if is_history(key) && value.as_ref().is_none_or(Vec::is_empty) {
             self.store.poison.check_history().map_err(view_fault)?;
         }

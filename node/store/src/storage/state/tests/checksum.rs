@@ -1,4 +1,4 @@
-//! A start verifies the rows by their checksum, and opens their seals only if that fails.
+//! A start verifies the rows by their checksum, and decrypts them only if that fails.
 
 use super::*;
 use crate::storage::keyspaces::CHECKSUM;
@@ -8,7 +8,7 @@ use crate::storage::state::fill::engines;
 use crate::storage::state::sealed::FrozenRows;
 use std::sync::atomic::AtomicU64;
 
-/// The meta, the membership and the checksum.
+/// The store's own rows: the meta, the membership and the checksum.
 const OWN_ROWS: u64 = 3;
 
 struct CountingSeal(Arc<dyn RowSeal>, AtomicU64);
@@ -28,7 +28,7 @@ impl RowSeal for CountingSeal {
     }
 }
 
-/// Gives the store, and how many seals the start has opened.
+/// Opens the store, and returns it with the number of rows that the start decrypted.
 fn start(place: &Place) -> (Arc<dyn StateStore>, u64) {
     let seal = Arc::new(CountingSeal(Arc::clone(&place.seal), AtomicU64::new(0)));
     let options = rebuild::Options { seal: seal.clone(), ..place.options.clone() };
@@ -44,7 +44,7 @@ fn work(store: &dyn StateStore, random: &mut Random) {
 }
 
 #[test]
-fn a_start_opens_no_row_after_applies_an_installation_or_a_rewrite() {
+fn a_start_decrypts_no_row_after_applies_an_installation_or_a_rewrite() {
     let install = |store: &dyn StateStore, _: &mut Random| {
         let mut frozen = store.freeze().unwrap();
         store.install(&store.meta(), &mut FrozenRows::new(&mut *frozen, 50_000)).unwrap();
@@ -72,7 +72,7 @@ fn a_start_opens_no_row_after_applies_an_installation_or_a_rewrite() {
 }
 
 #[test]
-fn rows_of_a_program_without_checksums_are_opened_once_and_then_have_one() {
+fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(52));
         let place = Place::new(root.path(), engine);
@@ -90,11 +90,11 @@ fn rows_of_a_program_without_checksums_are_opened_once_and_then_have_one() {
 }
 
 #[test]
-fn rows_that_a_snapshot_finds_to_differ_from_their_digest_are_rebuilt() {
+fn a_digest_mismatch_found_by_a_snapshot_causes_a_rebuild() {
     let root = tempfile::tempdir().unwrap();
     let place = Place::new(root.path(), EngineKind::Fjall);
     let (store, key) = (place.open().0, (0x10..0xF0).map(|kind| vec![kind, 1]).find(|key| is_put_once(key)).unwrap());
-    // The store does not look for an old value of such a row, so its digest counts both.
+    // The store does not look up the old value of a put-once row, so the digest counts both writes.
     for index in [1, 2] {
         store.apply(batch(index, Changes::from([(key.clone(), Some(vec![index as u8]))]))).unwrap();
     }

@@ -1,4 +1,4 @@
-//! What any engine must do, against a model of rows in memory.
+//! Checks every engine against an in-memory model of the rows.
 
 use super::*;
 use crate::storage::state::{Error, Frozen};
@@ -39,7 +39,8 @@ impl Held {
         Self { rows: model_rows(model), at, views }
     }
 
-    /// Reads a part of each; whether all were read to their end, which is the rows as they were.
+    /// Reads one more part of each view, and returns whether all views have ended. An ended view must equal the rows at the
+    /// freeze.
     fn read_on(&mut self, random: &mut Random) -> bool {
         let mut has_ended = true;
         for (view, seen) in &mut self.views {
@@ -55,8 +56,8 @@ impl Held {
     }
 }
 
-/// The promise on which everything rests: whatever is opened, frozen, sent or installed in between, both engines hold
-/// exactly the rows of the model, with the same digest at each index.
+/// The store's main guarantee: across reopening, freezing, and sending or installing snapshots, both engines hold exactly the
+/// rows of the model, with the same digest at each index.
 #[test]
 fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
     for seed in [1_u64, 20_26] {
@@ -99,7 +100,7 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
                 }
                 2..5 if held.is_none() => held = Some(Held::new(&stores, &model, at)),
                 5 => {
-                    // Each builds its own; the parts are the same, so either could serve the other's transfer.
+                    // Each engine builds its own snapshot. The parts are the same, so either could resume the other's transfer.
                     let ids: Vec<_> = places
                         .iter()
                         .zip(&stores)
@@ -142,7 +143,7 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
 }
 
 #[test]
-fn what_no_batch_may_hold_is_refused_and_changes_nothing() {
+fn an_invalid_batch_is_refused_and_changes_nothing() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let place = Place::new(dir.path(), kind);
@@ -176,7 +177,7 @@ fn what_no_batch_may_hold_is_refused_and_changes_nothing() {
     }
 }
 
-/// Rules read through an overlay on the shared store, while applies replace it.
+/// The rules read the shared store through an overlay, while applies change it.
 #[test]
 fn a_shared_store_is_a_view_and_reads_of_one_closure_see_one_index() {
     for kind in ENGINES {
@@ -215,7 +216,7 @@ fn a_shared_store_is_a_view_and_reads_of_one_closure_see_one_index() {
     }
 }
 
-/// Not asserted: the machine's load would decide.
+/// The speed is not asserted, because it depends on the machine's load.
 #[test]
 fn speed_is_printed() {
     for kind in ENGINES {
@@ -249,9 +250,9 @@ fn speed_is_printed() {
     }
 }
 
-/// The store does not look what was there before such a row: count and digest must hold all the same, deletes included.
+/// The store does not look up the old value of a put-once row. Count and digest must still be right, also after deletes.
 #[test]
-fn rows_that_are_put_once_are_counted_without_a_look() {
+fn put_once_rows_are_counted_without_a_lookup() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let place = Place::new(root.path(), engine);

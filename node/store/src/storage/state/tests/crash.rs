@@ -1,5 +1,5 @@
-//! kill -9 in the middle of work, again and again: a child process applies, checkpoints, makes snapshots and installs
-//! them; whatever is found afterwards is a prefix of what it applied, and not behind what it called durable.
+//! Repeatedly kills a child process while it applies, checkpoints, and builds and installs snapshots. The state must then be a
+//! prefix of the applied batches, and include every batch that the child reported as durable.
 
 use super::*;
 use std::io::{BufRead, BufReader, Write};
@@ -11,7 +11,7 @@ fn nth(n: u64) -> Changes {
     Random(n).changes(60, 12)
 }
 
-/// Not a test by itself: the process that is killed.
+/// The child process that the next test kills. Not a test by itself.
 #[test]
 fn child() {
     let Some(root) = std::env::var_os(CHILD) else { return };
@@ -65,7 +65,7 @@ fn after_each_kill_the_state_is_a_prefix_not_behind_the_checkpoint() {
                     seen += 1;
                 }
                 if seen == until {
-                    // Somewhere behind that line; the pipe may hold more.
+                    // The child has already run past this line, and the pipe may hold more of its output.
                     let _ = process.kill();
                 }
             }

@@ -1,5 +1,5 @@
-//! One flipped byte, a cut tail, a missing file: for every kind of file that a node's state has, on both engines. What
-//! is opened afterwards is exact, or was rebuilt; it never has rows missing in silence.
+//! Flips a byte in, truncates or deletes every kind of file of a node's state, on both engines. The state that opens afterwards
+//! is exact or rebuilt, and never silently lacks rows.
 
 use super::*;
 use crate::storage::state::engine::Engine;
@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 const CHILD: &str = "PLANTAO_TEST_DAMAGED_CHILD";
 const CHILD_ENGINE: &str = "PLANTAO_TEST_DAMAGED_ENGINE";
 
-/// Not a test by itself: a start that may end the process.
+/// A child process that opens the state and may abort. Not a test by itself.
 #[test]
 fn child() {
     let Some(root) = std::env::var_os(CHILD) else { return };
@@ -23,8 +23,8 @@ fn child() {
     rebuild::open_with(&place.options, &place.snapshots(), small_engines()).unwrap();
 }
 
-/// fjall panics over some bytes of a tree's version, and once more while it is taken down, which ends the process. That many
-/// starts end so until one gets through.
+/// Counts the starts that abort before one succeeds. fjall panics on some damage to a tree's version file, and again while it
+/// unwinds, which aborts the process.
 fn starts_that_die(root: &Path, kind: EngineKind) -> usize {
     let dies = |_: &usize| {
         let process = Command::new(std::env::current_exe().unwrap())
@@ -41,7 +41,7 @@ fn starts_that_die(root: &Path, kind: EngineKind) -> usize {
     (0..10).take_while(dies).count()
 }
 
-/// Engines as they are, but with table files from few rows.
+/// The real engines, with memtables so small that a few rows produce table files.
 fn small_engines() -> OpenEngine {
     Arc::new(|kind, dir| {
         Ok(match kind {
@@ -51,7 +51,7 @@ fn small_engines() -> OpenEngine {
     })
 }
 
-/// The kind of a file: its place with digits left out.
+/// Returns the kind of a file: its relative path without digits.
 fn class(root: &Path, file: &Path) -> String {
     let name = file.strip_prefix(root).unwrap().to_str().unwrap();
     let mut class: String = name.chars().filter(|c| !c.is_ascii_hexdigit() || "bcdef".contains(*c)).collect();
@@ -59,7 +59,7 @@ fn class(root: &Path, file: &Path) -> String {
     class
 }
 
-/// A whole node state to damage copies of: rows at index 60, a snapshot at index 40.
+/// Builds a state whose copies the test damages: rows at index 60, and a snapshot at index 40.
 fn subject(root: &Path, kind: EngineKind) -> (Place, MemView, MemView) {
     let place = Place::new(root, kind);
     let (mut model, mut at_snapshot) = (MemView::default(), MemView::default());
@@ -101,7 +101,7 @@ fn damage_to_any_file_gives_the_exact_rows_or_a_rebuild_and_never_fewer() {
                 copy_tree(original.path(), copy.path());
                 let file = copy.path().join(&files[random.below(files.len())]);
                 let name = file.strip_prefix(copy.path()).unwrap();
-                // Preallocated zeros at the end hold nothing; damage goes where something was written.
+                // Preallocated zeros at the end of a file hold no data, so only the written bytes are damaged.
                 let used = *used.entry(name.to_owned()).or_insert_with(|| {
                     let bytes = std::fs::read(original.path().join(name)).unwrap();
                     bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)

@@ -1,4 +1,4 @@
-//! Engines that fail, panic, forget and lie; directories that are gone, foreign or put together from parts.
+//! Tests engines that fail, panic or lose rows, and directories that are missing, foreign or mixed from several copies.
 
 use super::*;
 use crate::storage::rebuild::Distrust;
@@ -7,13 +7,13 @@ use crate::storage::state::{Error, fill};
 use plantao_domain::view::Order;
 use std::sync::atomic::{AtomicBool, AtomicI64};
 
-/// What goes wrong in the engine behind.
+/// The faults to inject into the wrapped engine.
 #[derive(Default)]
 struct Faults {
     sync_fails: AtomicBool,
     write_panics: AtomicBool,
     read_panics: AtomicBool,
-    /// Writes that still succeed; negative means all.
+    /// The number of writes that still succeed. A negative value means no limit.
     writes: AtomicI64,
 }
 
@@ -34,7 +34,7 @@ impl RawView for Faulty {
 }
 
 impl Engine for Faulty {
-    /// Each apply meets the faults of its own write.
+    /// Turns the write buffer off, so that an injected fault hits the apply that made the write.
     fn waiting_bytes(&self) -> usize {
         0
     }
@@ -112,7 +112,7 @@ fn a_failed_sync_moves_no_checkpoint_and_stops_the_store() {
     }
 }
 
-/// An engine that panics while it writes may have written anything: even a clean scan does not clear it.
+/// An engine that panics during a write may have written anything, so even a clean scan must not make it trusted.
 #[test]
 fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node() {
     for kind in ENGINES {
@@ -157,7 +157,7 @@ fn a_panic_in_the_engine_means_rebuild_from_the_snapshot_and_never_a_dead_node()
     }
 }
 
-/// Whatever write of an installation fails, the old rows stay, in this process and in the next.
+/// Whichever write of a snapshot installation fails, the old rows stay, also after a restart.
 #[test]
 fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
     for kind in ENGINES {
@@ -206,7 +206,7 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
     }
 }
 
-/// What an engine that opens "fine" may have done to the rows: each is found at the start, none is served.
+/// An engine can open without an error although its rows are wrong. The start must detect that and serve none of them.
 #[test]
 fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
     type Edit = fn(&dyn Engine, &[(Vec<u8>, Vec<u8>)]);
@@ -261,9 +261,9 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
     }
 }
 
-/// An older, whole engine directory is consistent in itself: only CHECKPOINT, outside, tells.
+/// An older copy of a whole engine directory is consistent in itself. Only CHECKPOINT, which is outside it, reveals the rollback.
 #[test]
-fn an_engine_that_went_back_behind_the_checkpoint_is_set_aside() {
+fn an_engine_rolled_back_before_the_checkpoint_is_set_aside() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let place = Place::new(dir.path(), kind);
@@ -353,7 +353,7 @@ fn a_missing_or_endlessly_failing_directory_is_rebuilt_and_another_engine_conver
     }
 }
 
-/// Two processes on one directory would destroy it; the second one must not take the first one's lock for damage.
+/// Two processes would destroy a shared directory. The second must not mistake the first one's lock for damage.
 #[test]
 fn a_directory_that_is_open_elsewhere_is_refused_and_left_alone() {
     for kind in ENGINES {

@@ -1,4 +1,4 @@
-//! A start that leaves the history for later works at once, and never passes a lost row off as absent.
+//! A start that defers the history check serves at once, and never reports a lost row as absent.
 
 use super::*;
 use crate::storage::rebuild::{Distrust, Found};
@@ -35,7 +35,7 @@ fn start_quickly(place: &Place) -> rebuild::Opened {
 }
 
 #[test]
-fn whole_history_passes_its_check_while_more_is_written() {
+fn intact_history_passes_its_check_during_writes() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let place = Place::new(root.path(), engine);
@@ -53,7 +53,7 @@ fn whole_history_passes_its_check_while_more_is_written() {
 }
 
 #[test]
-fn nothing_that_depends_on_a_lost_version_gets_an_answer() {
+fn every_call_that_depends_on_a_lost_history_row_fails() {
     let uses: [fn(&dyn StateStore) -> bool; 5] = [
         |store| store.check_history().is_ok(),
         |store| store.get(&key(VERSION, 150)).is_ok(),
@@ -77,7 +77,7 @@ fn nothing_that_depends_on_a_lost_version_gets_an_answer() {
 }
 
 #[test]
-fn the_start_itself_finds_a_lost_row_that_decides() {
+fn the_start_itself_detects_a_lost_row_outside_the_history() {
     let root = tempfile::tempdir().unwrap();
     let place = Place::new(root.path(), EngineKind::Fjall);
     add_records(&*place.open().0, 3);

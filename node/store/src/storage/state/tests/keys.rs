@@ -12,7 +12,7 @@ const LONG_ROW_BYTES: usize = 1_500;
 
 type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// Loads `rows` first, because only that puts rows into sled.
+/// Runs `test` on each engine after loading `rows`. Only `load` puts rows into sled.
 fn on_each_engine(rows: &Rows, test: impl Fn(&dyn Engine)) {
     let dir = tempfile::tempdir().unwrap();
     let layered = LayeredEngine::open(&dir.path().join("sled")).unwrap();
@@ -37,7 +37,7 @@ fn check_range(engine: &dyn Engine, rows: &Rows, from: &[u8], to: &[u8]) {
     }
 }
 
-/// One of a few prefixes, a run of `0xff` or `0x00`, and at most one more byte.
+/// Returns a key made of one of a few prefixes, a run of `0xff` or `0x00`, and at most one more byte.
 fn key_with_a_run(random: &mut Random) -> Vec<u8> {
     let mut key = vec![0xC3, random.below(12) as u8];
     let run = [0xFF, 0xFF, 0x00][random.below(3)];
@@ -55,7 +55,7 @@ fn keys_with_long_runs_on_many_pages_equal_the_model() {
         on_each_engine(&loaded, |engine| {
             let (mut random, mut rows) = (Random(seed), loaded.clone());
             for _ in 0..12 {
-                // Deleting neighbours empties whole pages, and leaves borders that no key has.
+                // Deleting adjacent keys empties whole pages, and leaves page boundaries that match no key.
                 let deleted = rows.range(key_with_a_run(&mut random)..).take(random.below(120));
                 let mut batch: BTreeMap<_, _> = deleted.map(|(key, _)| (key.clone(), None)).collect();
                 for _ in 0..200 {

@@ -1,4 +1,4 @@
-//! The suites that both engines pass: the same functions, run for each.
+//! The test suites of the state store. Each test runs on both engines.
 
 mod checksum;
 mod conformance;
@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// SplitMix64: enough for choosing, and repeatable.
+/// SplitMix64, a repeatable generator that is good enough for tests.
 pub(crate) struct Random(pub(crate) u64);
 
 impl Random {
@@ -65,7 +65,7 @@ impl Random {
     }
 }
 
-/// What a store with these rows must say.
+/// Returns the row count and content digest that a store with the model's rows must report.
 pub(crate) fn figures(model: &MemView) -> (u64, [u8; 32]) {
     let mut content = digest::EMPTY;
     for (key, value) in model.rows() {

@@ -1,11 +1,11 @@
-//! A rewrite of the rows, beside applies.
+//! Tests a rewrite of the rows during concurrent applies.
 
 use super::*;
 use crate::storage::state::Error;
 use std::sync::atomic::AtomicBool;
 
 #[test]
-fn a_rewrite_keeps_every_change_that_comes_meanwhile_and_leaves_one_directory() {
+fn a_rewrite_keeps_concurrent_changes_and_leaves_one_directory() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let place = Place::new(root.path(), engine);
@@ -28,7 +28,7 @@ fn a_rewrite_keeps_every_change_that_comes_meanwhile_and_leaves_one_directory() 
                     apply(&*store);
                 }
             });
-            // The first look comes after the rows were frozen, so these applies must be copied afterwards.
+            // The rewrite first calls this closure after the freeze, so it must copy the applies that the closure waits for.
             let frozen_at = std::cell::OnceCell::new();
             let old = store.rewrite(&|| {
                 let until = *frozen_at.get_or_init(|| index(&store.meta()) + 20);

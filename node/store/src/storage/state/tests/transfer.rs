@@ -6,7 +6,7 @@ use crate::storage::state::{Error as StateError, Frozen};
 use crate::storage::wal::{EntryId, WalState};
 use plantao_domain::view::Row;
 
-/// A state with a snapshot of several parts.
+/// Builds a state and a snapshot of it that has several parts.
 fn source(root: &Path) -> (Place, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {
     let place = Place::new(root, EngineKind::Fjall);
     let store = place.open().0;
@@ -78,15 +78,15 @@ fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key
         store.install(received.meta(), &mut received.rows().unwrap()).unwrap();
         assert_eq!(store.meta(), from.meta());
         assert_eq!(rows(&*store), rows(&*from));
-        // At rest it is sealed with the receiver's key: the sender's does not open it.
+        // On disk the snapshot is encrypted with the receiver's key, so the sender's key cannot decrypt it.
         let theirs = Place::new(dir.path(), *kind).snapshots();
         assert!(theirs.current().is_none());
     }
 }
 
-/// A flipped bit in any part on its way: refused at the part, or at the end at the latest, and never adopted.
+/// A bit that flips in transit is detected in its part, or at the latest in the end part. The snapshot is never adopted.
 #[test]
-fn a_part_that_was_changed_on_its_way_never_becomes_a_snapshot() {
+fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let (_, _, snapshot) = source(dirs[0].path());
     let all = parts(&snapshot, 0);
@@ -162,12 +162,12 @@ fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
         place.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         assert_eq!(files().len(), 1);
     }
-    // The file of an old handle is gone, its content is not.
+    // An old handle can still read its snapshot after the file was removed.
     assert_eq!(parts(&first, 0).len(), first.parts() as usize);
 }
 
 #[test]
-fn a_snapshot_that_rots_under_a_running_node_stays_until_one_of_the_same_rows_replaces_it() {
+fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
     for is_found_by_a_transfer in [true, false] {
         let dir = tempfile::tempdir().unwrap();
         let ((place, store, sound), folder) = (source(dir.path()), dir.path().join("snapshots"));
@@ -187,7 +187,7 @@ fn a_snapshot_that_rots_under_a_running_node_stays_until_one_of_the_same_rows_re
     }
 }
 
-/// A frozen view whose rows are not those that its meta speaks of.
+/// A frozen view whose rows do not match its meta.
 struct Lying(Box<dyn Frozen>, Arc<StateMeta>);
 
 impl Frozen for Lying {
@@ -224,9 +224,9 @@ fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
     }
 }
 
-/// A node that stops does not wait for millions of rows.
+/// A stopping node must not wait for a snapshot of millions of rows.
 #[test]
-fn a_snapshot_that_is_given_up_leaves_nothing_behind() {
+fn an_aborted_snapshot_leaves_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let (place, store, first) = source(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();
@@ -237,9 +237,9 @@ fn a_snapshot_that_is_given_up_leaves_nothing_behind() {
     assert_eq!(files_under(&dir.path().join("snapshots")).len(), 1);
 }
 
-/// Rows that were read are kept in memory; those of the state that was replaced are not read any more.
+/// The store caches the rows that it reads. After an installation it must not serve cached rows of the replaced state.
 #[test]
-fn what_was_read_before_an_install_is_not_what_is_read_after_it() {
+fn installing_a_snapshot_clears_the_row_cache() {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let (_, from, snapshot) = source(dirs[0].path());
     let theirs = rows(&*from);
@@ -257,7 +257,7 @@ fn what_was_read_before_an_install_is_not_what_is_read_after_it() {
 }
 
 #[test]
-fn a_log_that_ends_before_the_state_or_begins_behind_the_snapshot_gets_a_new_one() {
+fn a_snapshot_is_built_if_the_log_ends_before_the_state_or_starts_after_the_snapshot() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let place = Place::new(root.path(), engine);

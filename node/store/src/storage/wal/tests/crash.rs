@@ -1,5 +1,5 @@
-//! Crashes: a copy of the files at some moment, `kill -9`, a write that the kernel refuses. What was acknowledged is there
-//! afterwards.
+//! Checks that acknowledged writes survive a crash: a copy of the files at some moment, `kill -9`, or a write that the kernel
+//! refuses.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
@@ -9,7 +9,7 @@ use std::sync::Mutex;
 use super::*;
 
 #[tokio::test]
-async fn what_was_acknowledged_is_there_after_a_crash() {
+async fn acknowledged_writes_survive_a_crash() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let wal = create(directory.path());
     let (state, entries) = write_history(&wal, 100).await;
@@ -26,7 +26,7 @@ async fn what_was_acknowledged_is_there_after_a_crash() {
     assert!(matches!(open(directory.path()), Err(OpenWalError::InUse { .. })));
 }
 
-/// A crash tears the last record at most, and one that was not acknowledged: that is not damage.
+/// A crash can tear only the last record, which was not acknowledged. The log must not treat that as damage.
 #[tokio::test]
 async fn a_torn_last_record_is_dropped_and_the_log_goes_on() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -52,22 +52,22 @@ async fn a_torn_last_record_is_dropped_and_the_log_goes_on() {
     }
 }
 
-/// A follower cuts what another leader overrules: that is no loss, before or after the cut reached the disk.
+/// A follower truncates entries that conflict with a new leader. That is no data loss, before or after the truncation is synced.
 #[tokio::test]
-async fn a_cut_is_not_taken_for_a_loss() {
+async fn a_truncation_is_not_mistaken_for_data_loss() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let wal = Wal::create(&DataDir::new(directory.path()), identity(), seal(), small()).unwrap();
     append(&wal, (0..10).map(|index| entry(2, index)).collect()).await.unwrap();
     wal.save_vote(ballot(2)).await.unwrap();
     copy(directory.path(), crashed.path());
     wal.truncate_after(Some(entry(2, 4).id)).await.unwrap();
-    // This sync covers the cut, and leaves the watermark as it is.
+    // This append's sync covers the truncation, and does not write the watermark.
     append(&wal, vec![entry(3, 5)]).await.unwrap();
     let at_once = tempfile::tempdir().unwrap();
     copy(directory.path(), at_once.path());
     assert_eq!(open(at_once.path()).unwrap().state().last, Some(entry(3, 5).id));
     wal.truncate_after(Some(entry(2, 4).id)).await.unwrap();
-    // The vote's sync comes after the cut's.
+    // The vote is synced after the truncation.
     wal.save_vote(ballot(3)).await.unwrap();
 
     let after = tempfile::tempdir().unwrap();
@@ -76,14 +76,14 @@ async fn a_cut_is_not_taken_for_a_loss() {
     assert_eq!(reopened.state().last, Some(entry(2, 4).id));
     append(&reopened, vec![entry(3, 5)]).await.unwrap();
     assert_eq!(reopened.read(4..9, None).await.unwrap(), vec![entry(2, 4), entry(3, 5)]);
-    // Down to nothing at all.
+    // Truncate the whole log.
     reopened.truncate_after(None).await.unwrap();
     append(&reopened, vec![entry(4, 0)]).await.unwrap();
     reopened.close().await.unwrap();
     drop(reopened);
     assert_eq!(open(after.path()).unwrap().state().last, Some(entry(4, 0).id));
 
-    // Lowered, but not yet cut: the log is ahead.
+    // Simulate a crash after the watermark was lowered and before the log was truncated. The log is then ahead.
     let mut watermark = Watermark::open(&DataDir::new(crashed.path()).watermark()).unwrap();
     watermark.write(Mark { last: Some(entry(2, 4).id), ..watermark.mark() }).unwrap();
     assert_eq!(open(crashed.path()).unwrap().state().last, Some(entry(2, 9).id));
@@ -100,10 +100,10 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     let started = Instant::now();
     while chunk_files(directory.path()).len() >= files {
         assert!(started.elapsed() < Duration::from_secs(30));
-        // A sync, behind which files are removed.
+        // Purged files are deleted after a sync, and saving a vote causes one.
         wal.save_vote(ballot(1)).await.unwrap();
     }
-    // The next sync begins when all of them are gone: a copy must not meet one that just goes.
+    // The next sync begins only after all deletions, so the copy below cannot race with one.
     wal.save_vote(ballot(1)).await.unwrap();
     assert!(wal.disk_bytes() < bytes);
     copy(directory.path(), crashed.path());
@@ -112,7 +112,7 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     let expected: Vec<_> = (250..300).map(|index| entry(1, index)).collect();
     assert_eq!(reopened.read(0..u64::MAX, None).await.unwrap(), expected);
 
-    // Beyond the last entry, as after a snapshot of a leader that is far ahead.
+    // Purge beyond the last entry, as after a snapshot from a leader that is far ahead.
     reopened.purge(EntryId { term: 5, node: 2, index: 1000 }).await.unwrap();
     assert_eq!(reopened.read(0..u64::MAX, None).await.unwrap(), vec![]);
     assert!(matches!(append(&reopened, vec![entry(5, 300)]).await, Err(WalError::OutOfOrder { expected: 1001, .. })));
@@ -133,10 +133,10 @@ async fn a_purge_frees_files_and_survives_a_crash() {
 
 const CHILD_DIRECTORY: &str = "PLANTAO_TEST_WAL_CHILD";
 
-/// This test binary again, as another process that can be killed, on the test named `test`.
+/// Runs the test named `test` in a child process that can be killed.
 fn child(test: &str, directory: &Path, limit_blocks: Option<u32>) -> Child {
     let limit = match limit_blocks {
-        // Ignored signals stay ignored in the program that follows: a write beyond the limit fails with EFBIG.
+        // An ignored signal stays ignored after `exec`, so a write beyond the limit fails with EFBIG.
         Some(blocks) => format!("trap '' XFSZ; ulimit -f {blocks}; "),
         None => String::new(),
     };
@@ -150,7 +150,7 @@ fn child(test: &str, directory: &Path, limit_blocks: Option<u32>) -> Child {
         .unwrap()
 }
 
-/// The other side of the next test: writes for ever and says what was acknowledged. Does nothing when run by itself.
+/// The child process of the next test: writes until it is killed, and prints each acknowledgement. Does nothing when run alone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn child_that_is_killed() {
     let Some(directory) = std::env::var_os(CHILD_DIRECTORY) else {
@@ -162,19 +162,19 @@ async fn child_that_is_killed() {
     let started = Instant::now();
     let mut cuts = 0_u64;
     for round in 0_u64.. {
-        // Nobody may be left to kill this process.
+        // The parent may have died without killing this process.
         assert!(started.elapsed() < Duration::from_secs(600));
         let next = wal.state().next_index();
         let entries: Vec<_> = (next..next + 1 + round % 4).map(|index| entry(term, index)).collect();
         let ids: Vec<_> = entries.iter().map(|entry| entry.id).collect();
-        // With the cuts before it: what a later one cuts may still be acknowledged after that was said.
+        // Each line has the number of earlier truncations, because an entry may be acknowledged after its truncation was printed.
         let say = move |outcome: Result<(), WalError>| {
             outcome.unwrap();
             ids.iter().for_each(|id| println!("ack {} {} {cuts}", id.term, id.index));
         };
         wal.append(entries, say).await.unwrap();
         if round % 16 == 7 {
-            // Let what was queued be acknowledged; a vote's sync covers it.
+            // The vote's sync also covers and acknowledges the queued entries.
             term += 1;
             wal.save_vote(ballot(term)).await.unwrap();
             println!("vote {term}");
@@ -194,12 +194,12 @@ async fn child_that_is_killed() {
     }
 }
 
-/// Kills a writing process again and again. Whatever it said was acknowledged is there, each time.
+/// Repeatedly kills a writing process. Every write that the process reported as acknowledged must survive.
 #[tokio::test]
 async fn nothing_acknowledged_is_lost_to_kill_9() {
     let directory = tempfile::tempdir().unwrap();
     drop(create(directory.path()));
-    // Index to term, of what was acknowledged and not cut since.
+    // Maps the index of each acknowledged entry to its term, unless the entry was truncated since.
     let mut acknowledged = BTreeMap::new();
     let mut vote = 0;
     let mut said = 0;
@@ -226,7 +226,7 @@ async fn nothing_acknowledged_is_lost_to_kill_9() {
                 _ => continue,
             }
             heard += 1;
-            // At another moment each time; then whatever it still had said counts too.
+            // Each round kills at a different moment. Lines that are still in the pipe count too.
             if heard == 40 + round * 37 {
                 child.kill().unwrap();
             }
@@ -244,14 +244,14 @@ async fn nothing_acknowledged_is_lost_to_kill_9() {
         for (index, term) in acknowledged.range(purged..) {
             assert_eq!(terms.get(index), Some(term), "round {round}: entry {index} of term {term}");
         }
-        // The next child starts from what is here.
+        // The next child continues from this log.
         acknowledged = terms;
         wal.close().await.unwrap();
     }
     println!("{said} acknowledgements over 15 kills");
 }
 
-/// The other side of the next test. Does nothing when run by itself.
+/// The child process of the next test. Does nothing when run alone.
 #[tokio::test]
 async fn child_whose_writes_fail() {
     let Some(directory) = std::env::var_os(CHILD_DIRECTORY) else {
@@ -272,7 +272,7 @@ async fn child_whose_writes_fail() {
         index += 1;
     };
     assert!(matches!(error, WalError::Failed { .. }), "{error:?}");
-    // From now on nothing is taken for written, and nothing is read.
+    // After the failure, every write and every read must fail.
     let called = Arc::new(Mutex::new(0));
     for _ in 0..3 {
         let called = called.clone();
@@ -292,7 +292,7 @@ async fn child_whose_writes_fail() {
     println!("poisoned");
 }
 
-/// The kernel refuses to let the log's file grow, in the middle of the work.
+/// The kernel refuses to extend the log's file during a series of appends.
 #[tokio::test]
 async fn a_failed_write_stops_the_log_and_loses_nothing() {
     let directory = tempfile::tempdir().unwrap();

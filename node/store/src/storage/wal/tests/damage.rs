@@ -1,12 +1,12 @@
-//! Damage and loss: flipped bits, files that are cut, missing, wiped or old. A log that opens holds what was acknowledged;
-//! else it does not open.
+//! Tests flipped bits, and files that are truncated, missing, wiped or outdated. The log must either hold all acknowledged data
+//! or refuse to open.
 
 use super::super::testing::TagSeal;
 use super::*;
 use crate::storage::fs::FsError;
 
-/// Flips one bit after the other of all that a crash left. None may be silent, even where the watermark has not yet
-/// followed: it says here what it said at the last vote, 60 entries ago.
+/// Flips each bit of a crashed log in turn. No flip may go unnoticed, even after the watermark, which was last written at a vote
+/// 60 entries earlier.
 #[test]
 fn no_flipped_bit_is_silent() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
@@ -24,7 +24,7 @@ fn no_flipped_bit_is_silent() {
     let (mut refused, mut same) = (0, 0);
     for position in 0..whole.len() {
         for bit in 0..8 {
-            // Opening may cut files, so each try starts from what was written.
+            // Opening may truncate files, so each attempt restores the original files first.
             for file in chunk_files(directory.path()) {
                 fs::remove_file(file).unwrap();
             }
@@ -46,9 +46,9 @@ fn no_flipped_bit_is_silent() {
     assert!(refused > 0);
 }
 
-/// A disk may read wrong once. The end of the log is written again from what was read, so that is looked at before.
+/// A disk may return wrong data once. The start rewrites the end of the log from a read, so it must verify that read first.
 #[test]
-fn a_wrong_bit_that_was_read_does_not_become_the_log() {
+fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
     let data = DataDir::new(directory.path());
@@ -70,7 +70,7 @@ fn a_wrong_bit_that_was_read_does_not_become_the_log() {
     assert!(fs::read(&path).unwrap() == whole);
 }
 
-/// The same over several files: each byte with one bit, drawn from a printed seed.
+/// Flips one bit in each byte of a log with several files. A printed seed chooses the bits.
 #[test]
 fn no_flipped_bit_is_silent_in_a_log_of_several_files() {
     let seed = u64::from(std::process::id());
@@ -129,14 +129,15 @@ fn a_log_cut_at_any_byte_is_refused_unless_nothing_is_missing() {
         let deadline = Instant::now() + Duration::from_secs(30);
         let examined = loop {
             match examine(&data, identity(), &TagSeal([9; 32]), &WalOptions::default()) {
-                // By a child that another test has just forked, which has the lock open until it is its program.
+                // A child that another test has just forked shares the lock until it calls `exec`.
                 Err(OpenWalError::InUse { .. }) if Instant::now() < deadline => std::thread::yield_now(),
                 examined => break examined,
             }
         };
         match examined {
             Ok((engine, _)) => {
-                // The last record only hints at what is committed: 4 type, 33 place, 8 check.
+                // Only the last record may be lost, because it is a commit hint. It has 4 bytes of type, 33 of place and 8 of
+                // checksum.
                 assert!(length >= whole.len() - 45, "cut to {length}");
                 assert_eq!((engine.state().last, engine.state().vote), (state.last, state.vote), "cut to {length}");
                 assert!(entries_of(&engine) == entries);
@@ -170,7 +171,7 @@ async fn a_missing_file_is_refused_whichever_it_is() {
     }
 }
 
-/// The disk was wiped or replaced, in each way that leaves something.
+/// Covers each way in which a wiped or replaced disk can leave some files behind.
 #[tokio::test]
 async fn a_wiped_directory_is_refused_under_the_same_identity() {
     let directory = tempfile::tempdir().unwrap();
@@ -191,7 +192,7 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     let moved = directory.path().join("moved");
     fs::rename(data.watermark(), &moved).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
-    // Nor is it made anew over a log that was used.
+    // `create` also refuses to replace a log that was used.
     assert!(matches!(Wal::create(&data, identity(), seal(), small()), Err(OpenWalError::Exists { .. })));
     fs::write(data.watermark(), vec![1; 8192]).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
@@ -210,9 +211,9 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     assert!(matches!(open(directory.path()), Err(OpenWalError::NeverCreated { .. })));
 }
 
-/// An old copy of the log, put back: the watermark outside it knows better.
+/// The watermark is outside the log's directory, so it exposes an old copy of the log that was put back.
 #[tokio::test]
-async fn a_log_that_went_back_in_time_is_refused() {
+async fn a_rolled_back_log_is_refused() {
     let (directory, restored) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let wal = create(directory.path());
     append(&wal, (0..10).map(|index| entry(1, index)).collect()).await.unwrap();
@@ -228,7 +229,7 @@ async fn a_log_that_went_back_in_time_is_refused() {
         open(restored.path())
     };
     drop(restore().unwrap());
-    // A vote is in the watermark when it returns, without a close.
+    // The watermark has the vote as soon as `save_vote` returns, without a close.
     wal.save_vote(ballot(4)).await.unwrap();
     let error = restore().unwrap_err();
     assert!(matches!(error, OpenWalError::BehindWatermark { what: Promise::Vote, .. }), "{error:?}");

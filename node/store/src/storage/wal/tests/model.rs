@@ -1,23 +1,23 @@
-//! Whatever comes, in whatever order and however many share a record: the log is the list of entries that it was told of, and a start
-//! finds the same one.
+//! Compares the log with a list of entries after random sequences of calls, however the entries are grouped into records, and
+//! also after a restart.
 
 use super::*;
 use proptest::prelude::*;
 
 #[derive(Clone, Debug)]
 enum Step {
-    /// So many, by a new leader or the one before.
+    /// Appends this many entries, in a new term if the flag is set.
     Append(u8, bool),
-    /// One after the other, so that several calls share a record.
+    /// Appends this many entries one by one without waiting, so that several calls share a record.
     Burst(u8),
-    /// All but so many.
+    /// Truncates this many entries from the end.
     Cut(u8),
-    /// All but so many, or as many beyond the last one.
+    /// Purges all but this many entries. `PurgeBeyond` purges this far past the last entry.
     Purge(u8),
     PurgeBeyond(u8),
     Commit(u8),
     Vote,
-    /// What a crash leaves: all that was synced.
+    /// Reopens a copy of the files, as a crash would leave them.
     Crash,
     Close,
 }
@@ -36,7 +36,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// The log as it should be.
+/// The expected contents of the log.
 struct Model {
     term: u64,
     purged: Option<EntryId>,
@@ -56,7 +56,7 @@ impl Model {
     }
 }
 
-/// After a start a little more may be there than before it: a purge frees whole records.
+/// Compares the log with the model. After a restart some purged entries may reappear, because a purge frees only whole records.
 async fn compare(wal: &Wal, model: &Model, is_started: bool) {
     assert_eq!(wal.state().last, model.last());
     let read = wal.read(0..u64::MAX, None).await.unwrap();
@@ -94,7 +94,7 @@ async fn follow(steps: &[Step]) {
                 model.entries.truncate(model.entries.len().saturating_sub((*count).into()));
                 model.term += 1;
                 wal.truncate_after(model.last()).await.unwrap();
-                // Its sync covers the cut.
+                // The vote's sync covers the truncation.
                 wal.save_vote(ballot(model.term)).await.unwrap();
             }
             Step::Purge(kept) => {
@@ -140,7 +140,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn the_log_is_what_it_was_told(steps in proptest::collection::vec(step(), 1..40)) {
+    fn the_log_matches_the_model_after_any_sequence_of_calls(steps in proptest::collection::vec(step(), 1..40)) {
         tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(follow(&steps));
     }
 }
