@@ -420,7 +420,7 @@ code-STILL_WAITING = the waiting period is not over
 
 code-INCIDENT_INCOMPLETE = the record of this incident is incomplete, or closed
     .fix = record who was affected, and either both notifications or the decision not to notify
-    .why = an incident record can be closed only when it is complete, including the follow-up to a preliminary notification. Once closed, it accepts only notes.
+    .why = an incident record can be closed only when it is complete, including the follow-up to a preliminary notification. Once closed, it accepts only notes and the declaration to the ANPD.
 
 code-NO_LEGAL_BASIS = no legal basis is recorded for data in this country
     .fix = record one first: plantao privacy residency basis --help

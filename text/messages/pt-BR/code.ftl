@@ -445,7 +445,7 @@ code-STILL_WAITING = o prazo de espera ainda não terminou
 
 code-INCIDENT_INCOMPLETE = o registro deste incidente está incompleto, ou já foi encerrado
     .fix = defina quem foi afetado e registre as duas comunicações, ou a decisão de não comunicar
-    .why = um registro só é encerrado quando nada falta nele, inclusive o complemento de uma comunicação preliminar. Depois, ele só aceita anotações.
+    .why = um registro só é encerrado quando nada falta nele, inclusive o complemento de uma comunicação preliminar. Depois, ele só aceita anotações e a declaração à ANPD.
 
 code-NO_LEGAL_BASIS = não há base legal registrada para dados neste país
     .fix = registre uma antes: plantao privacy residency basis --help
